@@ -65,7 +65,7 @@ func showData(v *web.Visit) (web.View, error) {
 		return web.View{}, &web.Error{Status: http.StatusBadRequest, Message: fleetview.FilterLimitsMessage}
 	}
 	p := &dataPage{
-		Sentence: "Data of many devices", Filter: fleetview.NewFilterField(q.Get("q"), search.Unknown),
+		Sentence: "Data of many devices", Filter: fleetview.LoadFilterField(v, q.Get("q"), search),
 		Devices: web.DevicesURL(q.Get("q")), Zone: web.ZoneOf(v.Clock).String(),
 	}
 	for i := range p.Filter.Wrong {

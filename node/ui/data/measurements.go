@@ -41,7 +41,7 @@ type measurementsPage struct {
 	NextCheckIn            *words.Moment
 	After                  string                        // the parameter "after": how many series come before this page
 	Hidden                 int                           // number of series on other pages
-	More                   string                        // query of the next page of series
+	More                   string                        // link to the next page of series
 	CSV, Excel             string                        // downloads of what the charts show
 	SingleCSV, SingleExcel string                        // downloads of the single values, if the charts show aggregates
 	Candidates             []deviceview.MappingCandidate // set if the device has no series
@@ -59,9 +59,7 @@ type measurementsPage struct {
 // resources that could be mapped to one.
 func showMeasurements(v *web.Visit, top *deviceview.Header) (web.View, error) {
 	p := &measurementsPage{Top: top, Zone: v.Clock.Zone.String()}
-	var known struct {
-		Series []string `json:"c8y_SupportedSeries"`
-	}
+	var known platform.Page[string]
 	if err := v.Get(platform.ObjectsPath+"/"+top.Device.ID+"/supportedSeries", nil, &known); err != nil {
 		return web.View{}, err
 	}
@@ -73,22 +71,22 @@ func showMeasurements(v *web.Visit, top *deviceview.Header) (web.View, error) {
 	p.Offers = origins.RecordOffers()
 	p.CanRecord = v.Can(access.ProtocolWrite)
 	p.SensorsOffered = len(p.Offers) > 0 && p.Offers[0].Object >= deviceview.FirstApplicationObject
-	if err := p.loadAwaited(v, origins.WithoutValues(known.Series)); err != nil {
+	if err := p.loadAwaited(v, origins.WithoutValues(known.Items)); err != nil {
 		return web.View{}, err
 	}
-	if len(known.Series) == 0 {
+	if len(known.Items) == 0 {
 		p.noteNewSeries(v, 0)
 		p.UntypedObjects = origins.UndefinedObjects()
 		p.Candidates, err = origins.MappingCandidates(v, top.Device.ID)
 		return shown, err
 	}
-	origins.Sort(known.Series)
-	from := min(max(web.AtoiOrZero(v.URL.Query().Get("after")), 0), len(known.Series)-1)
-	wanted := known.Series[from:min(from+maxSeries, len(known.Series))]
-	p.Hidden = len(known.Series) - len(wanted)
+	origins.Sort(known.Items)
+	from := min(max(web.AtoiOrZero(v.URL.Query().Get("after")), 0), len(known.Items)-1)
+	wanted := known.Items[from:min(from+maxSeries, len(known.Items))]
+	p.Hidden = len(known.Items) - len(wanted)
 	if p.Hidden > 0 {
-		pageCount := (len(known.Series) + maxSeries - 1) / maxSeries
-		p.More = "after=" + strconv.Itoa((from+maxSeries)%(pageCount*maxSeries)) // the last page links to the first
+		pageCount := (len(known.Items) + maxSeries - 1) / maxSeries
+		p.More = "?after=" + strconv.Itoa((from+maxSeries)%(pageCount*maxSeries)) // the last page links to the first
 	}
 	if showsDailySums(v.URL.Query()) {
 		wanted = p.selectSums(v, wanted)
@@ -98,7 +96,7 @@ func showMeasurements(v *web.Visit, top *deviceview.Header) (web.View, error) {
 		return web.View{}, err
 	}
 	p.addCharts(v, origins, wanted, table)
-	p.noteNewSeries(v, len(known.Series))
+	p.noteNewSeries(v, len(known.Items))
 	return shown, nil
 }
 

@@ -159,16 +159,14 @@ func (t *seriesTable) firstTime(wanted []string) time.Time {
 // rangeOfLastValue returns the shortest predefined range that contains the device's last measurement and is at
 // least as long as the default range. If there is no such range, it returns the default range.
 func rangeOfLastValue(v *web.Visit, device string) (web.TimeRange, error) {
-	var last struct {
-		Measurements []struct{ Time time.Time }
-	}
+	var last platform.Page[platform.MeasurementJSON]
 	q := url.Values{"source": {device}, "dateFrom": {"1970-01-01"}, "revert": {"true"}, "pageSize": {"1"}}
 	if err := v.Get(platform.MeasurementsPath, q, &last); err != nil {
 		return web.TimeRange{}, err
 	}
 	for i := web.DefaultRange; i < len(web.OfferedRanges); i++ {
 		s := web.RangeUntilNow(i, v.Clock.Now)
-		if len(last.Measurements) > 0 && !last.Measurements[0].Time.Before(s.From) {
+		if len(last.Items) > 0 && !last.Items[0].Time.Before(s.From) {
 			return s, nil
 		}
 	}

@@ -98,11 +98,11 @@ func changeAttributes(v *web.Visit) (c web.APIChange, err error) {
 		name := strings.TrimPrefix(nameSeparators.Replace(strings.ToLower(typed)), attributes.Prefix)
 		switch {
 		case !attributes.IsName(name):
-			return c, web.InvalidInput("The name of the new attribute must consist of %s.", attributes.NameRule)
+			return c, web.InvalidField("newName", "The name of the new attribute must consist of %s.", attributes.NameRule)
 		case value == "":
-			return c, web.InvalidInput("Enter a value for the new attribute %s.", name)
+			return c, web.InvalidField("newValue", "Enter a value for the new attribute %s.", name)
 		case values[name] != "" && values[name] != value:
-			return c, web.InvalidInput("The device already has the attribute %s. Change it in its own field.", name)
+			return c, web.InvalidField("newName", "The device already has the attribute %s. Change it in its own field.", name)
 		}
 		values[name] = value
 	}
@@ -143,19 +143,19 @@ func changePosition(v *web.Visit) (c web.APIChange, err error) {
 		return c, err
 	}
 	if !web.IsEdited(v, "latitude") && !web.IsEdited(v, "longitude") {
-		return web.APIChange{Method: http.MethodPut, Path: platform.ObjectsPath + "/" + d.ID, Body: map[string]any{}}, nil
+		return web.APIChange{Method: http.MethodPut, Path: platform.ObjectsPath + "/" + d.ID, Body: platform.ObjectChangeJSON{}}, nil
 	}
 	if v.FormText("latitude") == "" && v.FormText("longitude") == "" {
 		return changeFragment(d.ID, attributes.PositionFragment, nil), nil
 	}
 	latitude, err := attributes.ParseDegrees(v.FormText("latitude"), attributes.MaxLatitude)
 	if err != nil {
-		return c, web.InvalidInput("The latitude %s.", err)
+		return c, web.InvalidField("latitude", "The latitude %s.", err)
 	}
 	longitude, err := attributes.ParseDegrees(v.FormText("longitude"), attributes.MaxLongitude)
 	switch {
 	case err != nil:
-		return c, web.InvalidInput("The longitude %s.", err)
+		return c, web.InvalidField("longitude", "The longitude %s.", err)
 	case latitude == 0 && longitude == 0:
 		return c, web.InvalidInput("The position 0, 0 means that a device has no position. " +
 			"To remove the position, leave both fields empty.")
@@ -165,5 +165,6 @@ func changePosition(v *web.Visit) (c web.APIChange, err error) {
 
 // changeFragment returns the API request that replaces one fragment of a device's managed object.
 func changeFragment(device, name string, value any) web.APIChange {
-	return web.APIChange{Method: http.MethodPut, Path: platform.ObjectsPath + "/" + device, Body: map[string]any{name: value}}
+	change := platform.ObjectChangeJSON{Members: platform.Members{name: platform.Encode(value)}}
+	return web.APIChange{Method: http.MethodPut, Path: platform.ObjectsPath + "/" + device, Body: change}
 }

@@ -75,7 +75,7 @@ func deviceListHeadline(s search.Search, count api.FoundCount, by map[string]map
 func describeStateFilter(w *search.Word, many string) string {
 	var names []string
 	for _, value := range w.Values {
-		names = append(names, strings.ToLower(web.DeviceLooks[search.States[value.Place]].Word))
+		names = append(names, strings.ToLower(web.DeviceLooks[search.StateValues[value.Place]].Word))
 	}
 	if w.Not {
 		return many + " not " + strings.Join(names, " or ")
@@ -118,7 +118,7 @@ func explainEmptyResult(v *web.Visit, s search.Search) (list []wordMatches, err 
 		rest := s
 		rest.Words = slices.Delete(slices.Clone(s.Words), i, i+1)
 		matches := wordMatches{
-			Word: one.String(), Count: words.Count(0, "device"), Address: web.DevicesURL(one.String()),
+			Word: fleetview.NameGroups(v, one.String()), Count: words.Count(0, "device"), Address: web.DevicesURL(one.String()),
 		}
 		if len(s.Words) > 1 {
 			matches.Count, _ = count(one)

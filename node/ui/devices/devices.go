@@ -110,9 +110,11 @@ func showDevices(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	v.PaceByDevices(all.Total)
+	byState := all.By[search.State.String()]
+	replaced := fleetview.CountReplaced(v, fleetview.WithoutKey(parsed, search.State), byState)
 	p := devicesPage{
-		CanAdd: v.Can(access.DeviceAdmin), Filter: fleetview.NewFilterField(typed, parsed.Unknown),
-		Tabs:     stateTabs(parsed, all),
+		CanAdd: v.Can(access.DeviceAdmin), Filter: fleetview.LoadFilterField(v, typed, parsed),
+		Tabs:     stateTabs(parsed, all, replaced.Total),
 		Sentence: deviceListHeadline(fleetview.WithGroupName(v, parsed), found.Count, all.By),
 		Missing:  fleetview.DescribeGaps(found.Gaps), Counting: found.Counting > 0, HasGaps: !found.None(),
 		Columns: strings.Join(v.URL.Query()["columns"], ","), Chosen: chosen || len(shown) > len(columns),
@@ -205,8 +207,8 @@ func (p devicesPage) Link(address string) string { return withColumns(address, p
 
 // stateTabs returns a tab for each state that has devices, and for the selected state. The tab "Awake" is also there
 // while all devices sleep, so that the tabs of an open page do not move with every check-in.
-func stateTabs(s search.Search, all api.Census) []web.Tab {
-	byState := all.By[search.State.String()]
+func stateTabs(s search.Search, all api.Census, replaced int64) []web.Tab {
+	byState := fleetview.SplitReplaced(all.By[search.State.String()], replaced)
 	otherWords := fleetview.WithoutKey(s, search.State)
 	stateWords := slices.DeleteFunc(slices.Clone(s.Words), func(w search.Word) bool { return w.Key != search.State })
 	list := []web.Tab{
@@ -216,18 +218,15 @@ func stateTabs(s search.Search, all api.Census) []web.Tab {
 		},
 	}
 	for _, name := range web.DeviceOrder {
-		word := search.Word{
-			Key: search.State, Values: []search.Value{{Text: name, Place: slices.Index(search.States, name)}},
-		}
-		here := len(stateWords) == 1 && !stateWords[0].Not && len(stateWords[0].Values) == 1 &&
-			stateWords[0].Values[0].Place == word.Values[0].Place
+		filter, _ := search.Parse(fleetview.StateFilter(byState, name))
+		here := strings.EqualFold((&search.Search{Words: stateWords}).String(), filter.String())
 		n := byState[name]
 		isExpected := name == "awake" && byState["asleep"] > 0
 		if n == 0 && !here && !isExpected {
 			continue
 		}
 		narrowed := otherWords
-		narrowed.Words = append(slices.Clone(otherWords.Words), word)
+		narrowed.Words = slices.Concat(otherWords.Words, filter.Words)
 		list = append(list, web.Tab{
 			ID: name, Name: web.DeviceLooks[name].Word, Address: web.DevicesURL(narrowed.String()),
 			Count: fleetview.DescribeCount(n, !all.None()), Here: here,

@@ -43,7 +43,7 @@ func TestSentenceOfAList(t *testing.T) {
 func TestTabs(t *testing.T) {
 	all := api.Census{Total: 9, By: map[string]map[string]int64{"state": {"late": 2, "asleep": 7}}}
 	var got []string
-	for _, tab := range stateTabs(parsed(t, "state:lost kiel sort:name"), all) {
+	for _, tab := range stateTabs(parsed(t, "state:lost kiel sort:name"), all, 0) {
 		line := tab.Name + " " + tab.Count + " " + tab.Address
 		if tab.Here {
 			line = "*" + line

@@ -94,10 +94,10 @@ func groupsAbove(v *web.Visit, id string) (list []fleetview.GroupLink, err error
 		if err != nil {
 			return nil, err
 		}
-		if len(o.Parents.References) == 0 {
+		if len(o.AssetParents.References) == 0 {
 			break
 		}
-		above := o.Parents.References[0].Object
+		above := o.AssetParents.References[0].Object
 		list = slices.Insert(list, 0, fleetview.LinkToGroup(above.ID, above.Name))
 		id = above.ID
 	}

@@ -73,7 +73,7 @@ func showMap(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	p := &mapPage{
-		Filter: fleetview.NewFilterField(typed, parsed.Unknown), Address: v.URL.RequestURI(),
+		Filter: fleetview.LoadFilterField(v, typed, parsed), Address: v.URL.RequestURI(),
 		All: web.MapURL("q", typed), List: web.DevicesURL(typed),
 		Placed: m.Count + m.Outside, Matching: m.Count + m.Outside + m.WithoutPosition,
 		InView:  describeDevices(m.Count, m.Gaps.None()),
@@ -88,8 +88,13 @@ func showMap(v *web.Visit) (web.View, error) {
 		p.Outside = words.Number(m.Outside)
 	}
 	otherWords := fleetview.WithoutKey(parsed, search.State)
-	p.States = countStates(m.States, func(name string) string {
-		return web.MapURL("q", strings.TrimSpace(otherWords.String()+" state:"+name), "bbox", box)
+	states := m.States
+	if states["suspended"] > 0 {
+		replaced, _ := loadMap(v, fleetview.OnlyReplaced(parsed), box, zoom, "") // see fleetview.CountReplaced
+		states = fleetview.SplitReplaced(states, replaced.Count)
+	}
+	p.States = countStates(states, func(name string) string {
+		return web.MapURL("q", strings.TrimSpace(otherWords.String()+" "+fleetview.StateFilter(states, name)), "bbox", box)
 	})
 	p.Alarmed = fleetview.CountAlarmedDevices(m.Alarms, func(selection string) string {
 		return web.MapURL("q", strings.TrimSpace(parsed.String()+" "+selection), "bbox", box)
@@ -126,6 +131,9 @@ func loadMapRows(v *web.Visit, m *geo.Map) (rows []mapDeviceRow) {
 			ID: d.ID, Name: d.Name, Address: web.DeviceURL(d.ID, "location"),
 			Position: deviceview.FormatPosition(d.Position.Lat, d.Position.Lng),
 			State:    web.DeviceLooks[d.State], Alarm: marks[i],
+		}
+		if !d.ReplacedAt.IsZero() {
+			row.State = web.ReplacedLook
 		}
 		if device := details[d.ID]; device != nil {
 			row.StreetAddress = device.StreetAddress()

@@ -3,7 +3,6 @@ package devices
 import (
 	"encoding/json"
 	"net/http"
-	"time"
 
 	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
@@ -70,27 +69,24 @@ func newReplaceForm(v *web.Visit) *web.ChangeForm {
 		web.Input{Name: "oldReading", Label: "Final reading of the old meter",
 			Hint: "The total on its dial, in the unit of its stored readings. Without both readings, the consumption around the exchange is incomplete."},
 		web.Input{Name: "newReading", Label: "First reading of the new meter"},
-		web.Input{Name: "series", Label: "Series of the readings", Hint: "Needed only if the old meter has several, for example Water.total."})
+		web.Input{Name: "series", Label: "Series of the readings", Type: "series", Hint: "Needed only if the old meter has several, for example Water.total."})
 }
 
 func replaceDevice(v *web.Visit) (web.APIChange, error) {
-	body := map[string]any{"device": v.FormText("device")}
+	body := replacement.Request{
+		Device: v.FormText("device"), Series: v.FormText("series"),
+		OldReading: json.Number(v.FormText("oldReading")), NewReading: json.Number(v.FormText("newReading")),
+	}
 	if text := v.FormText("at"); text != "" {
 		at, err := platform.ParseTimeIn(text, web.ZoneOf(v.Clock))
 		if err != nil {
-			return web.APIChange{}, web.InvalidInput("%.40q is not a valid time. Enter a time such as 2026-10-14T10:30.", text)
+			return web.APIChange{}, web.InvalidField("at", "%.40q is not a valid time. Enter a time such as 2026-10-14T10:30.", text)
 		}
-		body["at"] = at.In(web.ZoneOf(v.Clock)).Format(time.RFC3339)
+		body.At = at.In(web.ZoneOf(v.Clock))
 	}
-	dials := replacement.Request{OldReading: json.Number(v.FormText("oldReading")), NewReading: json.Number(v.FormText("newReading"))}
-	err := dials.NormalizeReadings()
+	err := body.NormalizeReadings()
 	if err != nil {
 		return web.APIChange{}, web.InvalidInput("%v.", err)
-	}
-	for field, value := range map[string]any{"oldReading": dials.OldReading, "newReading": dials.NewReading, "series": v.FormText("series")} {
-		if v.FormText(field) != "" {
-			body[field] = value
-		}
 	}
 	return web.APIChange{
 		Method: http.MethodPut, Path: platform.DeviceAddress(v.PathValue("id"), replacement.Resource), Body: body,

@@ -82,6 +82,11 @@ func showMatches(v *web.Visit, typed string) (web.View, error) {
 	if err != nil {
 		return toList, err
 	}
+	p.Pages = findPages(v, typed)
+	if found.Count.Total == 0 && len(p.Pages) > 0 {
+		p.Sentence = words.Count(int64(len(p.Pages)), "page") + " found for “" + typed + "”"
+		return web.View{Template: "search-matches", Title: p.Sentence, Section: "devices", Data: p}, nil
+	}
 	total, listed := found.Count.Total, countInDeviceList(typed, found.Devices)
 	opensList := false
 	if found.None() && listed == int64(len(found.Devices)) {

@@ -12,11 +12,11 @@ import (
 	"dormouse/node/ui/web"
 )
 
-// maxPageHits limits the total number of pages, campaigns and device types that the search field
-// suggests.
-const maxPageHits = 4
+// maxPageHits limits the total number of pages, groups, campaigns and device types that the search
+// field suggests.
+const maxPageHits = 8
 
-// findPages returns the pages, recent campaigns and device types that match the search. Each search
+// findPages returns the pages, groups, recent campaigns and device types that match the search. Each search
 // word must be the beginning of a word in their name or keywords.
 func findPages(v *web.Visit, typed string) (hits []web.Link) {
 	wanted := strings.Fields(strings.ToLower(typed))
@@ -33,6 +33,10 @@ func findPages(v *web.Visit, typed string) (hits []web.Link) {
 		if v.Offers(p) {
 			offer(p.Name, web.Root+p.Address, p.Keywords)
 		}
+	}
+	tree, _ := web.LoadGroups(v, "") // if the groups cannot be read, the search leaves them out
+	for _, g := range tree {
+		offer(g.Path+", group", web.GroupURL(g.ID), g.Name)
 	}
 	for _, c := range campaignview.LoadNewest(v) {
 		offer(c.Name+", campaign "+strconv.FormatInt(c.ID, 10), campaignview.Address(c.ID), "")

@@ -12,6 +12,7 @@ import (
 	"dormouse/node/core/table"
 	"dormouse/node/service/traffic"
 	"dormouse/node/ui/parts/deviceview"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -37,7 +38,7 @@ type deviceTrafficPage struct {
 }
 
 func showDeviceTraffic(v *web.Visit, top *deviceview.Header) (web.View, error) {
-	var rhythm struct{ Connection platform.Connection }
+	rhythm := platform.Rhythm{Connection: new(platform.Connection)}
 	err := v.Get(platform.DeviceAddress(top.Device.ID, "rhythm"), nil, &rhythm)
 	p := deviceTrafficPage{Top: top}
 	if t := rhythm.Connection.Traffic; t != nil {
@@ -72,7 +73,7 @@ func trafficQuery(v *web.Visit) url.Values {
 func showRanking(v *web.Visit) (web.View, error) {
 	query := trafficQuery(v)
 	p := &rankingPage{
-		Filter: query.Get("q"), File: web.Root + "traffic.csv?" + query.Encode(),
+		Filter: fleetview.NameGroups(v, query.Get("q")), File: web.Root + "traffic.csv?" + query.Encode(),
 		Months: web.NewChoices(query["month"], "this", "This month", "last", "Last month"),
 	}
 	by := traffic.Counters[max(slices.Index(traffic.CounterNames(), v.URL.Query().Get("by")), 0)]
@@ -88,7 +89,7 @@ func showRanking(v *web.Visit) (web.View, error) {
 	var ranking traffic.Ranking
 	err := v.Get(platform.TrafficPath, query, &ranking)
 	if err == nil {
-		p.fill(&ranking, columns)
+		p.fill(v, &ranking, columns)
 	} else if refusal := web.AsError(err); refusal.Status != http.StatusForbidden && refusal.Status != http.StatusUnauthorized {
 		p.Problem = refusal.Message
 		err = nil
@@ -96,13 +97,18 @@ func showRanking(v *web.Visit) (web.View, error) {
 	return web.View{Template: "traffic", Title: "Traffic", Section: "devices", Data: p}, err
 }
 
-func (p *rankingPage) fill(ranking *traffic.Ranking, columns []traffic.Counter) {
+func (p *rankingPage) fill(v *web.Visit, ranking *traffic.Ranking, columns []traffic.Counter) {
 	p.Sentence = "The highest counts among " + words.Count(ranking.Count, "device") + " in the month " + ranking.Month + " (UTC)."
 	for _, c := range columns {
 		p.Heads = append(p.Heads, c.Title)
 	}
+	var listed []string
 	for _, d := range ranking.Devices {
-		row := trafficRow{Title: d.Name, Address: web.Root + "devices/" + d.ID + "/traffic"}
+		listed = append(listed, d.ID)
+	}
+	devices, _ := deviceview.LoadDevices(v, listed) // a device that cannot be read is not marked as replaced
+	for _, d := range ranking.Devices {
+		row := trafficRow{Title: devices[d.ID].Label(d.Name), Address: web.Root + "devices/" + d.ID + "/traffic"}
 		for _, c := range columns {
 			row.Cells = append(row.Cells, formatCounter(c, &d.Traffic))
 		}

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 
+	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/groups"
 	"dormouse/node/ui/web"
@@ -57,10 +58,10 @@ func curlCommands(v *web.Visit, requests []groupedit.Request) string {
 	return strings.Join(lines, "\n")
 }
 
-// creation returns the request that creates the group with a path, after which the browser opens the group's page.
-func creation(path string) web.APIChange {
+// creation returns the request that creates a group, after which the browser opens the group's page.
+func creation(group api.NewDeviceGroup) web.APIChange {
 	return web.APIChange{
-		Method: http.MethodPost, Path: groups.TablePath, Body: map[string]any{"path": path},
+		Method: http.MethodPost, Path: groups.TablePath, Body: group,
 		OnAnswer: func(answer []byte) (string, error) {
 			var made groups.Location
 			err := json.Unmarshal(answer, &made)
@@ -69,14 +70,14 @@ func creation(path string) web.APIChange {
 	}
 }
 
-func addGroup(v *web.Visit) (web.APIChange, error) { return creation(v.FormText("path")), nil }
+func addGroup(v *web.Visit) (web.APIChange, error) {
+	return creation(api.NewDeviceGroup{Path: v.FormText("path")}), nil
+}
 
 // addSubgroup names the parent by its ID, because other clients can create two groups with the same path.
 func addSubgroup(v *web.Visit) (web.APIChange, error) {
 	parent, err := groupID(v)
-	c := creation(v.FormText("name"))
-	c.Body.(map[string]any)["parent"] = parent
-	return c, err
+	return creation(api.NewDeviceGroup{Path: v.FormText("name"), Parent: parent}), err
 }
 
 func renameGroup(v *web.Visit, all groupedit.Tree, group groups.Location) ([]groupedit.Request, error) {
@@ -110,7 +111,7 @@ func showMoveForm(v *web.Visit) (web.View, error) {
 	}
 	p := movePage{
 		Group: web.Link{Name: group.Path, Address: web.GroupURL(group.ID)},
-		Form:  web.NewChangeForm(v, "move", "Move group", "main", parent),
+		Form:  web.NewEditForm(v, "move", "Move group", "main", parent),
 	}
 	return web.View{Template: "group-move", Title: "Move " + group.Name, Section: "groups", Data: p}, nil
 }

@@ -93,7 +93,11 @@ func describeGroup(g *groups.TableRow) string {
 func groupForms(v *web.Visit, name string) []foldedForm {
 	fold := func(do, title string, in web.Input) foldedForm {
 		in.Required = true
-		return foldedForm{title, v.PostForm.Get("do") == do, web.NewChangeForm(v, do, title, "main", in)}
+		newForm := web.NewChangeForm
+		if in.Value != "" { // the field shows what is stored
+			newForm = web.NewEditForm
+		}
+		return foldedForm{title, v.PostForm.Get("do") == do, newForm(v, do, title, "main", in)}
 	}
 	const devicesHint = "One endpoint name or ID on each line. The devices stay in their other groups."
 	return []foldedForm{
@@ -101,7 +105,7 @@ func groupForms(v *web.Visit, name string) []foldedForm {
 			web.Input{Name: "devices", Label: "Devices to assign", Type: "textarea", Hint: devicesHint}),
 		fold("unassign", "Unassign devices",
 			web.Input{Name: "devices", Label: "Devices to unassign", Type: "textarea", Hint: devicesHint}),
-		fold("add", "Add a subgroup", web.Input{Name: "name", Label: "Name of the subgroup"}),
+		fold("add", "Add a subgroup", web.Input{Name: "name", Label: "Name of the subgroup", Field: "path"}),
 		fold("rename", "Rename", web.Input{
 			Name: "name", Label: "New name", Value: name,
 			Hint: "Alarm rules, saved views and other stored filters follow the new name.",

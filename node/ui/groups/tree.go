@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/internal/domain/search"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/groups"
 	"dormouse/node/ui/parts/fleetview"
@@ -50,8 +51,26 @@ func loadTable(v *web.Visit, parent string) (table groups.Table, err error) {
 	query.Set("pageSize", strconv.Itoa(maxRows))
 	begun := time.Now()
 	err = v.Get(groups.TablePath, query, &table)
+	splitReplaced(v, &table)
 	v.SetRefreshPause(pausePerLoad * time.Since(begun)) // each refresh scans all devices
 	return table, err
+}
+
+// splitReplaced counts the replaced devices of each row apart from the suspended ones.
+func splitReplaced(v *web.Visit, table *groups.Table) {
+	var replaced api.Census
+	split := func(row *groups.TableRow) {
+		if replaced.By == nil {
+			replaced = fleetview.CountReplaced(v, search.Search{}, row.States)
+		}
+		row.States = fleetview.SplitReplaced(row.States, replaced.By[search.GroupIDKey][row.ID])
+	}
+	if table.Parent != nil {
+		split(table.Parent)
+	}
+	for i := range table.Groups {
+		split(&table.Groups[i])
+	}
 }
 
 // newTree builds the rows of a table, and the notes and links around them.
@@ -95,7 +114,7 @@ func newRow(g *groups.TableRow, canReadAlarms bool) groupRow {
 	for _, state := range web.DeviceOrder {
 		if n := g.States[state]; n > 0 {
 			row.States = append(row.States, web.StateCount{
-				Look: web.DeviceLooks[state], Count: words.Number(n), Address: web.DevicesURL(inGroup + " state:" + state),
+				Look: web.DeviceLooks[state], Count: words.Number(n), Address: web.DevicesURL(inGroup + " " + fleetview.StateFilter(g.States, state)),
 			})
 		}
 	}
@@ -132,6 +151,7 @@ func showGroups(v *web.Visit) (web.View, error) {
 	if v.IsLimited() && v.CanInScope(access.DataRead) {
 		p.Tree.Heading = "Your groups"
 		p.Problems = loadProblems(v)
+		splitReplaced(v, &table)
 		v.SetRefreshPause(pausePerLoad * time.Since(begun))
 	}
 	if canChangeGroups(v) {

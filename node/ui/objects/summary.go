@@ -122,15 +122,13 @@ func (s *deviceSummary) addReadings(v *web.Visit, d *deviceview.Device) error {
 
 // addMeasurements adds the latest value of the device's first series.
 func (s *deviceSummary) addMeasurements(v *web.Visit, device string, sources *deviceview.SeriesSources, hasBattery bool) error {
-	var known struct {
-		Series []string `json:"c8y_SupportedSeries"`
-	}
-	if err := v.Get(platform.ObjectsPath+"/"+device+"/supportedSeries", nil, &known); err != nil || len(known.Series) == 0 {
+	var known platform.Page[string]
+	if err := v.Get(platform.ObjectsPath+"/"+device+"/supportedSeries", nil, &known); err != nil || len(known.Items) == 0 {
 		return err
 	}
 	latest := latestValues{}
 	oldest, err := latest.load(v, device, "", time.Unix(0, 0), recentMeasurements)
-	series := slices.DeleteFunc(known.Series, func(name string) bool { return hasBattery && sources.SourceOf(name).Path == batteryPath })
+	series := slices.DeleteFunc(known.Items, func(name string) bool { return hasBattery && sources.SourceOf(name).Path == batteryPath })
 	sources.Sort(series)
 	for _, name := range series[:min(len(series), 2*maxSummaryReadings)] { // some series may have ended long ago
 		if err != nil || len(s.Readings) == maxSummaryReadings {

@@ -2,7 +2,6 @@ package operations
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"net/http"
@@ -191,7 +190,7 @@ func showBulk(v *web.Visit) (web.View, error) {
 		// The idempotency key "once" makes repeated clicks retry the same failures only once.
 		inputs := []web.Input{web.HiddenInput("once", fmt.Sprint("retry-", b.ID, "-", b.Progress.Failed))}
 		if p.Expiry != "" {
-			inputs = append(inputs, web.Input{Name: "expires", Label: "New expiry", Hint: "A duration such as 8h, or a time."})
+			inputs = append(inputs, web.Input{Name: "expires", Label: "New expiry", Field: platform.ExpiresAtFragment, Hint: "A duration such as 8h, or a time."})
 		}
 		p.Retry = web.NewChangeForm(v, "retry", "Try the failed ones again", "", inputs...)
 	}
@@ -234,23 +233,19 @@ func cancelBulk(v *web.Visit) (web.APIChange, error) {
 	return web.APIChange{Method: http.MethodDelete, Path: bulkPath(v), Next: v.URL.EscapedPath()}, nil
 }
 
-func retryBulk(v *web.Visit) (web.APIChange, error) {
-	c := web.APIChange{
-		Method:   http.MethodPost,
-		Path:     platform.BulkOperationsPath,
-		Body:     map[string]any{"failedParentId": v.PathValue("bulk")},
-		OnAnswer: createdBulkAddress,
+func retryBulk(v *web.Visit) (c web.APIChange, err error) {
+	var earlier platform.BulkOperation
+	err = v.Get(bulkPath(v), nil, &earlier)
+	if err != nil {
+		return c, err
 	}
+	retry := &platform.BulkRequestJSON{FailedParent: earlier.ID}
+	c = web.APIChange{Method: http.MethodPost, Path: platform.BulkOperationsPath, Body: retry, OnAnswer: createdBulkAddress}
 	expiresAt, err := operationview.TypedExpiry(v, v.Clock.Now)
 	if err != nil || expiresAt.IsZero() {
 		return c, err
 	}
-	var earlier platform.BulkOperation
-	err = v.Get(platform.BulkOperationsPath+"/"+url.PathEscape(v.PathValue("bulk")), nil, &earlier)
-	if err != nil {
-		return c, err
-	}
 	fields, err := platform.ParseFragments(earlier.Prototype)
-	c.Body.(map[string]any)["operationPrototype"] = json.RawMessage(fields.WithExpiry(expiresAt).Append(nil))
+	retry.Prototype = fields.WithExpiry(expiresAt).Append(nil)
 	return c, err
 }

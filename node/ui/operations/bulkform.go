@@ -90,15 +90,17 @@ func showBulkForm(v *web.Visit) (web.View, error) {
 
 func bulkInputs(v *web.Visit, mainInput web.Input, count int64) []web.Input {
 	list := []web.Input{
-		mainInput, web.IdempotencyInput(),
+		mainInput,
 		{
 			Name:  "ramp",
+			Field: "creationRamp",
 			Label: "Seconds between two devices",
 			Type:  "number",
 			Hint:  "A delay between devices reduces network load. If empty, up to 1000 devices start per second.",
 		},
 		{
 			Name:  "start",
+			Field: "startDate",
 			Label: "Start",
 			Type:  "datetime-local",
 			Hint:  "In the time zone " + v.Clock.Zone.String() + ". Leave empty to start now.",
@@ -108,6 +110,7 @@ func bulkInputs(v *web.Visit, mainInput web.Input, count int64) []web.Input {
 	if mainInput.Name == "text" { // an update cannot expire
 		list = slices.Insert(list, len(list)-1, web.Input{
 			Name:  "expires",
+			Field: platform.ExpiresAtFragment,
 			Label: "Expiry",
 			Hint: "A duration from the start, such as 8h, or a time such as 2027-03-01T06:00. Nothing is sent after that. " +
 				"Leave empty to wait for every device.",
@@ -124,48 +127,43 @@ func bulkInputs(v *web.Visit, mainInput web.Input, count int64) []web.Input {
 // startBulk builds the request that creates a bulk operation from the form.
 func startBulk(v *web.Visit) (c web.APIChange, err error) {
 	prototype := bulkPrototype(v)
-	c = web.APIChange{
-		Method:   http.MethodPost,
-		Path:     platform.BulkOperationsPath,
-		Body:     map[string]any{"operationPrototype": prototype},
-		OnAnswer: createdBulkAddress,
-	}
+	bulk := new(platform.BulkRequestJSON)
+	c = web.APIChange{Method: http.MethodPost, Path: platform.BulkOperationsPath, Body: bulk, OnAnswer: createdBulkAddress}
 	if ticked := v.URL.Query()["device"]; len(ticked) > 0 {
-		c.Body.(map[string]any)["deviceIds"] = ticked
+		bulk.DeviceIDs = ticked
 	} else {
-		c.Body.(map[string]any)["filter"], err = deviceview.ParseFilter(v)
+		bulk.Filter, err = deviceview.ParseFilter(v)
 		if err != nil {
 			return c, err
 		}
 	}
 	if note := v.FormText("note"); note != "" {
-		c.Body.(map[string]any)["note"] = note
+		bulk.Note = &note
 	}
 	if typed := v.FormText("ramp"); typed != "" {
 		seconds, err := strconv.ParseFloat(typed, 64)
 		if inRange := seconds >= 0 && seconds <= platform.MaxCreationRamp; err != nil || !inRange {
-			return c, web.InvalidInput(
+			return c, web.InvalidField("ramp",
 				"“%s” is not valid: the delay must be a number of seconds from 0 to %d. "+
 					"For half a second, enter 0.5.", typed, platform.MaxCreationRamp)
 		}
-		c.Body.(map[string]any)["creationRamp"] = seconds
+		bulk.Ramp = &seconds
 	}
 	start := v.Clock.Now
 	if typed := v.FormText("start"); typed != "" {
 		start, err = time.ParseInLocation("2006-01-02T15:04", typed, v.Clock.Zone)
 		if err != nil || start.Before(v.Clock.Now.Add(-5*time.Minute)) {
-			return c, web.InvalidInput(
+			return c, web.InvalidField("start",
 				"The start time “%s” is not a valid time in the future. Leave it empty to start now.", typed)
 		}
-		c.Body.(map[string]any)["startDate"] = start.Format(time.RFC3339)
+		bulk.Start = start
 	}
 	expiresAt, err := operationview.TypedExpiry(v, start)
 	if err != nil {
 		return c, err
 	}
-	if !expiresAt.IsZero() {
-		prototype[platform.ExpiresAtFragment] = expiresAt.Format(time.RFC3339)
-	}
+	prototype.ExpiresAt = expiresAt.Truncate(time.Second)
+	bulk.Prototype = platform.Encode(prototype)
 	if warning := web.HazardWarning(v, view.UnknownHazard); warning != "" && !web.WantsCommand(v) {
 		shown, err := web.ParseNumber(v, "count", "count")
 		typed, _ := web.ParseNumber(v, "confirm", "")
@@ -180,18 +178,18 @@ func startBulk(v *web.Visit) (c web.APIChange, err error) {
 
 // bulkPrototype returns the operation that each device gets: the chosen firmware update, or the
 // typed commands.
-func bulkPrototype(v *web.Visit) map[string]any {
-	if v.PostForm.Has("package") {
-		chosen, _ := url.ParseQuery(v.FormText("package")) // the API rejects a malformed value
-		return map[string]any{
-			"c8y_Firmware": map[string]string{
-				"name": chosen.Get("name"), "version": chosen.Get("version"), "url": chosen.Get("url"),
-			},
-		}
+func bulkPrototype(v *web.Visit) platform.NewOperationJSON {
+	if !v.PostForm.Has("package") {
+		return platform.NewOperationJSON{Command: typedCommand(v)}
 	}
-	return map[string]any{
-		"c8y_Command": map[string]string{"text": strings.Join(web.CommandLines(v.FormText("text")), "\n")},
-	}
+	chosen, _ := url.ParseQuery(v.FormText("package")) // the API rejects a malformed value
+	update := platform.FirmwareUpdate{Name: chosen.Get("name"), Version: chosen.Get("version"), URL: chosen.Get("url")}
+	return platform.NewOperationJSON{Firmware: &update}
+}
+
+// typedCommand returns the commands in the form's field "text".
+func typedCommand(v *web.Visit) platform.Command {
+	return platform.Command{Text: strings.Join(web.CommandLines(v.FormText("text")), "\n")}
 }
 
 // createdBulkAddress returns the URL of the page for the bulk operation that the API's response describes.

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strings"
 
 	"dormouse/actors/connector"
 	"dormouse/codec/platform"
@@ -36,7 +35,7 @@ type connectorRow struct {
 }
 
 func connectorID(v *web.Visit) (string, error) {
-	var device struct{ ID string }
+	var device platform.Source
 	err := v.Get(api.ConnectorPath, nil, &device)
 	return device.ID, err
 }
@@ -66,7 +65,7 @@ func showConnector(v *web.Visit) (_ web.View, err error) {
 		}
 	}
 	if v.Can(access.OperationCreate | access.DeviceAdmin) {
-		p.Run = web.NewChangeForm(v, "run", "Run", "main", web.IdempotencyInput(), web.Input{
+		p.Run = web.NewChangeForm(v, "run", "Run", "main", web.Input{
 			Name: "text", Label: "Commands, one per line", Type: "textarea", Required: true,
 		})
 	}
@@ -102,16 +101,13 @@ func runConnectorCommand(v *web.Visit) (web.APIChange, error) {
 		Method: http.MethodPost,
 		Path:   platform.OperationsPath,
 		Next:   v.URL.Path,
-		Body: map[string]any{
-			"deviceId":    id,
-			"c8y_Command": map[string]string{"text": strings.Join(web.CommandLines(v.FormText("text")), "\n")},
-		},
+		Body:   platform.NewOperationJSON{DeviceID: id, Command: typedCommand(v)},
 	}, err
 }
 
 func cancelConnectorOperation(v *web.Visit) (web.APIChange, error) {
 	path := platform.OperationsPath + "/" + url.PathEscape(v.FormText("operation"))
 	return web.APIChange{
-		Method: http.MethodPut, Path: path, Body: map[string]any{"status": "FAILED"}, Next: v.URL.Path,
+		Method: http.MethodPut, Path: path, Body: platform.OperationChangeJSON{Status: platform.Failed}, Next: v.URL.Path,
 	}, nil
 }

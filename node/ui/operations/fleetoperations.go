@@ -127,7 +127,7 @@ func showFleetOperations(v *web.Visit) (web.View, error) {
 	}
 	p.StarvedAfter = human.Duration(time.Duration(p.Sweep.StarvedAfter) * time.Second)
 	p.SweepRequest = web.CurlCommand(v, http.MethodPut, api.SweepPath,
-		map[string]any{"enabled": !p.Sweep.Enabled})
+		api.Sweep{Enabled: !p.Sweep.Enabled, StarvedAfter: p.Sweep.StarvedAfter})
 	switch live := web.StreamOf(v.Request) != nil; {
 	case show == "":
 		err = p.listNewest(v, url.Values{})
@@ -277,9 +277,13 @@ func (p *fleetOperationsPage) followShownRows(v *web.Visit) {
 }
 
 func setSweep(v *web.Visit) (string, error) {
-	return "", v.Do(http.MethodPut, api.SweepPath, map[string]bool{
-		"enabled": v.PostFormValue("enabled") == "true",
-	}, nil)
+	var sweep api.Sweep // the API accepts only the node's own time limit
+	err := v.Get(api.SweepPath, nil, &sweep)
+	if err != nil {
+		return "", err
+	}
+	sweep.Enabled = v.PostFormValue("enabled") == "true"
+	return "", v.Do(http.MethodPut, api.SweepPath, sweep, nil)
 }
 
 // waitReasonToCancel returns the group of operations that the URL names. The default is that of
@@ -308,7 +312,7 @@ func confirmCancelAll(v *web.Visit) (web.View, error) {
 		Obstacle: strings.Join(fleetview.DescribeGaps(o.Gaps), " "),
 		Back:     web.Link{Name: "Operations", Address: fleetview.OperationsAddress(reason.States)},
 		Command: web.CurlCommand(v, http.MethodPost, api.CancelOperationsPath,
-			map[string]any{"q": "state:" + reason.States}),
+			api.CancelRequest{Q: "state:" + reason.States}),
 	})
 }
 
@@ -320,7 +324,11 @@ func cancelAllOperations(v *web.Visit) (string, error) {
 		return "", err
 	}
 	var done api.Cancelled
-	wanted := map[string]string{"q": "state:" + reason.States, "before": v.PostFormValue("before")}
+	wanted := api.CancelRequest{Q: "state:" + reason.States}
+	wanted.Before, err = time.Parse(time.RFC3339Nano, v.PostFormValue("before"))
+	if err != nil {
+		return "", web.InvalidInput("The form is incomplete. Reload the page, and try again.")
+	}
 	err = v.Do(http.MethodPost, api.CancelOperationsPath, wanted, &done)
 	if err == nil && done.More {
 		err = &web.Error{

@@ -63,7 +63,7 @@ func suspensionRequest(on bool) func(device, _ string) web.APIChange {
 		return web.APIChange{
 			Method: http.MethodPut,
 			Path:   platform.DeviceAddress(device, "suspension"),
-			Body:   map[string]any{"suspended": on},
+			Body:   platform.Suspension{Suspended: on},
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dormouse/internal/domain/search"
+	"dormouse/node/api"
 	"dormouse/node/service/groups"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
@@ -25,7 +26,7 @@ func leaveGroupRequest(device, group string) web.APIChange {
 // groupInputs returns the field in which a change of the given kind asks for a group, if it needs one.
 func groupInputs(v *web.Visit, kind string) []web.Input {
 	in := web.Input{
-		Name: "group", Label: "Name of the group", Required: true,
+		Name: "group", Label: "Name of the group", Type: "group", Field: "path", Required: true,
 		Hint: "If several groups have the name, enter a path such as North/Harbour. ",
 	}
 	switch kind {
@@ -84,7 +85,7 @@ func findGroupOfForm(v *web.Visit, kind string) (id, confirmation string, err er
 	name := v.FormText("group")
 	adds := kind == "group"
 	if name == "" || adds && strings.Contains(name, "*") {
-		return "", "", web.InvalidInput("Enter a group name. The name must not contain an asterisk (*).")
+		return "", "", web.InvalidField("group", "Enter a group name. The name must not contain an asterisk (*).")
 	}
 	tree, err := groupedit.Load(v.Context(), v.API())
 	if err == nil {
@@ -107,12 +108,12 @@ func findGroupOfForm(v *web.Visit, kind string) (id, confirmation string, err er
 // createGroup creates the group with the given path and returns its ID. If the user has asked for the command
 // instead, it returns a placeholder.
 func createGroup(v *web.Visit, path string) (id string, err error) {
-	create := web.APIChange{Method: http.MethodPost, Path: groups.TablePath, Body: map[string]any{"path": path}}
+	create := web.APIChange{Method: http.MethodPost, Path: groups.TablePath, Body: api.NewDeviceGroup{Path: path}}
 	if web.WantsCommand(v) {
 		v.Command = create.Curl(v) + "\n"
 		return "ID_OF_THE_NEW_GROUP", nil
 	}
-	var made struct{ ID string }
+	var made groups.Location
 	err = v.Do(create.Method, create.Path, create.Body, &made)
 	return made.ID, err
 }

@@ -60,13 +60,13 @@ func newOverviewPage(o *api.Overview, c words.Clock) *overviewPage {
 			p.Problems = append(p.Problems, row)
 		}
 	}
-	stateOrder := []string{"asleep", "awake", "alwaysOn", "late", "lost", "neverSeen", "suspended", "signedOff"}
+	stateOrder := []string{"asleep", "awake", "alwaysOn", "late", "lost", "neverSeen", "suspended", "signedOff", "replaced"}
 	for _, name := range stateOrder {
 		if n := o.States[name]; n > 0 {
 			p.States = append(p.States, fleetview.CountRow{
 				State:   web.DeviceLooks[name],
 				Count:   fleetview.DescribeCount(n, hasGaps),
-				Address: web.DevicesURL("state:" + name),
+				Address: web.DevicesURL(fleetview.StateFilter(o.States, name)),
 				Note:    stateNote(o, name),
 			})
 		}

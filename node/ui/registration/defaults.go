@@ -83,14 +83,14 @@ func showDefault(v *web.Visit) (web.View, error) {
 		p.countDevices(v)
 	}
 	if v.Can(access.TenantAdmin) {
-		p.Form = web.NewChangeForm(v, "save", "Save", "main", p.input())
+		p.Form = web.NewEditForm(v, "save", "Save", "main", p.input())
 	}
 	return web.View{Template: "device-default", Title: p.Label, Section: "settings", Data: p}, nil
 }
 
 func (p *defaultPage) input() web.Input {
 	in := web.Input{
-		Name: "value", Label: "Default of this tenant", Value: p.Value, Type: "number",
+		Name: "value", Label: "Default of this tenant", Value: p.Value, Type: "number", Field: p.Name,
 		Hint: "In " + p.Unit + ". Leave empty to use the server's default.",
 	}
 	if p.Choices != nil {
@@ -143,7 +143,7 @@ func saveDefault(v *web.Visit) (web.APIChange, error) {
 		value = typed
 	}
 	return web.APIChange{
-		Method: http.MethodPut, Path: api.DefaultsPath, Body: map[string]any{v.PathValue("setting"): value},
+		Method: http.MethodPut, Path: api.DefaultsPath, Body: platform.Members{v.PathValue("setting"): platform.Encode(value)},
 		Next: web.Root + "settings?saved",
 	}, nil
 }

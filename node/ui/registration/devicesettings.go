@@ -42,8 +42,7 @@ type settingGroup struct {
 type settingRow struct {
 	formField
 	Shown, From string
-	Own         bool   // the value is set on this device
-	Was         string // the value when the form was rendered
+	Own         bool // the value is set on this device
 	Default     string
 	Fixed       bool
 	Saved       bool
@@ -194,16 +193,20 @@ func showDeviceSettings(v *web.Visit, top *deviceview.Header) (web.View, error) 
 	return web.View{Template: "device-settings", Title: "Settings, " + top.Device.Name, Section: "devices", Data: p}, nil
 }
 
+// ownValue returns the value that the form shows for a setting, or "" if the device uses the default.
+func ownValue(f *provision.Field, own map[string]string) string {
+	if f.Name == "type" && own[f.Name] == f.Default { // every managed object has a type, so the default is not its own
+		return ""
+	}
+	return own[f.Name]
+}
+
 // newSettingRow builds the row of a setting from the device's own values and the default. It never
 // shows a key.
 func newSettingRow(f *provision.Field, own map[string]string, usual settingDefault) settingRow {
-	value := own[f.Name]
-	// every managed object has a type, so the default is not the device's own
-	if f.Name == "type" && value == f.Default {
-		value = ""
-	}
+	value := ownValue(f, own)
 	f.Default = usual.Value
-	row := settingRow{formField: newFormField(f, value), Was: value, Own: value != "", Fixed: f.Name == "endpointId"}
+	row := settingRow{formField: newFormField(f, value), Own: value != "", Fixed: f.Name == "endpointId"}
 	row.Default = cmp.Or(usual.Value, unsetMeanings[f.Name], "none")
 	if f.Need == provision.NeedAlways && row.Choices != nil {
 		row.Choices = row.Choices[1:] // a required field has no option for the default

@@ -7,20 +7,34 @@ import (
 	"testing"
 )
 
+// parseEdit splits a query into a posted form and the stored settings, whose names begin with "was.".
+func parseEdit(query string) (form url.Values, own map[string]string) {
+	form, _ = url.ParseQuery(query)
+	own = map[string]string{}
+	for field := range form {
+		name, isStored := strings.CutPrefix(field, "was.")
+		if isStored {
+			own[name] = form.Get(field)
+		}
+	}
+	return form, own
+}
+
 func TestChangedSettings(t *testing.T) {
 	const keyed = "was.securityMode=PSK&was.lwm2mPskId=a&lwm2mPskId=a&"
 	for form, want := range map[string]map[string]string{
 		"name=a&was.name=a&type=+b+":                   {"type": "b"},
 		"was.logLevel=NONE&logLevel=":                  {"logLevel": ""},
+		"was.securityMode=PSK&was.lwm2mPskId=a&name=b": {"name": "b"},
 		"was.logLevel=NONE&unknown=1":                  {},
 		keyed + "securityMode=PSK&lwm2mPskKey=":        {},
 		keyed + "securityMode=PSK&lwm2mPskKey=0a+0b0c": {"lwm2mPskKey": "0a0b0c"},
 		keyed + "securityMode=NO_SEC":                  {"securityMode": "NO_SEC", "lwm2mPskId": "", "lwm2mPskKey": ""},
 		"was.bootstrapPskId=b&bootstrapPskId=":         {"bootstrapPskId": "", "bootstrapPskKey": ""},
 	} {
-		values, err := url.ParseQuery(form)
-		if got := changedSettings(values, settingFields(true)); err != nil || !maps.Equal(got, want) {
-			t.Errorf("%s: got %v, want %v (%v)", form, got, want, err)
+		values, own := parseEdit(form)
+		if got := changedSettings(values, own, settingFields(true)); !maps.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", form, got, want)
 		}
 	}
 }
@@ -40,9 +54,9 @@ func TestPairSilenceSettings(t *testing.T) {
 		own + "limit=30&switch=true":  "switch=true&limit=",
 		own + "limit=30&switch=":      "switch=&limit=",
 	} {
-		posted, _ := url.ParseQuery(names.Replace(form))
-		changed, got := changedSettings(posted, settingFields(false)), url.Values{}
-		err := pairSilenceSettings(posted, changed)
+		posted, stored := parseEdit(names.Replace(form))
+		changed, got := changedSettings(posted, stored, settingFields(false)), url.Values{}
+		err := pairSilenceSettings(stored, changed)
 		for name, value := range changed {
 			got.Set(name, value)
 		}

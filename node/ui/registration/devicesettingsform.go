@@ -16,33 +16,36 @@ import (
 	"dormouse/node/ui/web"
 )
 
-// changedSettings returns the fields that the user changed in the form, so that saving does not
-// undo somebody else's change. An empty value resets a setting to its default.
-func changedSettings(form url.Values, fields []provision.Field) map[string]string {
+// changedSettings returns the posted fields that differ from the device's own settings. An empty value resets a
+// setting to its default.
+func changedSettings(form url.Values, own map[string]string, fields []provision.Field) map[string]string {
 	changed := map[string]string{}
 	for _, f := range fields {
 		value := strings.TrimSpace(form.Get(f.Name))
 		if f.Kind == provision.KindKey && f.Name != web.PrivateKeyField {
 			value = strings.Join(strings.Fields(value), "") // users type keys with spaces
 		}
-		if form.Has(f.Name) && value != strings.TrimSpace(form.Get("was."+f.Name)) {
+		if form.Has(f.Name) && web.NormalizeText(value) != web.NormalizeText(ownValue(&f, own)) {
 			changed[f.Name] = value
 		}
 	}
+	wanted := map[string]string{}
+	maps.Copy(wanted, own)
+	maps.Copy(wanted, changed)
 	// The form never shows a key, so the user cannot clear it. Remove the key automatically when a
 	// connection no longer uses one.
 	for connection, mode := range map[string]string{"lwm2m": "securityMode", "bootstrap": "bootstrapSecurityMode"} {
 		identity := connection + "PskId"
-		oldMode := cmp.Or(form.Get("was."+mode), form.Get("was.securityMode"))
-		newMode := cmp.Or(form.Get(mode), form.Get("securityMode"))
-		hadKey := form.Get("was."+identity) != ""
+		oldMode := cmp.Or(own[mode], own["securityMode"])
+		newMode := cmp.Or(wanted[mode], wanted["securityMode"])
+		hadKey := own[identity] != ""
 		leavesPSK := newMode != oldMode && newMode != "PSK"
-		if hadKey && (form.Get(identity) == "" || leavesPSK) {
+		if hadKey && (wanted[identity] == "" || leavesPSK) {
 			changed[identity] = ""
 			changed[connection+"PskKey"] = ""
 		}
 	}
-	clearKeyPairSettings(form, fields, changed)
+	clearKeyPairSettings(own, wanted, fields, changed)
 	return changed
 }
 
@@ -51,10 +54,10 @@ func changedSettings(form url.Values, fields []provision.Field) map[string]strin
 // Otherwise it changes the managed object.
 func settingsChange(
 	d *deviceview.Device, registered bool, changed map[string]string,
-) (path string, body map[string]any, err error) {
-	body = map[string]any{}
+) (path string, body platform.Members, err error) {
+	body = platform.Members{}
 	for name, value := range changed {
-		body[name] = value
+		body[name] = platform.Encode(value)
 	}
 	if list := changed[web.ServersField]; json.Valid([]byte(list)) {
 		body[web.ServersField] = json.RawMessage(list)
@@ -105,12 +108,15 @@ func saveDeviceSettings(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	_, registered, err := ownSettings(v, d)
+	own, registered, err := ownSettings(v, d)
 	if err != nil {
 		return "", err
 	}
-	changed := changedSettings(v.PostForm, settingFields(registered))
-	if err := pairSilenceSettings(v.PostForm, changed); err != nil {
+	edited := maps.Clone(v.PostForm)
+	maps.DeleteFunc(edited, func(name string, _ []string) bool { return !web.IsEdited(v, name) })
+	changed := changedSettings(edited, own, settingFields(registered))
+	err = pairSilenceSettings(own, changed)
+	if err != nil {
 		return "", err
 	}
 	if len(changed) == 0 {
@@ -128,7 +134,6 @@ func saveDeviceSettings(v *web.Visit) (string, error) {
 // field is among the rejected fields, the reason becomes the row's error.
 func (r *settingRow) restoreInput(form url.Values, rejected []platform.FieldError) {
 	r.Value = form.Get(r.Name)
-	r.Was = form.Get("was." + r.Name)
 	for i := range r.Choices {
 		r.Choices[i].Chosen = r.Choices[i].Value == r.Value
 	}

@@ -1,8 +1,6 @@
 package registration
 
 import (
-	"net/url"
-
 	"dormouse/node/ui/web"
 )
 
@@ -19,11 +17,11 @@ const (
 // pairSilenceSettings adds to changed whatever else must change for the user's edit of the limit or the
 // switch to take effect. A new limit turns the switch off, and turning the switch on removes the limit.
 // It returns an error for a combination that cannot take effect.
-func pairSilenceSettings(form url.Values, changed map[string]string) error {
+func pairSilenceSettings(own, changed map[string]string) error {
 	limit, limitChanged := changed[silenceLimitField]
 	follows, switchChanged := changed[silenceSwitchField]
 	if !limitChanged {
-		limit = form.Get("was." + silenceLimitField)
+		limit = own[silenceLimitField]
 	}
 	hasLimit := limit != "" && limit != "0"
 	switch {

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"net/url"
 	"time"
 
 	"dormouse/internal/domain/provision"
@@ -37,11 +36,13 @@ func isForOtherModes(f *provision.Field, d *provision.Device) bool {
 // clearKeyPairSettings adds empty values to changed for the settings that the user cannot, or should
 // not have to, clear by hand. These are the fields of a security mode that the device no longer uses,
 // the server's public key if the device starts or stops using a key pair, and the private key if the
-// device's public key or security mode changes. Values that the user entered are kept.
-func clearKeyPairSettings(form url.Values, fields []provision.Field, changed map[string]string) {
-	former := func(name string) string { return form.Get("was." + name) }
+// device's public key or security mode changes. Values that the user entered are kept. The maps own and wanted
+// hold the device's settings before and after the edit.
+func clearKeyPairSettings(own, wanted map[string]string, fields []provision.Field, changed map[string]string) {
+	former := func(name string) string { return own[name] }
+	entered := func(name string) string { return wanted[name] }
 	was := modesOf(former)
-	now := modesOf(form.Get)
+	now := modesOf(entered)
 	clearUnlessTyped := func(name string) {
 		if _, typed := changed[name]; !typed {
 			changed[name] = ""
@@ -56,7 +57,7 @@ func clearKeyPairSettings(form url.Values, fields []provision.Field, changed map
 	if was.Mode.UsesKeyPair() != now.Mode.UsesKeyPair() && former("serverPublicKey") != "" {
 		clearUnlessTyped("serverPublicKey")
 	}
-	if key := pinnedKeyOf(former); key != "" && (was.Mode != now.Mode || key != pinnedKeyOf(form.Get)) {
+	if key := pinnedKeyOf(former); key != "" && (was.Mode != now.Mode || key != pinnedKeyOf(entered)) {
 		clearUnlessTyped(web.PrivateKeyField)
 	}
 }

@@ -3,6 +3,7 @@ package registration
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -15,6 +16,8 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/client"
 	"dormouse/node/service/credentials"
+	"dormouse/node/ui/parts/deviceview"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -25,54 +28,98 @@ const keyChangeTimeout = 10 * time.Minute
 // withoutBackup is the query parameter of a rotation that does not wait for a backup.
 const withoutBackup = "without-backup"
 
-// keysPage shows the keys of the devices that the query parameter q or endpoint selects.
+// keysPage shows the keys of the devices that the URL selects: those ticked in the device list (the parameter device),
+// one device (endpoint), or else all that match a filter (q).
 type keysPage struct {
-	credentials.RotationSelection
+	Names           []string // the endpoint names, unless a filter selects the devices
+	Filter          string   // with the names of its groups
 	Status          credentials.RotationStatus
 	CanChange, Done bool
+
+	query      url.Values
+	selections []credentials.RotationSelection
 }
 
 func loadKeys(v *web.Visit) (p keysPage, err error) {
-	p.Endpoint = v.URL.Query().Get("endpoint")
-	if p.Endpoint == "" {
-		p.Filter = strings.TrimSpace(v.URL.Query().Get("q"))
+	p = keysPage{CanChange: v.Can(access.CredentialsWrite), Done: v.JustSaved()}
+	params := v.URL.Query()
+	switch {
+	case params.Has("device"):
+		p.query = url.Values{"device": params["device"]}
+		err = p.addTicked(v, params["device"])
+		return p, err
+	case params.Get("endpoint") != "":
+		p.Names = []string{params.Get("endpoint")}
+		p.query = url.Values{"endpoint": p.Names}
+		p.selections = []credentials.RotationSelection{{Endpoint: p.Names[0]}}
+	default:
+		filter := strings.TrimSpace(params.Get("q"))
+		p.Filter = fleetview.NameGroups(v, filter)
+		p.query = url.Values{"q": {filter}}
+		p.selections = []credentials.RotationSelection{{Filter: cmp.Or(filter, platform.AllDevices)}}
 	}
-	p.CanChange = v.Can(access.CredentialsWrite)
-	p.Done = v.JustSaved()
 	p.Status, err = p.client(v).Status(v.Context())
 	return p, err
 }
 
-func (p keysPage) client(v *web.Visit) credentials.RotationClient {
-	s := p.RotationSelection
-	if s == (credentials.RotationSelection{}) {
-		s.Filter = platform.AllDevices
+// addTicked selects and counts those of the ticked devices that have a pre-shared key.
+func (p *keysPage) addTicked(v *web.Visit, ticked []string) error {
+	if len(ticked) > deviceview.MaxSelectedDevices {
+		return web.InvalidInput("You can select at most %d devices individually.", deviceview.MaxSelectedDevices)
 	}
-	return credentials.RotationClient{API: v.API(), Selections: []credentials.RotationSelection{s}}
+	devices, err := deviceview.LoadDevices(v, ticked)
+	if err != nil {
+		return err
+	}
+	if len(devices) == 0 {
+		return web.InvalidInput("The selected devices no longer exist.")
+	}
+	for _, id := range slices.Sorted(maps.Keys(devices)) {
+		p.Names = append(p.Names, devices[id].Endpoint)
+		one := []credentials.RotationSelection{{Endpoint: devices[id].Endpoint}}
+		status, err := credentials.RotationClient{API: v.API(), Selections: one}.Status(v.Context())
+		if web.IsNotFound(err) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		p.Status.Add(status)
+		p.selections = append(p.selections, one...)
+	}
+	return nil
+}
+
+func (p keysPage) client(v *web.Visit) credentials.RotationClient {
+	return credentials.RotationClient{API: v.API(), Selections: p.selections}
 }
 
 // Address returns the URL of one of the three pages for the same selection.
 func (p keysPage) Address(below string) string {
-	query := url.Values{"q": {p.Filter}}
-	if p.Endpoint != "" {
-		query = url.Values{"endpoint": {p.Endpoint}}
-	}
-	return web.Root + "credentials" + below + "?" + query.Encode()
+	return web.Root + "credentials" + below + "?" + p.query.Encode()
 }
 
 func (p keysPage) confirm(v *web.Visit, command string, c web.Confirmation) (web.View, error) {
-	selection := " --filter=" + web.ShellWord(cmp.Or(p.Filter, platform.AllDevices))
-	if p.Endpoint != "" {
-		selection = " -- " + web.ShellWord(p.Endpoint)
+	c.Command = v.CliCommand("credentials " + command)
+	if p.Names != nil {
+		c.Command += " --"
 	}
-	c.Command = v.CliCommand("credentials "+command) + selection
+	for _, s := range p.selections {
+		if s.Filter != "" {
+			c.Command += " --filter=" + web.ShellWord(s.Filter)
+		} else {
+			c.Command += " " + web.ShellWord(s.Endpoint)
+		}
+	}
 	c.Back = web.Link{Name: "Keys", Address: p.Address("")}
 	c.Warnings = append(c.Warnings, p.Status.Warnings...)
 	if c.Count == 0 {
-		c.Obstacle = "None of the selected devices has such a key."
+		c.Obstacle = noSuchKey
 	}
 	return web.ConfirmationView(v, access.CredentialsWrite, "devices", c)
 }
+
+const noSuchKey = "None of the selected devices has such a key."
 
 func showKeys(v *web.Visit) (web.View, error) {
 	p, err := loadKeys(v)
@@ -86,10 +133,18 @@ func showRotation(v *web.Visit) (web.View, error) {
 	}
 	c := web.Confirmation{
 		Question: "Rotate the keys of " + words.Count(p.Status.Devices, "device") + "?", Count: p.Status.Devices, Button: "Rotate the keys",
-		Effect: "A campaign asks a few devices to fetch a new key by bootstrap, and continues if they come back. " +
-			"A device's old key stays valid until the device uses the new one.",
+		Effect: "A device's old key stays valid until the device uses the new one.",
 	}
-	c.Effect += " Devices with a bootstrap key also get a new one, and the old one stays valid until you retire it."
+	if lacking := p.Status.Devices - p.Status.WithBootstrap; lacking > 0 {
+		c.Warnings = []string{"No key can be delivered to " + words.Count(lacking, "device") + " without bootstrap. " +
+			"You must install the new key on such a device yourself."}
+	}
+	if p.Status.WithBootstrap == 0 {
+		return p.confirm(v, "rotate", c)
+	}
+	c.Effect += " A campaign delivers the keys to " + words.Count(p.Status.WithBootstrap, "device") + " by bootstrap. " +
+		"It begins with a few devices, and continues if they come back. " +
+		"Devices with a bootstrap key also get a new one, and the old one stays valid until you retire it."
 	if v.URL.Query().Has(withoutBackup) {
 		return p.confirm(v, "rotate --without-backup", c)
 	}
@@ -101,6 +156,9 @@ func rotateKeys(v *web.Visit) (string, error) {
 	p, err := loadKeys(v)
 	if err != nil {
 		return "", err
+	}
+	if len(p.selections) == 0 {
+		return "", web.InvalidInput(noSuchKey)
 	}
 	c := p.client(v)
 	outcome, err := c.Rotate(v.Context(), credentials.Rotation{WithoutBackup: v.URL.Query().Has(withoutBackup)})

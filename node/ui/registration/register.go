@@ -10,10 +10,10 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
@@ -26,7 +26,6 @@ type registerPage struct {
 	Modes   []web.Choice
 	Summary []summaryLine // what the user must configure in the device
 	Command string        // the curl command that adds the same device, without its keys
-	Once    string        // a random key, so that a double click adds one device
 }
 
 // registerStep is one step of the form, with its fields.
@@ -54,7 +53,7 @@ func showRegister(v *web.Visit) (web.View, error) {
 	}
 	formValue := registerInput(v)
 	fields := map[string]*formField{}
-	p := registerPage{Once: cmp.Or(v.PostFormValue("once"), rand.Text()), Steps: []registerStep{
+	p := registerPage{Steps: []registerStep{
 		{ID: "identity", Name: "Identity", Next: "bootstrap", NextName: "Next: bootstrap"},
 		{ID: "bootstrap", Name: "Bootstrap", Next: "advanced", NextName: "Next: advanced",
 			Intro: "Fill in this step if the device gets this server's address and its key from the bootstrap " +
@@ -150,15 +149,7 @@ func registerInput(v *web.Visit) func(name string) string {
 // checkRegistration sends the device configuration to the API as a dry run, and attaches each error to
 // its field. It returns the number of invalid fields.
 func checkRegistration(v *web.Visit, body map[string]any, fields map[string]*formField) (invalid int, err error) {
-	var answer struct {
-		Faults []struct {
-			Field, Reason string
-			Device        *struct {
-				ID, Name     string
-				CreationTime time.Time
-			}
-		}
-	}
+	var answer api.RegistrationCheck
 	if err := v.Do(http.MethodPost, platform.RegistrationsPath+"?dryRun=true", body, &answer); err != nil {
 		return 0, err
 	}
@@ -182,7 +173,7 @@ func checkRegistration(v *web.Visit, body map[string]any, fields map[string]*for
 		field.Free = false
 		if d := f.Device; d != nil {
 			field.Taken = &conflictingDevice{
-				Name: d.Name, Address: web.Root + "devices/" + d.ID, Since: v.Clock.Moment(d.CreationTime),
+				Name: d.Name, Address: web.Root + "devices/" + d.ID, Since: v.Clock.Moment(d.Created),
 			}
 		}
 	}
@@ -289,7 +280,7 @@ func registerDevice(v *web.Visit) (string, error) {
 		Method: http.MethodPost, Path: platform.RegistrationsPath,
 		Body: withDetails(v, registrationBody(v.PostFormValue, v.Site.Devices(web.HostOf(v.Host)).CoAPS)),
 	}
-	answer, err := request.Send(v, v.PostFormValue("once"))
+	answer, err := request.Send(v, v.SubmissionKey())
 	if err != nil {
 		return "", err
 	}

@@ -18,6 +18,7 @@ var DeviceLooks = map[string]Look{
 	"lost":      {"s-lost", "bad", "Lost", "The device sent no message before its registration expired"},
 	"neverSeen": {"s-never", "idle", "Never seen", "The device is configured, but has not checked in yet"},
 	"suspended": {"s-held", "idle", "Suspended", "A user has suspended the device, so the server rejects it"},
+	"replaced":  ReplacedLook,
 	"signedOff": {"s-left", "idle", "Signed off", "The device has deregistered"},
 }
 
@@ -30,7 +31,7 @@ var ReplacedLook = Look{"s-held", "idle", "Replaced", "Another device has taken 
 
 // DeviceOrder is the order in which pages list the states. Those that need attention come
 // first.
-var DeviceOrder = []string{"late", "lost", "awake", "asleep", "alwaysOn", "neverSeen", "suspended", "signedOff"}
+var DeviceOrder = []string{"late", "lost", "awake", "asleep", "alwaysOn", "neverSeen", "suspended", "signedOff", "replaced"}
 
 // OperationLooks holds the look of each operation status. "unknown" stands for a FAILED operation
 // that the device may have carried out.

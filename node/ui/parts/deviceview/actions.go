@@ -16,13 +16,13 @@ func returnAddress(v *web.Visit) string { return web.LocalAddress(v.PostFormValu
 func renameDevice(v *web.Visit) (string, error) {
 	name := v.PostFormValue("name")
 	if name == "" {
-		return "", web.InvalidInput("The name must not be empty.")
+		return "", web.InvalidField("name", "The name must not be empty.")
 	}
 	return returnAddress(v), v.Do(http.MethodPut, platform.ObjectsPath+"/"+v.PathValue("id"),
-		map[string]string{"name": name}, nil)
+		platform.ObjectChangeJSON{Name: &name}, nil)
 }
 
 func suspendDevice(v *web.Visit) (string, error) {
-	how := map[string]bool{"suspended": v.PostFormValue("suspended") == "true"}
+	how := platform.Suspension{Suspended: v.PostFormValue("suspended") == "true"}
 	return returnAddress(v), v.Do(http.MethodPut, platform.DeviceAddress(v.PathValue("id"), "suspension"), how, nil)
 }

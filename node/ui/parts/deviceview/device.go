@@ -17,13 +17,10 @@ import (
 	"dormouse/node/ui/web/words"
 )
 
-// Device is a device as the API returns it, with the additional fragments that pages show.
+// Device is a device as the API returns it, with its parsed position.
 type Device struct {
 	client.Device
-	Position      *Position
-	AssetParents  struct{ References []fleetview.GroupReference }
-	DeviceParents struct{ References []fleetview.GroupReference }
-	Availability  struct{ LastMessage web.OptionalTime }
+	Position *Position
 }
 
 // Header is the heading and the tabs that all pages of a device begin with. A template
@@ -158,12 +155,7 @@ func LoadDevice(v *web.Visit, id string) (*Device, error) {
 	if d.Endpoint == "" {
 		return nil, &web.Error{Status: 404, Message: "“" + d.Name + "” is not an LwM2M device."}
 	}
-	for name, field := range map[string]any{
-		"c8y_Position": &d.Position, "assetParents": &d.AssetParents, "deviceParents": &d.DeviceParents,
-		"c8y_Availability": &d.Availability,
-	} {
-		_ = json.Unmarshal(d.Members[name], field) // a fragment that is absent or malformed stays empty
-	}
+	_ = json.Unmarshal(d.Members["c8y_Position"], &d.Position) // a fragment that is absent or malformed stays empty
 	return d, nil
 }
 

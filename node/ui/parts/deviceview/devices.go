@@ -23,10 +23,10 @@ func LoadDevices(v *web.Visit, wanted []string) (map[string]*Device, error) {
 	})
 	devices := map[string]*Device{}
 	for some := range slices.Chunk(valid, filter.MaxIDs) {
-		var page struct{ ManagedObjects []client.Device }
+		var page platform.Page[client.Device]
 		query := url.Values{"ids": {strings.Join(some, ",")}, "pageSize": {strconv.Itoa(len(some))}, "withChildren": {"false"}}
 		if v.Get(platform.ObjectsPath, query, &page) == nil {
-			for _, d := range page.ManagedObjects {
+			for _, d := range page.Items {
 				if d.Endpoint != "" {
 					devices[d.ID] = &Device{Device: d}
 				}
@@ -47,7 +47,7 @@ func LoadDevices(v *web.Visit, wanted []string) (map[string]*Device, error) {
 // SourceLink returns a link to a tab of the device with the given ID, given the result of LoadDevices. Managed objects
 // that are not devices have no page, so their link has a name but no address.
 func SourceLink(devices map[string]*Device, id, name, tab string) web.Link {
-	link := web.Link{Name: cmp.Or(name, "Object "+id)}
+	link := web.Link{Name: devices[id].Label(cmp.Or(name, "Object "+id))}
 	if devices[id] != nil {
 		link.Address = web.DeviceURL(id, tab)
 	}

@@ -62,7 +62,7 @@ func LoadFirstContact(v *web.Visit, d *Device) (*FirstContact, error) {
 		case r.Device == d.ID || r.Endpoint == d.Endpoint || r.Identity != "" && r.Identity == f.Identity:
 			f.Refusals = append(f.Refusals, fleetview.NewRejectionRow(v, &r))
 			f.Attempts = append(f.Attempts, r)
-		case r.Device != "" || r.Time.Before(d.Availability.LastMessage.Time):
+		case r.Device != "" || r.Time.Before(d.Availability.LastMessage):
 			// The attempt came from another known device, or is older than this device's last message.
 		case fleetview.IsNearMiss(r.Identity, f.Identity):
 			addNearMiss("key identity", r.Identity, f.Identity)

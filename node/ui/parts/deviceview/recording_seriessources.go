@@ -2,6 +2,7 @@ package deviceview
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 	"strconv"
 	"strings"
@@ -128,17 +129,12 @@ const maxMappingCandidates = 12
 // MappingCandidates lists numeric resources that are not mapped to a measurement. If the device has
 // reported any values, it lists only resources that have one.
 func (s *SeriesSources) MappingCandidates(v *web.Visit, device string) (list []MappingCandidate, err error) {
-	var last struct {
-		Values []struct {
-			Path  string
-			Value any
-		}
-	}
+	var last platform.Page[platform.LastValueJSON]
 	if err := v.Get(platform.ValuesPath(device), nil, &last); err != nil && !web.IsNotFound(err) {
 		return nil, err
 	}
 	reported := map[string]string{}
-	for _, value := range last.Values {
+	for _, value := range last.Items {
 		reported[value.Path] = formatIfNumber(value.Value)
 	}
 	for _, t := range s.types {
@@ -165,8 +161,9 @@ func (s *SeriesSources) MappingCandidates(v *web.Visit, device string) (list []M
 }
 
 // formatIfNumber formats a JSON number. It returns "" for any other value.
-func formatIfNumber(value any) string {
-	if n, is := value.(float64); is {
+func formatIfNumber(value json.RawMessage) string {
+	n, err := strconv.ParseFloat(string(value), 64)
+	if err == nil {
 		return words.Decimal(n)
 	}
 	return ""

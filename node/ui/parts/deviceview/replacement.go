@@ -20,6 +20,18 @@ type replacementNote struct {
 // IsReplaced reports whether another device has taken this device's place.
 func (d *Device) IsReplaced() bool { return !d.Registration.ReplacedAt.IsZero() }
 
+// Label returns the name under which a list shows the device. It marks a replaced device, because the successor usually
+// has the same name. The receiver is nil for a device that could not be read.
+func (d *Device) Label(name string) string {
+	if d != nil && d.IsReplaced() {
+		return name + replacedMark
+	}
+	return name
+}
+
+// replacedMark follows the name of a replaced device.
+const replacedMark = " (replaced)"
+
 // LoadReplacement reads the replacements in which a device takes part. For most devices, that needs no request.
 func LoadReplacement(v *web.Visit, d *Device) (links replacement.View, err error) {
 	if d.IsReplaced() || !d.Registration.InServiceSince.IsZero() {

@@ -22,7 +22,7 @@ func DescribeSource(v *web.Visit, b *platform.BulkOperation) web.Link {
 	case b.Filter == platform.AllDevices:
 		return web.Link{Name: "all devices", Address: web.DevicesURL("")}
 	case b.Filter != "":
-		return web.Link{Name: b.Filter, Address: web.DevicesURL(b.Filter)}
+		return web.Link{Name: fleetview.NameGroups(v, b.Filter), Address: web.DevicesURL(b.Filter)}
 	case b.FailedParent != 0:
 		return web.Link{
 			Name:    fmt.Sprint("the devices that failed in bulk operation ", b.FailedParent),
@@ -33,7 +33,7 @@ func DescribeSource(v *web.Visit, b *platform.BulkOperation) web.Link {
 			Name: fmt.Sprint("the remaining devices of bulk operation ", b.Replaces), Address: web.BulkURL(b.Replaces),
 		}
 	case b.Group != "":
-		var group struct{ Name string }
+		var group platform.Source
 		// the group may have been deleted
 		_ = v.Get(platform.ObjectsPath+"/"+b.Group, url.Values{"withChildren": {"false"}}, &group)
 		return web.Link{Name: "the group " + cmp.Or(group.Name, b.Group)}
@@ -101,7 +101,7 @@ func (p *Selection) readTicked(v *web.Visit, ticked []string) error {
 	}
 	for _, id := range ticked {
 		if d := devices[id]; d != nil {
-			p.add(id, d.Name)
+			p.add(id, d.Label(d.Name))
 		}
 	}
 	p.Count = int64(len(p.IDs))
@@ -113,6 +113,7 @@ func (p *Selection) readFiltered(v *web.Visit, limit int) (err error) {
 	if err != nil {
 		return err
 	}
+	p.Filter = fleetview.NameGroups(v, p.Filter)
 	var found api.Found
 	query := url.Values{"q": {v.URL.Query().Get("q")}, "pageSize": {strconv.Itoa(limit)}, "strict": {"true"}}
 	err = v.Get(platform.DevicesPath, query, &found)
@@ -120,6 +121,9 @@ func (p *Selection) readFiltered(v *web.Visit, limit int) (err error) {
 	p.Warnings = found.Warnings
 	p.Missing = fleetview.DescribeGaps(found.Gaps)
 	for _, d := range found.Devices {
+		if !d.ReplacedAt.IsZero() {
+			d.Name += replacedMark
+		}
 		p.add(d.ID, d.Name)
 	}
 	return err

@@ -10,7 +10,7 @@ import (
 
 func TestWrongWordsAreMarked(t *testing.T) {
 	const typed = "kiel batery:<10  state:lat colour:red"
-	f := NewFilterField(typed, parsed(t, typed).Unknown)
+	f := newFilterField(typed, parsed(t, typed).Unknown)
 	var text, marked, instead []string
 	for _, p := range f.Parts {
 		text = append(text, p.Text)

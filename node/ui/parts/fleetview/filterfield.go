@@ -3,8 +3,10 @@ package fleetview
 import (
 	"fmt"
 	"strings"
+	"sync"
 
 	"dormouse/internal/domain/search"
+	"dormouse/node/service/groups"
 	"dormouse/node/ui/web"
 )
 
@@ -27,6 +29,7 @@ type FilterField struct {
 	Typed    string
 	Parts    []markedText
 	Wrong    []invalidTerm
+	Quoted   string       // the filter with the quotes that a group's name needs, or "" if none are missing
 	Complete []web.Choice // suggested filters
 }
 
@@ -42,9 +45,16 @@ type invalidTerm struct {
 	Address string // link to the list with that correction
 }
 
-// NewFilterField marks the invalid terms of a filter. For each term for which the parser suggests a
+// LoadFilterField returns the field for a filter. It names the filter's groups, and notices missing quotes.
+func LoadFilterField(v *web.Visit, typed string, parsed search.Search) FilterField {
+	f := newFilterField(NameGroups(v, typed), parsed.Unknown)
+	f.Quoted = quoteGroup(parsed, sync.OnceValue(func() []groups.Location { return loadLocations(v) }))
+	return f
+}
+
+// newFilterField marks the invalid terms of a filter. For each term for which the parser suggests a
 // correction, it adds a link to the corrected filter.
-func NewFilterField(typed string, unknown []search.Unknown) FilterField {
+func newFilterField(typed string, unknown []search.Unknown) FilterField {
 	f := FilterField{Typed: typed}
 	rest := typed
 	for _, u := range unknown {

@@ -19,23 +19,12 @@ const (
 	IsGroupQuery = "(type eq 'c8y_DeviceGroup' or type eq 'c8y_DeviceSubgroup')"
 )
 
-// GroupObject is a group as the API returns it.
-type GroupObject struct {
-	ID, Name string
-	Parents  struct{ References []GroupReference } `json:"assetParents"`
-}
-
-// GroupReference is the API's reference to a group, or to another parent of a managed object.
-type GroupReference struct {
-	Object struct{ ID, Name string } `json:"managedObject"`
-}
-
 // QueryGroups reads up to maxGroups groups that match a condition in the inventory's query language.
-func QueryGroups(v *web.Visit, condition string) ([]GroupObject, error) {
+func QueryGroups(v *web.Visit, condition string) ([]platform.ManagedObjectJSON, error) {
 	query := url.Values{
 		"query": {"$filter=(" + condition + ")"}, "pageSize": {strconv.Itoa(maxGroups)}, "withChildren": {"false"},
 	}
-	list, _, err := web.GetListPage[GroupObject](v, platform.ObjectsPath, platform.ManagedObjects, query)
+	list, _, err := web.GetListPage[platform.ManagedObjectJSON](v, platform.ObjectsPath, platform.ManagedObjects, query)
 	return list, err
 }
 
@@ -60,7 +49,7 @@ func SelectedGroupID(s search.Search) string {
 }
 
 // ReadGroup reads a group with its parents. It returns an error with the status 404 if there is no such object.
-func ReadGroup(v *web.Visit, id string) (g GroupObject, err error) {
+func ReadGroup(v *web.Visit, id string) (g platform.ManagedObjectJSON, err error) {
 	query := url.Values{"withParents": {"true"}, "withChildren": {"false"}}
 	err = v.Get(platform.ObjectsPath+"/"+url.PathEscape(id), query, &g)
 	return g, err

@@ -1,6 +1,7 @@
 package fleetview
 
 import (
+	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -26,6 +27,7 @@ func DescribeCount(n int64, isPartial bool) string {
 // LoadSummary reads the API's summary of the tenant's devices.
 func LoadSummary(v *web.Visit) (o api.Overview, err error) {
 	err = v.Get(api.OverviewPath, nil, &o)
+	o.States = SplitReplaced(o.States, CountReplaced(v, search.Search{}, o.States).Total)
 	return o, err
 }
 

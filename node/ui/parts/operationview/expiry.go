@@ -17,7 +17,7 @@ func TypedExpiry(v *web.Visit, start time.Time) (time.Time, error) {
 	}
 	at, err := api.ParseExpiry(typed, start, web.ZoneOf(v.Clock))
 	if err != nil {
-		return at, web.InvalidInput("The expiry %v.", err)
+		return at, web.InvalidField("expires", "The expiry %v.", err)
 	}
 	return at, nil
 }
