@@ -29,7 +29,6 @@ const (
 var models = []string{"SIM-A", "SIM-B", failingModel}
 
 var (
-	pathMaxPeriod    = lwm2m.NewPath(1, 0, 3)
 	pathManufacturer = lwm2m.NewPath(3, 0, 0)
 	pathModel        = lwm2m.NewPath(3, 0, 1)
 	pathSerial       = lwm2m.NewPath(3, 0, 2)
@@ -125,7 +124,6 @@ func (m *meter) signal(at time.Time) int64 {
 func (m *meter) Install(tree *objects.Tree) {
 	tree.Put(objects.WaterMeter, &objects.Instance{})
 	tree.Put(objects.Rate, &objects.Instance{})
-	set(tree, pathMaxPeriod, lwm2m.Integer(0)) // only a change causes a notification
 	set(tree, pathManufacturer, lwm2m.String("Simulated Meters Ltd"))
 	set(tree, pathModel, lwm2m.String(models[m.number%len(models)]))
 	set(tree, pathSerial, lwm2m.String(fmt.Sprint("SIM", 24_100_000+m.number*37)))

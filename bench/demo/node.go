@@ -42,7 +42,7 @@ type node struct {
 func startNode(ctx context.Context, program, folder string, flags []string) (n *node, err error) {
 	n = &node{program: program, folder: folder, password: strings.ToLower(rand.Text()[:16])}
 	n.Process, err = server.Start(ctx, server.Options{
-		Program: program, Flags: slices.Concat(nodeFlags, flags), Data: filepath.Join(folder, "data"),
+		Program: program, Flags: slices.Concat(nodeFlags, flags), Data: filepath.Join(folder, "data"), Bootstrap: true,
 		Begin: func(c *exec.Cmd) error {
 			n.isolate(c, "DORMOUSE_ADMIN_PASSWORD="+n.password)
 			return c.Start()

@@ -37,7 +37,7 @@ func (n *node) setUp(ctx context.Context, t town) error {
 	image := "version=" + badRelease + "\n" + strings.Repeat("simulated image\n", 1024)
 	if err := errors.Join(
 		os.CopyFS(n.folder, files),
-		os.WriteFile(filepath.Join(n.folder, "meters.csv"), t.spreadsheet(n.keys()), 0o600),
+		os.WriteFile(filepath.Join(n.folder, "meters.csv"), t.spreadsheet(n.keys(), n.bootstrapKeys(), "coaps://"+n.CoAPS().String()), 0o600),
 		os.WriteFile(filepath.Join(n.folder, "firmware.bin"), []byte(image), 0o600),
 	); err != nil {
 		return err
@@ -53,21 +53,27 @@ func (n *node) setUp(ctx context.Context, t town) error {
 // keys returns the meters' pre-shared keys, which differ in each run.
 func (n *node) keys() secure.Credentials { return secure.Credentials{Seed: n.password} }
 
+// bootstrapKeys returns the keys with which the meters leave the factory. They get the others by bootstrap, so that a
+// visitor can rotate them.
+func (n *node) bootstrapKeys() secure.Credentials {
+	return secure.Credentials{Seed: n.password, Identity: "bootstrap-{endpoint}"}
+}
+
 // runMeters simulates the meters until the context ends.
 func (n *node) runMeters(ctx context.Context, t town) error {
 	const installationFailed = 8 // a value of /5/0/5
 	return device.RunFleet(ctx, device.FleetOptions{
-		Address: n.CoAPS().String(), Security: &device.Security{Credentials: n.keys()},
+		Address: n.CoAPS().String(), Security: &device.Security{Credentials: n.bootstrapKeys()},
 		N: len(t), Prefix: endpointPrefix, Ramp: 8 * time.Second, Grace: time.Millisecond,
 		Options: device.Options{
-			Objects:  []uint16{4, 5, objects.WaterMeter, objects.Rate},
-			Every:    time.Hour,
-			Lifetime: int64(2 * checkInEvery / time.Second),
-			Queue:    true,
-			Awake:    3 * awakeTime, // longer than the server assumes, in case a busy machine delays a request
-			Models:   models,
-			Firmware: fota.Options{Fail: installationFailed, Models: []string{failingModel}},
-			Logger:   func(endpoint string) device.Logger { return t.find(endpoint) },
+			Objects:   []uint16{4, 5, objects.WaterMeter, objects.Rate},
+			Every:     time.Hour,
+			Bootstrap: "coaps://" + n.BootstrapCoAPS().String(),
+			Queue:     true,
+			Awake:     3 * awakeTime, // longer than the server assumes, in case a busy machine delays a request
+			Models:    models,
+			Firmware:  fota.Options{Fail: installationFailed, Models: []string{failingModel}},
+			Logger:    func(endpoint string) device.Logger { return t.find(endpoint) },
 		},
 	}, io.Discard)
 }

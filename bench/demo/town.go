@@ -89,9 +89,10 @@ func (t town) find(endpoint string) *meter {
 }
 
 // spreadsheet returns the CSV file for `dormouse devices import`.
-func (t town) spreadsheet(keys secure.Credentials) []byte {
+func (t town) spreadsheet(keys, bootstrapKeys secure.Credentials, server string) []byte {
 	var b bytes.Buffer
 	b.WriteString("endpoint id,NAME,type,PATH,attr.address,latitude,longitude,securityMode,lwm2m psk_id,lwm2m psk_key," +
+		"bootstrapSecurityMode,bootstrap psk_id,bootstrap psk_key,lwm2m server uri,registrationLifetime,defaultMaximumPeriod," +
 		"awakeTimeRegistrationParameter,enableResourceLevelTimestamp,autoManageAvailabilityRequiredInterval,availabilityRequiredInterval\n")
 	for _, m := range t {
 		availability := "true,"
@@ -99,8 +100,11 @@ func (t town) spreadsheet(keys secure.Credentials) []byte {
 			availability = "false,1" // lost after one minute instead of three
 		}
 		key := keys.Of(m.endpoint())
-		fmt.Fprintf(&b, "%s,Simulated meter %03d,simulated-meter,%s,%s,%.5f,%.5f,PSK,%s,%x,%d,true,%s\n",
-			m.endpoint(), m.number, m.district, m.address, m.latitude, m.longitude, key.Identity, key.Key, awakeTime.Milliseconds(), availability)
+		account := bootstrapKeys.Of(m.endpoint())
+		// Without a maximum period, only a change causes a notification.
+		bootstrap := fmt.Sprintf("PSK,%s,%x,%s,%d,0", account.Identity, account.Key, server, 2*checkInEvery/time.Second)
+		fmt.Fprintf(&b, "%s,Simulated meter %03d,simulated-meter,%s,%s,%.5f,%.5f,PSK,%s,%x,%s,%d,true,%s\n",
+			m.endpoint(), m.number, m.district, m.address, m.latitude, m.longitude, key.Identity, key.Key, bootstrap, awakeTime.Milliseconds(), availability)
 	}
 	return b.Bytes()
 }

@@ -31,6 +31,8 @@ type Options struct {
 
 	TCP bool // it also serves CoAP over TCP and TLS, on the port numbers of CoAP and CoAPS
 
+	Bootstrap bool // it also runs a bootstrap server with DTLS, at BootstrapCoAPS
+
 	Host  netip.Addr            // where it is to listen; the zero one: 127.0.0.1
 	Begin func(*exec.Cmd) error // starts its process each time; nil: as it is
 
@@ -49,6 +51,7 @@ type Process struct {
 	reserved  *ports.Block
 	coap      netip.AddrPort
 	coaps     netip.AddrPort
+	bootstrap netip.AddrPort
 	api       string // host:port
 	temporary bool
 
@@ -88,6 +91,7 @@ func (p *Process) reservePorts() (err error) {
 		return netip.AddrPortFrom(cmp.Or(p.options.Host, ports.Loopback), p.reserved.Address(i).Port())
 	}
 	p.coap, p.coaps, p.api = address(0), address(1), address(2).String()
+	p.bootstrap = address(3)
 	if p.options.APIPort != 0 {
 		p.api = netip.AddrPortFrom(address(2).Addr(), p.options.APIPort).String()
 	}
@@ -100,6 +104,9 @@ func (p *Process) CoAP() netip.AddrPort  { return p.coap }
 func (p *Process) CoAPS() netip.AddrPort { return p.coaps }
 func (p *Process) API() string           { return "http://" + p.api }
 func (p *Process) Data() string          { return p.options.Data }
+
+// BootstrapCoAPS returns the address of the bootstrap server, which runs only with Options.Bootstrap.
+func (p *Process) BootstrapCoAPS() netip.AddrPort { return p.bootstrap }
 
 // PID changes with each start.
 func (p *Process) PID() int { return p.command.Process.Pid }
@@ -124,9 +131,13 @@ func (p *Process) Start(ctx context.Context) error {
 
 // Launch starts the server and does not wait.
 func (p *Process) Launch() error {
+	bootstrap := "off"
+	if p.options.Bootstrap {
+		bootstrap = p.bootstrap.String()
+	}
 	args := append([]string{
 		"--data", p.options.Data, "--coap", p.coap.String(), "--coaps", p.coaps.String(), "--http", p.api,
-		"--bootstrap-coap", "off", "--bootstrap-coaps", "off", "--accept-unknown", "--log-level", "warn",
+		"--bootstrap-coap", "off", "--bootstrap-coaps", bootstrap, "--accept-unknown", "--log-level", "warn",
 	}, p.options.Flags...)
 	if p.options.TCP {
 		args = append(args, "--coap-tcp", p.coap.String(), "--coaps-tcp", p.coaps.String())
