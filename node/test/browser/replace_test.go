@@ -42,7 +42,7 @@ func TestReplaceAMeterAndReadItsDial(t *testing.T) {
 	w.press("quay-1")
 	w.see("This device was replaced by quay-2")
 	look("replaced")
-	w.visit("/ui/devices?q=state:suspended")
+	w.visit("/ui/devices?q=state:replaced")
 	w.see("Replaced")
 
 	w.visit("/ui/consumption?timeZone=UTC&series=Water.volume&q=group:Harbour")

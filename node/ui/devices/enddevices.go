@@ -78,11 +78,11 @@ func loadEndDeviceRow(v *web.Visit, d *deviceview.Device, withValue bool) (endDe
 			Says:  []web.Phrase{{Before: "last heard ", At: v.Clock.Moment(r.LastContact), As: web.AsTime}},
 		}
 	}
-	var found struct{ Values []objectview.LastValue }
+	var found platform.Page[objectview.LastValue]
 	if withValue {
 		err = v.Get(platform.ValuesPath(d.ID), nil, &found)
 	}
-	if newest, exists := newestReading(found.Values); exists {
+	if newest, exists := newestReading(found.Items); exists {
 		row.Value = newValueCell(&api.FoundValue{
 			Type: newest.Type, Value: newest.Value, Likely: cmp.Or(newest.Text, newest.Bytes), Time: newest.Time,
 		}, v.Clock)
@@ -124,7 +124,7 @@ func countEndDevices(v *web.Visit, gateway string) (string, error) {
 	path, query := client.EndDevicesRequest(gateway)
 	query.Set("pageSize", "1")
 	query.Set("withTotalElements", "true")
-	var page struct{ Statistics struct{ TotalElements int64 } }
+	var page platform.Page[platform.Source]
 	if err := v.Get(path, query, &page); err != nil || page.Statistics.TotalElements == 0 {
 		return "", err
 	}

@@ -190,7 +190,7 @@ func jsonValue(kind, text string) json.RawMessage {
 func writeFileCommand(v *web.Visit, path lwm2m.Path, name string, file io.Reader) (string, error) {
 	var b bytes.Buffer
 	form := multipart.NewWriter(&b)
-	object, _ := json.Marshal(map[string]string{"name": name, "type": "application/octet-stream"})
+	object := platform.Encode(platform.ObjectChangeJSON{Name: &name, Type: new("application/octet-stream")})
 	_ = form.WriteField("object", string(object)) // writing to memory cannot fail, here and below
 	part, err := form.CreateFormFile(platform.FilePart, name)
 	if err == nil {
@@ -200,7 +200,7 @@ func writeFileCommand(v *web.Visit, path lwm2m.Path, name string, file io.Reader
 		return "", web.InvalidInput("The file cannot be read: %v.", err)
 	}
 	_ = form.Close()
-	var stored struct{ ID string }
+	var stored platform.Source
 	if err := v.Post(platform.BinariesPath, form.FormDataContentType(), &b, &stored); err != nil {
 		return "", err
 	}

@@ -99,19 +99,19 @@ func (s *deviceSummary) addReadings(v *web.Visit, d *deviceview.Device) error {
 	if err != nil {
 		return err
 	}
-	var last struct{ Values []objectview.LastValue }
+	var last platform.Page[objectview.LastValue]
 	if err := v.Get(platform.ValuesPath(d.ID), nil, &last); err != nil && !web.IsNotFound(err) {
 		return err
 	}
 	var battery, unrecorded []reading
-	for _, value := range last.Values {
+	for _, value := range last.Items {
 		number, err := strconv.ParseFloat(words.ResourceText(value.Value), 64)
 		if err != nil {
 			continue
 		}
 		if value.Path == batteryPath && 0 <= number && number <= 100 {
 			battery = []reading{{"Battery", words.Decimal(number), "%", v.Clock.Moment(value.Time)}}
-		} else if name, unit := sources.UnrecordedReading(value.Path, last.Values); name != "" {
+		} else if name, unit := sources.UnrecordedReading(value.Path, last.Items); name != "" {
 			unrecorded = append(unrecorded, reading{name, words.Decimal(number), unit, v.Clock.Moment(value.Time)})
 		}
 	}

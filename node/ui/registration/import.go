@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/web"
@@ -79,7 +80,7 @@ func showImport(v *web.Visit) (web.View, error) {
 
 // importFile starts the import, and redirects to the page that shows its progress.
 func importFile(v *web.Visit) (string, error) {
-	var op struct{ ID string }
+	var op platform.Source
 	if err := sendImportFile(v, "", &op); err != nil {
 		return "", err
 	}

@@ -114,13 +114,12 @@ func showRegister(v *web.Visit) (web.View, error) {
 }
 
 // registerCommand returns the curl command that adds the same device, without its keys.
-func registerCommand(v *web.Visit, body map[string]any) string {
-	for name := range body {
-		if strings.HasSuffix(name, "PskKey") || name == web.PrivateKeyField {
-			body[name] = web.Password("")
-		}
+func registerCommand(v *web.Visit, body platform.Members) string {
+	change := web.APIChange{
+		Method: http.MethodPost, Path: platform.RegistrationsPath, Body: body,
+		Secrets: []string{"lwm2mPskKey", "bootstrapPskKey", web.PrivateKeyField},
 	}
-	return web.CurlCommand(v, http.MethodPost, platform.RegistrationsPath, body)
+	return change.Curl(v)
 }
 
 // registerInput returns a function that gives the value of a field: the user's input after a POST,
@@ -148,7 +147,7 @@ func registerInput(v *web.Visit) func(name string) string {
 
 // checkRegistration sends the device configuration to the API as a dry run, and attaches each error to
 // its field. It returns the number of invalid fields.
-func checkRegistration(v *web.Visit, body map[string]any, fields map[string]*formField) (invalid int, err error) {
+func checkRegistration(v *web.Visit, body platform.Members, fields map[string]*formField) (invalid int, err error) {
 	var answer api.RegistrationCheck
 	if err := v.Do(http.MethodPost, platform.RegistrationsPath+"?dryRun=true", body, &answer); err != nil {
 		return 0, err
@@ -284,7 +283,7 @@ func registerDevice(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	var made struct{ ID string }
+	var made platform.Source
 	if err := json.Unmarshal(answer, &made); err != nil {
 		return "", fmt.Errorf("ui: cannot decode the API response to the request that adds the device: %w", err)
 	}

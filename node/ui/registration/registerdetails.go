@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/domain/attributes"
 	"dormouse/internal/domain/provision"
 	"dormouse/node/ui/parts/fleetview"
@@ -54,7 +55,7 @@ func postedAttributes(v *web.Visit) map[string]string {
 }
 
 // withDetails adds the attributes and the position in the form to the API request for a new device.
-func withDetails(v *web.Visit, body map[string]any) map[string]any {
+func withDetails(v *web.Visit, body platform.Members) platform.Members {
 	values := postedAttributes(v)
 	maps.DeleteFunc(values, func(_, value string) bool { return value == "" })
 	if value := v.FormText(furtherValueField); value != "" {
@@ -63,11 +64,11 @@ func withDetails(v *web.Visit, body map[string]any) map[string]any {
 		values[strings.TrimPrefix(field.Column, attributes.Prefix)] = value
 	}
 	if len(values) > 0 {
-		body["attributes"] = values
+		body["attributes"] = platform.Encode(values)
 	}
 	for _, name := range []string{"latitude", "longitude"} {
 		if value := v.FormText(name); value != "" {
-			body[name] = value
+			body[name] = platform.Encode(value)
 		}
 	}
 	return body

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -148,8 +149,8 @@ func chosenSecurityModes(formValue func(name string) string) (mode, bootstrapMod
 
 // registrationBody builds the API request from the form. It omits fields that the chosen security mode
 // does not use. Those fields keep their values in the form, in case the user switches back.
-func registrationBody(formValue func(name string) string, server string) map[string]any {
-	body := map[string]any{}
+func registrationBody(formValue func(name string) string, server string) platform.Members {
+	body := platform.Members{}
 	mode, bootstrapMode := chosenSecurityModes(formValue)
 	for _, f := range provision.Fields() {
 		value := strings.TrimSpace(formValue(f.Name))
@@ -159,16 +160,16 @@ func registrationBody(formValue func(name string) string, server string) map[str
 		needless := f.Need == provision.NeedPSK && mode != "PSK" ||
 			f.Need == provision.NeedBootstrapPSK && bootstrapMode != "PSK" || isForOtherModes(&f, modesOf(formValue))
 		if value != "" && !needless {
-			body[f.Name] = value
+			body[f.Name] = platform.Encode(value)
 		}
 	}
 	if list := strings.TrimSpace(formValue(web.ServersField)); list != "" {
-		body[web.ServersField] = list
+		body[web.ServersField] = platform.Encode(list)
 		if json.Valid([]byte(list)) {
 			body[web.ServersField] = json.RawMessage(list)
 		}
 	} else if mode == "PSK_GENERATED" && body["lwm2mServerUri"] == nil && server != "" {
-		body["lwm2mServerUri"] = server // bootstrap delivers a generated key only together with a server address
+		body["lwm2mServerUri"] = platform.Encode(server) // bootstrap delivers a generated key only together with a server address
 	}
 	return body
 }

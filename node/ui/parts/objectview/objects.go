@@ -79,7 +79,7 @@ func ObjectName(o *DeviceObject) string {
 
 // LoadValuesBelow reads the last values of a device at and below a path.
 func LoadValuesBelow(v *web.Visit, device string, at lwm2m.Path) ([]LastValue, error) {
-	var found struct{ Values []LastValue }
+	var found platform.Page[LastValue]
 	err := v.Get(platform.ValuesPath(device), url.Values{"path": {at.String()}}, &found)
-	return found.Values, err
+	return found.Items, err
 }
