@@ -60,6 +60,8 @@ var sharedTypes = describer{
 	reflect.TypeFor[devicetype.ProtocolJSON]():                          "Protocol",
 	reflect.TypeFor[devicetype.SummaryJSON]():                           "ProtocolSummary",
 	reflect.TypeFor[api.UploadedProtocolsJSON]():                        "UploadedProtocols",
+	reflect.TypeFor[api.ResourceMapping]():                              "Mapping",
+	reflect.TypeFor[api.MappedRule]():                                   "Rule",
 	reflect.TypeFor[api.MappingTrial]():                                 "MappingTrial",
 	reflect.TypeFor[api.MappingTried]():                                 "MappingTried",
 	reflect.TypeFor[api.DecoderChange]():                                "DecoderChange",

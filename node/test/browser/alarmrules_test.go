@@ -137,14 +137,12 @@ func TestRuleFormWithoutScripts(t *testing.T) {
 		w.see("The rule applies to no devices")
 		w.picture("rule-" + string(before.Measure))
 		w.press("Save")
-		w.see("Someone else has changed the rule")
-		w.press("Save")
 		w.see("Add a rule")
+		before.Filter = "other" // the form does not undo the change that was made while it was open
 		if n.readJSON(t, alarmrules.PathOf(name), &after); !reflect.DeepEqual(before.Definition, after.Definition) {
 			t.Errorf("%+v became %+v", before.Definition, after.Definition)
 		}
 	}
-	w.expected("409")
 	w.expected("422") // objects without a device type
 }
 

@@ -3,7 +3,6 @@ package browser
 import (
 	"html"
 	"io"
-	"maps"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -177,11 +176,9 @@ func TestDraftStartedWhileEdited(t *testing.T) {
 	page := n.campaignAt(t, rollout.Draft, `{"operationPrototype":{"c8y_Command":{"text":"read /3"}},"targets":{"filter":"pump"}}`)
 	f := &plainForm{t, reader(t, n), page + "/edit", url.Values{}}
 	f.read(f.r.text(t, f.address))
-	shown, _ := url.ParseQuery(f.values.Get("shown"))
-	maps.Copy(f.values, shown)
 	n.expect(t, http.StatusOK, http.MethodPost, rollout.Path+"/1/start", "")
 	f.values.Set("targets.filter", "meter")
-	f.press("save", http.StatusConflict, "cannot be changed after the campaign has started")
+	f.press("save", http.StatusConflict, "the campaign has started since you opened this form")
 }
 
 // A reader sees campaigns and desired state, and nothing that would be refused.

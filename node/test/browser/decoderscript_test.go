@@ -112,7 +112,7 @@ func TestDecoderScriptForms(t *testing.T) {
 	n.expect(t, 201, "POST", "/tenant/tenants", `{"id":"acme"}`)
 	for _, c := range []struct{ tenant, role, has, lacks string }{
 		{"management", "reader", "input.bytes", `name="do"`},
-		{"acme", "tenant-admin", `value="decode"|value="redecode"`, `input.bytes|value="save"|value="remove"`},
+		{"acme", "tenant-admin", `value="decode"|value="redecode"`, `input.bytes|value="save"|/remove`},
 	} {
 		n.expect(t, 201, "POST", "/user/"+c.tenant+"/users", `{"userName":"bob","password":"`+bobPassword+`","accessRoles":["`+c.role+`"]}`)
 		_, text, _ := strings.Cut(readerAs(t, n, c.tenant+"/bob", bobPassword).text(t, page), "<main")

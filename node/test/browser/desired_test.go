@@ -228,9 +228,12 @@ func TestEditingAProfileLosesNothing(t *testing.T) {
 		t.Errorf("the profile had\n%q, and has\n%q", before, after)
 	}
 	n.store(t, http.MethodPost, api.ProfilesPath, fields{"name": name, "replace": true, "values": values[:1]})
+	changed := n.profileText(t, name)
 	w.press("Save")
-	w.see("someone changed the profile after you opened it")
-	w.expected("409")
+	w.until("the current settings", `document.querySelectorAll("[name=chosen]").length === 1`)
+	if after := n.profileText(t, name); after != changed {
+		t.Errorf("the stale form turned\n%q into\n%q", changed, after)
+	}
 }
 
 // No page calls a value equal, or the profile kept, once the device is known to have left it.

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"dormouse/actors/alarmrule"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -18,11 +19,12 @@ import (
 // ruleFields describes the form fields of an alarm rule. Each key is the name of the JSON field, as it appears in
 // the API's error messages. The fields of a level are listed without their levelPrefix.
 var ruleFields = map[string]web.FieldSpec{
-	"name": {Label: "Name", Hint: "Use only letters, digits and hyphens."},
+	"name":  {Label: "Name", Hint: "Use only letters, digits and hyphens."},
+	"group": fleetview.GroupField,
 	"filter": {
 		Label: "Devices", Placeholder: "all",
-		Hint: "Device names or a search filter, such as group:Harbour. " +
-			"You can also filter by endpoint, type, hw, hwrev, fw and cell.",
+		Hint: "Device names or a search filter, such as hw:M200. " +
+			"You can also filter by endpoint, type, group, hwrev, fw and cell.",
 	},
 	"path": {
 		Label: "Resource",
@@ -273,4 +275,14 @@ func formToRule(form url.Values) (map[string]any, error) {
 	}
 	rule["levels"] = levels
 	return rule, r.err
+}
+
+// postedRule returns the request body for the posted rule, whose filter includes the chosen group.
+func postedRule(v *web.Visit) (map[string]any, error) {
+	rule, err := formToRule(v.PostForm)
+	filter, groupErr := fleetview.JoinGroup(v, "group", v.FormText("filter"))
+	if filter != "" {
+		rule["filter"] = filter
+	}
+	return rule, cmp.Or(groupErr, err)
 }

@@ -19,7 +19,8 @@ type ruleFormPage struct {
 	About   string
 	Presets []web.Tab
 	Notes   []fleetview.LinkedNote
-	Hidden  []web.Choice
+	Stored  string // the name of the rule, or "" for a new rule
+	Measure string
 	Parts   []ruleFormPart
 	Record  *ruleRecordOffer
 	Preview *rulePreview
@@ -43,28 +44,14 @@ type fieldRow struct {
 	Fields []web.FieldView
 }
 
-func ruleDigest(r *alarmrules.Rule) string {
-	return web.DigestOf(map[string]any{"rule": r.Definition})
-}
-
-// saveRule creates or replaces a rule. If the stored rule has changed since the form was opened, the first attempt
-// fails with a conflict, and saving again overwrites the change.
+// saveRule creates or replaces a rule.
 func saveRule(v *web.Visit) (web.APIChange, error) {
-	body, err := formToRule(v.PostForm)
+	body, err := postedRule(v)
 	change := web.APIChange{Method: http.MethodPost, Path: alarmrules.Path, Body: body, Next: alarmRulesAddress}
-	if err != nil || v.PathValue("rule") == "" {
-		return change, err
+	if name := v.PathValue("rule"); name != "" {
+		change.Method = http.MethodPut
+		change.Path = alarmrules.PathOf(name)
 	}
-	stored, err := alarmRule(v)
-	if err == nil && ruleDigest(stored) != v.FormText("shown") && !web.WantsCommand(v) {
-		v.PostForm.Set("shown", ruleDigest(stored))
-		err = &web.Error{
-			Status:  http.StatusConflict,
-			Message: "Someone else has changed the rule since you opened it. Save again to overwrite their change.",
-		}
-	}
-	change.Method = http.MethodPut
-	change.Path = alarmrules.PathOf(stored.Name)
 	return change, err
 }
 
@@ -73,9 +60,9 @@ func showRuleForm(v *web.Visit) (web.View, error) {
 	if err := v.User.Must(ruleChangeNeeds); err != nil || web.StreamOf(v.Request) != nil {
 		return web.View{Template: "no-live-parts"}, err
 	}
-	p := &ruleFormPage{}
+	p := &ruleFormPage{Stored: v.PathValue("rule")}
 	title := "New alarm rule"
-	isNew := v.PathValue("rule") == ""
+	isNew := p.Stored == ""
 	err := p.prefill(v)
 	// A posted form keeps the user's input, even if the rule or the alarm no longer exists.
 	if v.PostForm.Has("measure") {
@@ -87,6 +74,10 @@ func showRuleForm(v *web.Visit) (web.View, error) {
 		}
 	} else if err != nil {
 		return web.View{}, err
+	} else {
+		group, rest := fleetview.SplitGroup(v, p.typed.Get("filter"))
+		p.typed.Set("group", group)
+		p.typed.Set("filter", rest)
 	}
 	rejected := web.FirstFieldError(v.FormError)
 	p.wrong = rejected.Field
@@ -99,13 +90,12 @@ func showRuleForm(v *web.Visit) (web.View, error) {
 			Text: "The value will be recorded from now on. The rule has not been saved yet.",
 		})
 	}
-	p.Hidden = web.HiddenFields(p.typed, "measure")
+	p.Measure = p.typed.Get("measure")
 	if !isNew {
-		title = "Change " + v.PathValue("rule")
-		p.Hidden = web.HiddenFields(p.typed, "measure", "name", "shown")
+		title = "Change " + p.Stored
 	}
 	p.addFields(isNew)
-	if p.problem != "" && p.wrong == "" {
+	if p.problem != "" && p.wrong == "" && v.FormError.Kind != web.EditConflict {
 		v.FormError = &web.Error{
 			Status: v.FormError.Status, Message: "Nothing was saved. Correct the highlighted field.",
 		}
@@ -121,7 +111,6 @@ func (p *ruleFormPage) prefill(v *web.Visit) (err error) {
 		r, err = alarmRule(v)
 		p.typed = ruleToForm(words.EncodeJSON(r.Definition))
 		p.About = "Current rule: " + r.Status.Sentence
-		p.typed.Set("shown", ruleDigest(r))
 	case q.Has("alarm"):
 		p.About = "Unlike a mapping, a rule can wait before it raises an alarm, increase the severity, and list the " +
 			"devices that it cannot evaluate."
@@ -176,7 +165,7 @@ func (p *ruleFormPage) addFields(isNew bool) {
 			row.Fields[1].Label = "Silent for"
 			row.Fields[2].Label = "Check-in intervals"
 		}
-		add("", "", column("filter"))
+		add("", "", column("group filter"))
 		add("",
 			"Enter how long a device may be silent: as a duration such as 12h, as a multiple of its usual check-in "+
 				"interval, or both.", rows[:used]...)
@@ -187,12 +176,12 @@ func (p *ruleFormPage) addFields(isNew bool) {
 		add("Text of the alarm", "", column("text"))
 		return
 	case alarmrule.OfDistance:
-		add("", "", column("filter"), p.row("Circle", "", "area.lat area.lng area.radius"))
+		add("", "", column("group filter"), p.row("Circle", "", "area.lat area.lng area.radius"))
 		add("A polygon instead", "", column("area.polygon"))
 	case alarmrule.OfChange:
-		add("", "", column("filter path field per counter rollover"))
+		add("", "", column("group filter path field per counter rollover"))
 	default:
-		add("", "", column("filter path field"))
+		add("", "", column("group filter path field"))
 	}
 	rows := levels("severity above below for times")
 	add("", levelHints[measure]+" A level can also require that the limit is exceeded for a duration such as 2h, "+
@@ -217,6 +206,9 @@ func (p *ruleFormPage) row(legend, prefix, names string) fieldRow {
 		}
 		if f.Kind == web.SwitchValue {
 			f.Type = "checkbox"
+		}
+		if prefix != "" { // removing a level moves the later ones to other fields
+			f.Together = "levels"
 		}
 		if f.Name == p.wrong || strings.HasPrefix(p.wrong, f.Name+"[") ||
 			strings.HasPrefix(f.Name, p.wrong+".") && f.Options == nil {

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/rule"
+	"dormouse/node/api"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/objectview"
@@ -83,7 +84,7 @@ func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetvie
 		if !strings.ContainsAny(strings.NewReplacer("{value}", "", "{limit}", "").Replace(text), "{}") {
 			form.Set("text", text)
 		}
-		above, below, exact := limitsOfMapping(cmp.Or(r.Mapping.Alarm.When, &objectview.MappedRule{}), r.Type)
+		above, below, exact := limitsOfMapping(cmp.Or(r.Mapping.Alarm.When, &api.MappedRule{}), r.Type)
 		form.Set("levels[0].above", above)
 		form.Set("levels[0].below", below)
 		if exact {
@@ -108,7 +109,7 @@ func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetvie
 
 // limitsOfMapping converts the comparison of a mapping to the limits of a rule level. Both limits are empty if the
 // comparison cannot be converted. exact reports whether the limits and the comparison match the same values.
-func limitsOfMapping(when *objectview.MappedRule, resourceType string) (above, below string, exact bool) {
+func limitsOfMapping(when *api.MappedRule, resourceType string) (above, below string, exact bool) {
 	if yes, err := strconv.ParseBool(when.Value); err == nil && resourceType == "Boolean" &&
 		(when.Rule == rule.Equals || when.Rule == rule.EqualsNot) {
 		if yes == (when.Rule == rule.Equals) {

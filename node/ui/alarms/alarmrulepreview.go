@@ -36,7 +36,7 @@ type previewAlarmRow struct {
 
 // previewRule tests the posted rule against the data of the last week.
 func previewRule(v *web.Visit) (*rulePreview, error) {
-	body, err := formToRule(v.PostForm)
+	body, err := postedRule(v)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +61,8 @@ func previewRule(v *web.Visit) (*rulePreview, error) {
 		})
 	}
 	if measure == alarmrule.OfValue && p.Series != "" {
-		p.addChart(v, path)
+		filter, _ := body["filter"].(string)
+		p.addChart(v, filter, path)
 	}
 	return p, nil
 }
@@ -97,8 +98,8 @@ func (p *rulePreview) describe() {
 
 // addChart adds a chart of the devices' values, with the posted limits as lines. If the chart cannot be loaded, the
 // preview gets a warning instead.
-func (p *rulePreview) addChart(v *web.Visit, path alarmrule.Pattern) {
-	search, _ := search.Parse(v.FormText("filter")) // the API has already validated the filter
+func (p *rulePreview) addChart(v *web.Visit, filter string, path alarmrule.Pattern) {
+	search, _ := search.Parse(filter) // the API has already validated the filter
 	q := url.Values{"series": {p.Series}}
 	span := web.RangeUntilNow(web.RangeIndex("7d"), v.Clock.Now)
 	if path.HasStar() {

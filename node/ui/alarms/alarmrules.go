@@ -55,6 +55,7 @@ type alarmRulesPage struct {
 type alarmRuleRow struct {
 	*alarmrules.Rule
 	Address     string
+	Devices     string     // the rule's filter, with the names of its groups
 	Open        []web.Link // one link for each type of alarm that the rule has open
 	Coverage    string
 	Flood       web.Link
@@ -110,6 +111,7 @@ func newAlarmRulesPage(v *web.Visit, maxShelves int, rules ...alarmrules.Rule) (
 	for _, r := range rules {
 		row := alarmRuleRow{
 			Rule: &r, Address: alarmRuleAddress(r.Name), Open: openAlarmLinks(r.Name, open.Groups),
+			Devices:     fleetview.NameGroups(v, r.Filter),
 			Coverage:    describeCoverage(r.Status.Blind, r.Status.Devices),
 			MoreShelves: max(0, len(r.Status.Shelves)-maxShelves),
 			Flood: web.Link{
@@ -215,17 +217,14 @@ func showShelveForm(v *web.Visit) (web.View, error) {
 func shelveRule(v *web.Visit) (web.APIChange, error) {
 	length, err := jsonobject.ParseDuration(v.FormText("for"))
 	if err != nil {
-		return web.APIChange{}, web.InvalidInput("%s", words.FailureSentence(err.Error()))
+		return web.APIChange{}, web.InvalidField("for", "%v", err)
 	}
 	if length == 0 { // the API treats 0 as a request to end the shelving period
-		return web.APIChange{}, web.InvalidInput("“%s” is not a valid duration. "+
+		return web.APIChange{}, web.InvalidField("for", "“%s” is not a valid duration. "+
 			"Enter a duration such as 30m, 8h or 7d.", words.ClipForSentence(v.FormText("for")))
 	}
 	name := v.PathValue("rule")
-	body := map[string]any{"for": length}
-	if id := v.FormText("deviceId"); id != "" {
-		body["deviceId"] = id
-	}
+	body := alarmrules.Shelving{For: length, Device: v.FormText("deviceId")}
 	return web.APIChange{
 		Method: http.MethodPost, Path: alarmrules.PathOf(name) + "/shelve", Body: body, Next: alarmRuleAddress(name),
 	}, nil

@@ -15,7 +15,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/webtest"
 	"dormouse/node/ui/web/words"
@@ -124,7 +123,7 @@ func TestLimitsOfMapping(t *testing.T) {
 		"Boolean string equals true": "0..true", "Boolean number equalsNot 1": ".1.true", "String string greater 5": "..false",
 	} {
 		f := strings.Fields(when)
-		above, below, exact := limitsOfMapping(&objectview.MappedRule{Type: f[1], Rule: f[2], Value: f[3]}, f[0])
+		above, below, exact := limitsOfMapping(&api.MappedRule{Type: f[1], Rule: f[2], Value: f[3]}, f[0])
 		if got := fmt.Sprint(above, ".", below, ".", exact); got != want {
 			t.Errorf("%s: %s, want %s", when, got, want)
 		}

@@ -30,8 +30,8 @@ type alarmsPage struct {
 	Next      string // link to older cleared alarms
 	New       int    // number of alarms raised since the page was loaded
 	CanChange bool
-	Active    bool // at least one alarm is not acknowledged, or other pages may have such an alarm
-	Known     knownAlarms
+	Active    bool   // at least one alarm is not acknowledged, or other pages may have such an alarm
+	AsOf      string // see formatAsOf
 
 	shelves shelfFinder
 }
@@ -59,16 +59,8 @@ func showAlarms(v *web.Visit, top *deviceview.Header) (web.View, error) {
 	p := &alarmsPage{Top: top, CanChange: v.CanInScope(access.DataWrite)}
 	after := v.URL.Query().Get("after")
 	since := v.LoadTime()
+	p.AsOf = formatAsOf(since)
 	afterOpen := v.URL.Query().Get("open")
-	// The counts are read before the rows, so that an alarm that arrives in between is never counted without being listed.
-	var counted string
-	var err error
-	if p.CanChange && !web.IsBackgroundLoad(v.Request) {
-		counted, err = countActiveAlarmsOf(v, top.Device.ID)
-	}
-	if err != nil {
-		return web.View{}, err
-	}
 	q := web.NonEmptyQuery("source", top.Device.ID, "resolved", "false", "pageSize", strconv.Itoa(web.RowsPerList),
 		"cursor", afterOpen)
 	open, more, err := web.GetListPage[fleetview.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
@@ -81,11 +73,7 @@ func showAlarms(v *web.Visit, top *deviceview.Header) (web.View, error) {
 		return web.View{}, err
 	}
 	isComplete := more == "" && afterOpen == ""
-	p.Known = newKnownAlarms(since, open, isComplete)
-	if !isComplete {
-		p.Known.counted = counted
-		p.Active = true
-	}
+	p.Active = !isComplete
 	if more != "" {
 		p.NextOpen = "?" + url.Values{"open": {more}}.Encode()
 	}

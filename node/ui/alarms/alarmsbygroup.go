@@ -44,15 +44,3 @@ func (p *fleetAlarmsPage) addDeviceGroups(v *web.Visit) {
 		p.DeviceGroups = choices
 	}
 }
-
-// readMembersDigest returns the digest of the members of a device group and of its subgroups. Without a group, it
-// covers the groups of a limited user. For a list of the whole tenant, it returns a constant that equals no digest.
-func readMembersDigest(v *web.Visit, group string) (string, error) {
-	if group == "" && !v.IsLimited() {
-		return "all", nil
-	}
-	var table groups.Table
-	query := web.NonEmptyQuery("parent", group, "withDigest", "true", "withCounts", "false", "pageSize", "1")
-	err := v.Get(groups.TablePath, query, &table)
-	return table.MembersDigest, err
-}

@@ -1,110 +1,114 @@
 package alarms
 
 import (
+	"cmp"
+	"maps"
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
+	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
+	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
 
-// setStatus changes the known alarms among the selected ones. It warns if it leaves out an alarm that existed when the
-// list was loaded, or if the number of changed alarms differs from the number on the button, which is in the form's
-// field "count". Newer alarms need no warning, because the list has announced them.
-func (k knownAlarms) setStatus(v *web.Visit, selection url.Values, to string) error {
+// "Acknowledge all" and "Clear all" send one request with the list's filter. It is limited to the alarms that have not
+// changed since the list was loaded, so it spares an alarm that has been raised or has become critical unseen.
+
+// formatAsOf returns the value of the field "asOf", which tells when a list was loaded.
+func formatAsOf(loaded time.Time) string { return loaded.UTC().Format(time.RFC3339Nano) }
+
+// unchangedAlarms narrows an API query to the alarms that have not changed since the list was loaded. If a confirmation
+// page was opened without a list, the time of that page applies.
+func unchangedAlarms(v *web.Visit, selection url.Values) url.Values {
+	q := maps.Clone(selection)
+	q.Set("lastUpdatedTo", cmp.Or(v.FormValue("asOf"), v.PostFormValue("before"), formatAsOf(v.Clock.Now)))
+	return q
+}
+
+func countAlarms(v *web.Visit, selection url.Values) (n int64, err error) {
+	err = v.Get(platform.AlarmsPath+"/count", selection, &n)
+	return n, err
+}
+
+// setStatusOfUnchangedAlarms changes the selected alarms that have not changed since the list was loaded, and tells the
+// user how many selected alarms remain.
+func setStatusOfUnchangedAlarms(v *web.Visit, selection url.Values, to string) error {
 	limited, cancel := web.WithTimeout(v, web.PageTimeout*2/3) // leave time to render the page
 	defer cancel()
-	uncounted, err := k.describeUncounted(limited, selection, to)
-	if err != nil {
-		return err
+	path := web.WithQuery(platform.AlarmsPath, unchangedAlarms(v, selection))
+	err := limited.Do(http.MethodPut, path, platform.AlarmChangeJSON{Status: to}, nil)
+	var remaining int64
+	if err == nil {
+		remaining, err = countAlarms(limited, selection)
 	}
-	changed, remaining, err := k.change(limited, selection, to)
 	if err != nil {
 		return describeInterruption(err, limited.Context().Err() != nil)
 	}
-	if uncounted != "" {
-		v.Warnings = append(v.Warnings, "This action also "+strings.ToLower(to)+" "+uncounted+".")
-	}
-	promised, _ := strconv.ParseInt(v.PostFormValue("count"), 10, 64) // 0 if the button shows no number
-	const reason = "The list changed after the page was loaded"
-	result := "This action " + strings.ToLower(to) + " " + words.Count(changed, "alarm") + "."
-	switch {
-	case changed > promised && promised > 0 && remaining == 0 && uncounted == "":
-		v.Warnings = append(v.Warnings, reason+". "+result+" That is more than the number on its button.")
-	case changed >= promised && remaining == 0:
-	case changed == 0:
-		return &web.Error{Status: http.StatusConflict, Message: reason + ", so no alarm was " + strings.ToLower(to) + "."}
-	case remaining == 0:
-		v.Warnings = append(v.Warnings, reason+". "+result+" The others had already been changed, or had left the list.")
-	default:
-		v.Warnings = append(v.Warnings, reason+", so some alarms were left as they are. "+result+
-			" It left "+words.Count(remaining, "alarm")+" that had been repeated, changed or added to the list. "+
-			"Check the list before you press the button again.")
+	if remaining > 0 {
+		v.Warnings = append(v.Warnings, words.Count(remaining, "alarm")+human.OneOrMany(remaining, " was", " were")+
+			" not "+strings.ToLower(to)+", because "+human.OneOrMany(remaining, "it was", "they were")+
+			" raised, repeated or changed after the list was loaded.")
 	}
 	return nil
 }
 
-// change changes the known alarms. It returns their number, and the number of selected alarms that remain although
-// they existed when the list was loaded.
-func (k knownAlarms) change(v *web.Visit, selection url.Values, to string) (changed, remaining int64, err error) {
-	if !k.isComplete {
-		return k.changeAllPages(v, selection, to)
-	}
-	changed, err = k.changeRows(v, to)
-	if err != nil {
-		return 0, 0, err
-	}
-	remaining, err = countAlarms(v, k.until("createdTo", selection))
-	return changed, remaining, err
+func acknowledgeAlarmsOfDevice(v *web.Visit) (string, error) {
+	selection := url.Values{"source": {v.PathValue("id")}, "status": {"ACTIVE"}}
+	return "", setStatusOfUnchangedAlarms(v, selection, "ACKNOWLEDGED")
 }
 
-// changeAllPages implements change for a list that has several pages.
-func (k knownAlarms) changeAllPages(v *web.Visit, selection url.Values, to string) (changed, remaining int64, err error) {
-	existing := k.until("createdTo", selection)
-	before, err := countAlarms(v, existing)
-	if err != nil {
-		return 0, 0, err
-	}
-	// The bulk change comes first, so that a device has little time to join after checkMembers.
-	inBulk, err := k.changeInBulk(v, selection, to)
-	if err != nil {
-		return 0, 0, err
-	}
-	listed, err := k.changeRows(v, to)
-	if err != nil {
-		return 0, 0, err
-	}
-	remaining, err = countAlarms(v, existing)
-	// The bulk change skips an alarm that is repeated after it was counted, so inBulk can be too high. The result is
-	// therefore limited to the number of alarms that have left the selection.
-	return max(listed, min(inBulk+listed, before-remaining)), remaining, err
-}
-
-// changeRows changes the alarms whose rows are unchanged, and returns their number.
-func (k knownAlarms) changeRows(v *web.Visit, to string) (changed int64, err error) {
-	err = k.eachUnchangedRow(v, func(a *fleetview.Alarm) error {
-		if a.Status == to {
-			return nil
+// setStatusOfMatchingAlarms returns the action that changes the alarms that match the page's filter.
+func setStatusOfMatchingAlarms(to string) web.FormAction {
+	return func(v *web.Visit) (string, error) {
+		choice, err := parseAlarmFilter(v.URL.Query())
+		if err != nil {
+			return "", err
 		}
-		changed++
-		return v.Do(http.MethodPut, alarmPath(a.ID), map[string]string{"status": to}, nil)
-	})
-	return changed, err
+		return choice.Address(""), setStatusOfUnchangedAlarms(v, choice.ChangeQuery(to), to)
+	}
 }
 
-// changeInBulk changes the selected alarms that have not been updated since the list was loaded, and returns their
-// number.
-func (k knownAlarms) changeInBulk(v *web.Visit, selection url.Values, to string) (int64, error) {
-	unchanged := k.until("lastUpdatedTo", selection)
-	n, err := countAlarms(v, unchanged)
-	if err != nil || n == 0 {
-		return 0, err
+// confirmClearAlarms names the filter and the number of alarms, and asks before it clears them.
+func confirmClearAlarms(v *web.Visit) (web.View, error) {
+	choice, err := parseAlarmFilter(v.URL.Query())
+	if err != nil {
+		return web.View{}, err
 	}
-	return n, v.Do(http.MethodPut, web.WithQuery(platform.AlarmsPath, unchanged), map[string]string{"status": to}, nil)
+	n, err := countAlarms(v, unchangedAlarms(v, choice.APIQuery()))
+	if err != nil {
+		return web.View{}, err
+	}
+	c := web.Confirmation{
+		Question: "Clear " + words.Count(n, "alarm") + "?", Button: "Clear " + words.Count(n, "alarm"), Count: n,
+		Effect: "This moves " + describeSelection(v, choice) + " to the alarm history of their devices. " +
+			"Alarms that were raised, repeated or changed after you opened the list stay open.",
+		Back:    web.Link{Name: "Alarms", Address: choice.Address("")},
+		Command: web.CurlCommand(v, http.MethodPut, choice.ChangePath("CLEARED"), platform.AlarmChangeJSON{Status: "CLEARED"}),
+	}
+	if n == 0 {
+		c.Question = "Clear alarms"
+		c.Obstacle = "All the alarms that you saw have been changed, or have left the list."
+	}
+	return web.ConfirmationView(v, access.DataWrite, "alarms", c)
+}
+
+// describeSelection returns a phrase such as "all new critical alarms in the group “North”".
+func describeSelection(v *web.Visit, choice fleetview.AlarmFilter) string {
+	status := strings.Replace(cmp.Or(choice.Status, "open"), "ACTIVE", "new", 1)
+	text := "all " + strings.ToLower(strings.TrimSpace(status+" "+choice.Severity)) + " alarms"
+	if choice.Type != "" {
+		text += " of the type “" + fleetview.AlarmTypeName(choice.Type) + "”"
+	}
+	if choice.Group != "" {
+		tree, _ := web.LoadGroups(v, "") // a group that cannot be read is shown by its ID
+		text += " in the group “" + web.GroupText(tree, choice.Group) + "”"
+	}
+	return text
 }
 
 // describeInterruption replaces a server error, which a page would present with the words "Nothing was changed".

@@ -1,7 +1,6 @@
 package alarms
 
 import (
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -62,9 +61,9 @@ type fleetAlarmsPage struct {
 	CanChange        bool
 	CanSeeRules      bool
 
-	Known       knownAlarms
-	FoundCount  int64 // the number of matching alarms
-	ActiveCount int64 // the number of matching alarms that are not acknowledged
+	AsOf        string // see formatAsOf
+	FoundCount  int64  // the number of matching alarms
+	ActiveCount int64  // the number of matching alarms that are not acknowledged
 	AckRequest  string
 }
 
@@ -89,12 +88,6 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	// The members are read first, so that a device that joins while the page is loading counts as a change.
-	var members string
-	var membersErr error // matters only if the list turns out to have several pages
-	if v.CanInScope(access.DataWrite) && !web.IsBackgroundLoad(v.Request) {
-		members, membersErr = readMembersDigest(v, choice.Group)
-	}
 	var all api.AlarmGroups
 	if err := v.Get(api.AlarmGroupsPath, web.NonEmptyQuery("group", choice.Group), &all); err != nil {
 		return web.View{}, err
@@ -109,15 +102,10 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 	p.CanChange = v.CanInScope(access.DataWrite)
 	p.CanSeeRules = v.Can(web.DataPermissions)
 	p.AckRequest = web.CurlCommand(v, http.MethodPut, choice.ChangePath("ACKNOWLEDGED"),
-		map[string]any{"status": "ACKNOWLEDGED"})
+		platform.AlarmChangeJSON{Status: "ACKNOWLEDGED"})
 	// Cleared alarms are stored among the events, so that list is too costly to refresh.
 	if choice.Status != "CLEARED" || web.StreamOf(v.Request) == nil {
 		err = p.addRows(v)
-	}
-	if err == nil && !p.Known.isComplete {
-		p.Known.members = members
-		p.Known.counted = formatCounts(choice, chosen)
-		err = membersErr
 	}
 	return web.View{Template: "fleet-alarms", Title: p.Sentence, Section: "alarms", Data: p}, err
 }
@@ -231,8 +219,7 @@ func (p *fleetAlarmsPage) DescribeFilter() string {
 // ClearAll returns the address of the page that confirms "Clear all".
 func (p *fleetAlarmsPage) ClearAll() string {
 	q := p.Choice.Values()
-	maps.Copy(q, p.Known.Fields())
-	q.Set("listed", strconv.FormatInt(p.FoundCount, 10))
+	q.Set("asOf", p.AsOf)
 	return web.WithQuery(web.Root+"alarms/clear", q)
 }
 
@@ -248,7 +235,7 @@ func (p *fleetAlarmsPage) addRows(v *web.Visit) error {
 	}
 	var shelves shelfFinder
 	loaded := v.LoadTime()
-	p.Known = newKnownAlarms(loaded, found, next == "" && q.Get("cursor") == "")
+	p.AsOf = formatAsOf(loaded)
 	var sources []string
 	for _, a := range found {
 		sources = append(sources, a.Source.ID)

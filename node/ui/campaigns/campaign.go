@@ -15,6 +15,7 @@ import (
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -177,13 +178,13 @@ func planFacts(v *web.Visit, c *rollout.Campaign) (facts []planFact) {
 		add("New devices", "Devices that match the filter later are added until the campaign ends.", "")
 	}
 	if c.Requires != "" {
-		add("Only to", rollout.DescribeFilter(c.Requires), web.DevicesURL(c.Requires))
+		add("Only to", rollout.DescribeFilter(fleetview.NameGroups(v, c.Requires)), web.DevicesURL(c.Requires))
 	}
 	for _, filter := range c.Exclusions {
-		add("Not to", rollout.DescribeFilter(filter), web.DevicesURL(filter))
+		add("Not to", rollout.DescribeFilter(fleetview.NameGroups(v, filter)), web.DevicesURL(filter))
 	}
 	for _, fold := range campaignFolds {
-		add(fold.name, fold.describe(&c.Plan), "")
+		add(fold.name, fold.describe(withGroupNames(v, c.Plan)), "")
 	}
 	add("Note", c.Note, "")
 	add("Created", stamp(c.Created)+", by "+v.ShortActor(c.Creator), "")
@@ -201,6 +202,15 @@ func planFacts(v *web.Visit, c *rollout.Campaign) (facts []planFact) {
 	return facts
 }
 
+// withGroupNames returns a plan for display, in whose waves the groups have their names.
+func withGroupNames(v *web.Visit, p rollout.Plan) *rollout.Plan {
+	p.Waves = slices.Clone(p.Waves)
+	for i := range p.Waves {
+		p.Waves[i].Filter = fleetview.NameGroups(v, p.Waves[i].Filter)
+	}
+	return &p
+}
+
 // describeTargets says how the devices were selected, with a link if there is a page for that.
 func describeTargets(v *web.Visit, t *rollout.Targets) web.Link {
 	if t.FailedParent != 0 { // the page of a bulk operation leads to its campaign
@@ -213,7 +223,7 @@ func describeTargets(v *web.Visit, t *rollout.Targets) web.Link {
 		return web.Link{Name: "individually selected devices"}
 	}
 	if t.Filter != "" && t.Filter != platform.AllDevices {
-		return web.Link{Name: rollout.DescribeFilter(t.Filter), Address: web.DevicesURL(t.Filter)}
+		return web.Link{Name: rollout.DescribeFilter(fleetview.NameGroups(v, t.Filter)), Address: web.DevicesURL(t.Filter)}
 	}
 	b := platform.BulkOperation{Filter: t.Filter}
 	if t.Group != 0 {

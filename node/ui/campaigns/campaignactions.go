@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/campaign"
+	"dormouse/codec/platform"
 	"dormouse/internal/util/human"
 	"dormouse/node/api/access"
 	"dormouse/node/service/campaigns/rollout"
@@ -113,14 +114,14 @@ func resumeCampaign(v *web.Visit) (string, error) {
 		}
 	}
 	if without := v.FormText("without"); without != "" {
-		if err := v.Do(http.MethodPost, campaignPath(v)+"/exclude", map[string]string{"filter": without},
+		if err := v.Do(http.MethodPost, campaignPath(v)+"/exclude", platform.CampaignExclusion{Filter: without},
 			nil); err != nil {
 			return "", err
 		}
 	}
 	if v.FormText("rerun") != "" {
 		return campaignPageAddress(v), v.Do(http.MethodPost, campaignPath(v)+"/resume",
-			map[string]bool{"rerunOperations": true}, nil)
+			platform.CampaignResume{Rerun: true}, nil)
 	}
 	return campaignAction("resume")(v)
 }
@@ -132,7 +133,7 @@ func openNextWave(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", web.InvalidInput("The request does not specify which wave of the campaign to open.")
 	}
-	err = v.Do(http.MethodPost, campaignPath(v)+"/next", map[string]int{"wave": wave}, nil)
+	err = v.Do(http.MethodPost, campaignPath(v)+"/next", platform.CampaignWaveRequest{Wave: &wave}, nil)
 	if err != nil && web.AsError(err).Status == http.StatusConflict {
 		if c, _ := loadCampaign(v); wave > 0 && wave < len(c.Progress) && c.Progress[wave].State != rollout.WaveClosed {
 			err = nil
@@ -149,7 +150,7 @@ var retryCampaign = web.ChangeAction(func(v *web.Visit) (web.APIChange, error) {
 })
 
 func createdCampaignAddress(answer []byte) (string, error) {
-	var made struct{ ID int64 }
+	var made rollout.Campaign
 	err := json.Unmarshal(answer, &made)
 	return campaignview.Address(made.ID), err
 }
@@ -218,7 +219,7 @@ var confirmNextWave = confirmOnCampaign(func(v *web.Visit, c *rollout.Campaign) 
 		Effect: strings.TrimSpace(campaignview.DescribeGate(&c.Progress[wave-1], v.Clock) +
 			" If you open the wave now, the change is sent to up to " +
 			words.Count(c.Progress[opens].Counts.Planned, "more device") + "."),
-		Command: web.CurlCommand(v, http.MethodPost, campaignPath(v)+"/next", map[string]any{"wave": wave}),
+		Command: web.CurlCommand(v, http.MethodPost, campaignPath(v)+"/next", platform.CampaignWaveRequest{Wave: &wave}),
 	}
 })
 
@@ -241,7 +242,7 @@ func confirmCampaignStart(v *web.Visit) (web.View, error) {
 	p := campaignStepPage{
 		Back: web.Link{Name: c.Name, Address: campaignview.Address(c.ID)}, Heading: "Start " + c.Name + "?",
 		Effect: "The campaign sends " + campaignview.DescribePlanChange(&c.Plan) + ". It targets " +
-			describeTargets(v, &c.Targets).Name + ". " + campaignview.DescribeWaves(&c.Plan),
+			describeTargets(v, &c.Targets).Name + ". " + campaignview.DescribeWaves(withGroupNames(v, c.Plan)),
 	}
 	var preview rollout.Preview
 	if web.StreamOf(v.Request) == nil {
@@ -346,7 +347,7 @@ func showExclusionForm(v *web.Visit) (web.View, error) {
 func excludeFromCampaign(v *web.Visit) (web.APIChange, error) {
 	return web.APIChange{
 		Method: http.MethodPost, Path: campaignPath(v) + "/exclude",
-		Body: map[string]any{"filter": v.FormText("filter")},
+		Body: platform.CampaignExclusion{Filter: v.FormText("filter")},
 		Next: campaignPageAddress(v),
 	}, nil
 }

@@ -1,6 +1,7 @@
 package campaigns
 
 import (
+	"cmp"
 	"maps"
 	"net/http"
 	"net/url"
@@ -14,6 +15,7 @@ import (
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 )
 
@@ -49,7 +51,7 @@ func chooseCampaignKind(name string, p *rollout.Plan) campaignKind {
 	return campaignKinds[at]
 }
 
-// campaignDraft is the state of the campaign form: the values that the form was filled with (shown),
+// campaignDraft is the state of the campaign form: the values of the stored or default plan (shown),
 // and the values that the user has entered (typed).
 type campaignDraft struct {
 	stored       *rollout.Campaign // nil for a new campaign
@@ -59,13 +61,14 @@ type campaignDraft struct {
 	main, names  []string // the fields outside the collapsible groups, and all fields
 	shown, typed url.Values
 	zone         *time.Location
+	groupFilter  string // the search filter for the group in the posted groupField, or ""
+	groupErr     error  // why that group was rejected
 }
 
 // readCampaignDraft builds the state of the form from the campaign that the URL names, or from the
 // URL's parameters for a new campaign.
 func readCampaignDraft(v *web.Visit) (d *campaignDraft, err error) {
 	d = &campaignDraft{zone: web.ZoneOf(v.Clock)}
-	d.shown, _ = url.ParseQuery(v.PostFormValue("shown")) // if it is missing, each field counts as changed
 	plan := rollout.DefaultPlan()
 	params := v.URL.Query()
 	if v.PathValue("campaign") == "" {
@@ -74,10 +77,8 @@ func readCampaignDraft(v *web.Visit) (d *campaignDraft, err error) {
 	} else {
 		d.stored, err = campaignToChange(v)
 		if err == nil {
-			// A form that was loaded before the campaign started keeps all its fields, so that the API
-			// rejects changes to the fields that can no longer be changed.
 			plan = d.stored.Plan
-			d.rulesOnly = d.stored.State != rollout.Draft && !d.shown.Has("waves")
+			d.rulesOnly = d.stored.State != rollout.Draft
 		}
 	}
 	if err != nil {
@@ -85,12 +86,14 @@ func readCampaignDraft(v *web.Visit) (d *campaignDraft, err error) {
 	}
 	d.tab = chooseCampaignKind(params.Get("kind"), &plan)
 	d.chooseFields()
-	if v.Method == http.MethodPost {
-		d.typed = v.PostForm
-		return d, nil
-	}
 	d.shown = planTexts(plan, d.names, d.zone)
 	setSoftwareTexts(d.shown, &plan)
+	splitTargets(v, d.shown)
+	if v.Method == http.MethodPost {
+		d.typed = v.PostForm
+		d.groupFilter, d.groupErr = fleetview.JoinGroup(v, groupField, "")
+		return d, nil
+	}
 	d.typed = maps.Clone(d.shown)
 	if d.stored == nil {
 		d.typed.Set("software.version", params.Get("package"))
@@ -102,15 +105,23 @@ func readCampaignDraft(v *web.Visit) (d *campaignDraft, err error) {
 		} else if filter != platform.AllDevices {
 			d.typed.Set("targets.filter", filter)
 		}
+		splitTargets(v, d.typed)
 	}
 	return d, nil
+}
+
+// splitTargets moves the group that the targets' filter selects into its own field.
+func splitTargets(v *web.Visit, texts url.Values) {
+	group, rest := fleetview.SplitGroup(v, texts.Get("targets.filter"))
+	texts.Set(groupField, group)
+	texts.Set("targets.filter", rest)
 }
 
 // chooseFields decides which fields the form has, and stores their names in d.main and d.names.
 func (d *campaignDraft) chooseFields() {
 	d.main = strings.Fields(d.tab.fields)
 	if len(d.ticked) == 0 {
-		d.main = append(d.main, "targets.filter", "targets.dynamic")
+		d.main = append(d.main, "targets.filter", groupField, "targets.dynamic")
 	}
 	d.main = append(d.main, "requires", "name", "note")
 	d.names = slices.Clone(d.main)
@@ -130,6 +141,7 @@ func (d *campaignDraft) keepsTargets() bool { return d.stored != nil && d.stored
 // campaign.
 func (d *campaignDraft) body() (map[string]any, error) {
 	body, err := planChanges(d.names, d.shown, d.typed, d.zone)
+	err = cmp.Or(d.groupErr, err)
 	if err != nil || d.rulesOnly {
 		return body, err
 	}
@@ -157,6 +169,10 @@ func (d *campaignDraft) targets() any {
 		return map[string]any{"deviceIds": d.ticked}
 	}
 	t := rollout.Targets{Filter: web.NormalizeText(d.typed.Get("targets.filter"))}
+	if d.groupFilter != "" && t.Filter == platform.AllDevices {
+		t.Filter = ""
+	}
+	t.Filter = strings.TrimSpace(d.groupFilter + " " + t.Filter)
 	if t.Filter == "" && d.keepsTargets() {
 		t = d.stored.Targets
 	} else if t.Filter == "" {

@@ -15,12 +15,16 @@ import (
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
 
+// groupField is the form field that narrows the targets to a group. Its value becomes a term of the targets' filter.
+const groupField = "targets.within"
+
 // campaignFields describes the fields of a campaign's form. Each key is the path of the corresponding
-// JSON field in the plan, except for the fields of the Software tab.
+// JSON field in the plan, except for groupField and the fields of the Software tab.
 var campaignFields = map[string]web.FieldSpec{
 	"software.version": {Label: "Component or package"},
 	"software.type": {
@@ -41,6 +45,7 @@ var campaignFields = map[string]web.FieldSpec{
 		{Label: "Write it once"}, {Value: "true", Label: "Keep the values: repair drift"},
 		{Value: "report", Label: "Write nothing, and report drift"},
 	}},
+	groupField:        fleetview.GroupField,
 	"targets.filter":  deviceview.FilterField,
 	"targets.dynamic": {Label: "Also include devices that match later", Kind: web.SwitchValue},
 	"requires": {
@@ -288,7 +293,7 @@ func parseCampaignField(name, text string, zone *time.Location) (any, error) {
 }
 
 // planChanges returns the fields of the plan that the user changed, by comparing typed with shown.
-// Sending only these fields avoids overwriting a change that somebody else has made in the meantime.
+// The other fields keep their stored values or their defaults.
 // Errors begin with the field's name, like the errors of the API.
 func planChanges(names []string, shown, typed url.Values, zone *time.Location) (map[string]any, error) {
 	text := func(of url.Values, name string) string { return web.NormalizeText(of.Get(name)) }

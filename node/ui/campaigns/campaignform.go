@@ -109,6 +109,7 @@ func startNewCampaign(v *web.Visit) (string, error) {
 type campaignFormPage struct {
 	Heading, Effect string
 	Back            *web.Link // nil for a new campaign
+	Edit            string    // the name of the form if it edits a stored campaign; it changes when the campaign starts
 	Kinds           []web.Tab
 	Lacks           *missingChoice
 	Ticked          string
@@ -136,12 +137,18 @@ func showCampaignForm(v *web.Visit) (web.View, error) {
 	if d.stored != nil && v.Method != http.MethodPost && !mayChangePlan(d.stored) {
 		return web.View{Redirect: campaignview.Address(d.stored.ID)}, nil
 	}
+	if d.rulesOnly && v.FormError != nil && v.PostForm.Has("requires") { // the form of the draft was posted
+		v.FormError = &web.Error{
+			Status: http.StatusConflict,
+			Message: "Nothing was saved, because the campaign has started since you opened this form. " +
+				"Only the fields below can still be changed.",
+		}
+	}
 	p := &campaignFormPage{
 		Heading: "New campaign",
 		Effect: "A few devices get the change first, and the rest follow in waves. " +
 			"The campaign pauses automatically if too many devices fail or go silent.",
 		Hidden: []web.Input{
-			web.HiddenInput("shown", d.shown.Encode()),
 			web.HiddenInput("form", cmp.Or(v.FormText("form"), web.IdempotencyInput().Value)),
 		},
 	}
@@ -152,6 +159,10 @@ func showCampaignForm(v *web.Visit) (web.View, error) {
 	plan := new(rollout.DefaultPlan())
 	if d.stored != nil {
 		plan = &d.stored.Plan
+		p.Edit = "draft"
+		if d.rulesOnly {
+			p.Edit = "rules"
+		}
 		p.Heading = "Change " + d.stored.Name
 		p.Back = &web.Link{
 			Name: d.stored.Name, Address: campaignview.Address(d.stored.ID),
@@ -250,7 +261,7 @@ func (p *campaignFormPage) addFields(v *web.Visit, d *campaignDraft, choices []w
 	if v.FormError != nil {
 		wrong, problem = locatePlanError(d.names, v.FormError)
 	}
-	if wrong != "" {
+	if wrong != "" && v.FormError.Kind != web.EditConflict {
 		v.FormError = &web.Error{
 			Status:  v.FormError.Status,
 			Message: "Nothing was saved. Correct the field “" + campaignFields[wrong].Label + "”.",
@@ -282,7 +293,7 @@ func (p *campaignFormPage) addFields(v *web.Visit, d *campaignDraft, choices []w
 		f := web.FieldFold{Name: fold.name, Fields: views(strings.Fields(fold.fields))}
 		f.Open = d.rulesOnly || slices.Contains(strings.Fields(fold.fields), wrong)
 		if plan != nil {
-			f.Summary = fold.describe(plan)
+			f.Summary = fold.describe(withGroupNames(v, *plan))
 		}
 		if f.Fields != nil {
 			p.Folds = append(p.Folds, f)

@@ -18,7 +18,7 @@ var templates embed.FS
 // Area returns the pages and menu items of this package.
 func Area() web.Area {
 	typeActions := map[string]web.FormAction{
-		"save": saveMapping, "try": web.ShowFormAgain, "unmap": removeMapping, "remove": removeType,
+		"save": saveMapping, "try": web.ShowFormAgain, "remove": removeType,
 		"alone": observeAlone,
 	}
 	for i := range rule.MaxGroups + 1 { // "rule"+i adds an empty rule to group i
@@ -30,7 +30,6 @@ func Area() web.Area {
 			"types/decoders": {Show: showDecoders, Actions: map[string]web.FormAction{"add": addDecoder}},
 			"types/decoders/{name}": {Show: showDecoder, MaxUpload: maxScriptForm, Actions: map[string]web.FormAction{
 				"change":          changeDecoder,
-				"remove":          removeDecoder,
 				"again":           retryDeadValues,
 				"try":             tryDecoder,
 				"save":            saveScript,
@@ -39,6 +38,12 @@ func Area() web.Area {
 				"decode-proposed": useProposedOutput,
 				"redecode":        redecode,
 			}},
+			"types/decoders/{name}/remove": {
+				Show: confirmDecoderRemoval, Actions: map[string]web.FormAction{"confirm": removeDecoder},
+			},
+			"types/{object}/{version}/unmap": {
+				Show: confirmMappingRemoval, Actions: map[string]web.FormAction{"confirm": removeMapping},
+			},
 			// This page is not below types/decoders, because any name there could be the name of a decoder.
 			"types/script": {Show: showNewScript, MaxUpload: maxScriptForm, Actions: map[string]web.FormAction{
 				"save":            saveScript,

@@ -2,12 +2,14 @@ package devicetypes
 
 import (
 	"cmp"
+	"math"
 	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -25,12 +27,12 @@ type decodersPage struct {
 
 // decoderList reads all decoders of the tenant. They fit in one page of the API.
 func decoderList(v *web.Visit) ([]api.Decoder, error) {
-	var list struct{ Decoders []api.Decoder }
+	var list platform.Page[api.Decoder]
 	err := v.Get(api.DecodersPath, url.Values{"pageSize": {"2000"}}, &list)
 	if web.IsNotFound(err) {
 		return nil, nil // this node does not run decoders
 	}
-	return list.Decoders, err
+	return list.Items, err
 }
 
 func showDecoders(v *web.Visit) (web.View, error) {
@@ -56,25 +58,20 @@ func decoderPath(name string) string { return api.DecodersPath + "/" + url.PathE
 
 // decoderChange builds the request body that creates or changes a decoder from a form. An empty secret keeps
 // the stored secret, unless the user selected the checkbox that removes it.
-func decoderChange(f url.Values) map[string]any {
-	body := map[string]any{"url": strings.TrimSpace(f.Get("url"))}
-	if name := strings.TrimSpace(f.Get("name")); name != "" {
-		body["name"] = name
-	}
-	if secret := f.Get("secret"); secret != "" {
-		body["secret"] = secret
-	} else if f.Has("unsigned") {
-		body["secret"] = ""
+func decoderChange(f url.Values) api.DecoderChange {
+	body := api.DecoderChange{Name: strings.TrimSpace(f.Get("name")), URL: new(strings.TrimSpace(f.Get("url")))}
+	if secret := f.Get("secret"); secret != "" || f.Has("unsigned") {
+		body.Secret = &secret
 	}
 	if header := f.Get("authorization"); header != "" || f.Has("anonymous") {
-		body["authorization"] = header
+		body.Authorization = &header
 	}
-	if timeout := strings.TrimSpace(f.Get("timeout")); timeout != "" {
-		if seconds, err := strconv.ParseFloat(timeout, 64); err == nil {
-			body["timeout"] = seconds
-		} else {
-			body["timeout"] = timeout // not a number, so the API reports the error
-		}
+	timeout := strings.TrimSpace(f.Get("timeout"))
+	seconds, err := strconv.ParseFloat(timeout, 64)
+	if err == nil && !math.IsNaN(seconds) && !math.IsInf(seconds, 0) {
+		body.Timeout = platform.Encode(seconds)
+	} else if timeout != "" {
+		body.Timeout = platform.Encode(timeout) // the API accepts a duration, and rejects any other text
 	}
 	return body
 }
@@ -91,10 +88,6 @@ func changeDecoder(v *web.Visit) (string, error) {
 	return "", v.Do(http.MethodPut, decoderPath(v.PathValue("name")), decoderChange(v.PostForm), nil)
 }
 
-func removeDecoder(v *web.Visit) (string, error) {
-	return web.Root + "types/decoders", v.Do(http.MethodDelete, decoderPath(v.PathValue("name")), nil, nil)
-}
-
 // retryDeadValues sends values that could not be decoded to the decoder again. If the form names a value,
 // only that value is sent. Otherwise all of them are.
 func retryDeadValues(v *web.Visit) (string, error) {
@@ -103,7 +96,7 @@ func retryDeadValues(v *web.Visit) (string, error) {
 	}
 	name := v.PathValue("name")
 	return decoderAddress(name),
-		v.Do(http.MethodPost, decoderPath(name)+"/dead", map[string]string{"id": v.FormValue("id")}, nil)
+		v.Do(http.MethodPost, decoderPath(name)+"/dead", api.Retry{ID: v.FormValue("id")}, nil)
 }
 
 // tryDecoder sends a test value to the decoder, and puts the response into the form so that the page can show
@@ -142,7 +135,7 @@ func describeDecoderCall(status int, took time.Duration, failure string) string 
 
 // decoderPage shows one decoder with its recent calls and the values that it could not decode.
 type decoderPage struct {
-	mappedDecoder
+	api.MappedDecoder
 	Unused     bool // no mapping uses the decoder
 	Sentence   string
 	Seconds    string
@@ -152,15 +145,6 @@ type decoderPage struct {
 	Dead       []deadRow
 	More       bool // there are more undecoded values than Dead holds
 	Typed      url.Values
-}
-
-// mappedDecoder is a decoder with the resources whose values go to it.
-type mappedDecoder struct {
-	api.Decoder
-	Mappings []struct {
-		ObjectID, ResourceID int
-		Version              string
-	}
 }
 
 type callRow struct {
@@ -204,7 +188,7 @@ func loadDecoder(v *web.Visit) (decoderPage, error) {
 		CanSeeData: v.Can(access.ProtocolRead | access.DataRead),
 		Typed:      v.PostForm,
 	}
-	if err := v.Get(decoderPath(name), nil, &p.mappedDecoder); err != nil {
+	if err := v.Get(decoderPath(name), nil, &p.MappedDecoder); err != nil {
 		return p, err
 	}
 	p.Unused = len(p.Mappings) == 0
@@ -213,12 +197,12 @@ func loadDecoder(v *web.Visit) (decoderPage, error) {
 	if !p.CanSeeData {
 		return p, nil
 	}
-	var calls struct{ Calls []api.DecoderCall }
+	var calls platform.Page[api.DecoderCall]
 	if err := v.Get(decoderPath(name)+"/calls", nil, &calls); err != nil {
 		return p, err
 	}
-	for i := range calls.Calls {
-		p.Calls = append(p.Calls, newCallRow(&calls.Calls[i], v.Clock))
+	for i := range calls.Items {
+		p.Calls = append(p.Calls, newCallRow(&calls.Items[i], v.Clock))
 	}
 	dead, cursor, err := web.GetListPage[api.DeadValue](v, decoderPath(name)+"/dead", "dead",
 		url.Values{"pageSize": {"50"}})

@@ -3,6 +3,7 @@ package devicetypes
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -140,7 +141,7 @@ func (p *scriptPage) markRejectedField(v *web.Visit) {
 	rejected := web.FirstFieldError(v.FormError)
 	problem := rejected.Reason
 	field, inner, isInner := strings.Cut(rejected.Field, ".")
-	if problem == "" || scriptFields[field].Label == "" || !v.PostForm.Has(field) {
+	if problem == "" || scriptFields[field].Label == "" || !v.PostForm.Has(field) || v.FormError.Kind == web.EditConflict {
 		return
 	}
 	p.invalidField = field
@@ -182,31 +183,36 @@ func hasUnsavedSettings(form url.Values, d *api.Decoder) bool {
 
 // formToScript converts the settings that are present in the form into the body of an API request. An empty
 // numeric field gets the value that its placeholder shows.
-func formToScript(form url.Values) (body map[string]any, err error) {
-	body = map[string]any{}
+func formToScript(form url.Values) (body api.DecoderChange, err error) {
+	body.Name = strings.TrimSpace(form.Get("name"))
 	for _, name := range scriptSettings {
 		switch text := strings.TrimSpace(form.Get(name)); {
 		case !form.Has(name):
 		case name == "script":
-			body[name], err = decoders.ReadScript([]byte(form.Get(name)))
+			body.Script = new("")
+			*body.Script, err = decoders.ReadScript([]byte(form.Get(name)))
 		case name == "output" && text == "":
-			body[name] = json.RawMessage("{}")
+			body.Output = json.RawMessage("{}")
 		case name == "output":
-			body[name], err = decoders.ReadOutput([]byte(form.Get(name)))
+			body.Output, err = decoders.ReadOutput([]byte(form.Get(name)))
+		case name == "fPort":
+			body.FPort, err = parseWholeNumber(cmp.Or(text, scriptFields[name].Placeholder))
 		default:
-			body[name], err = strconv.Atoi(cmp.Or(text, scriptFields[name].Placeholder))
-			if err != nil {
-				return nil, web.InvalidField(name, "“%s” is not a whole number", words.ClipForSentence(text))
-			}
+			body.KeepDays, err = parseWholeNumber(cmp.Or(text, scriptFields[name].Placeholder))
 		}
 		if err != nil {
-			return nil, web.InvalidField(name, "%v", err)
+			return body, web.InvalidField(name, "%v", err)
 		}
 	}
-	if form.Has("name") {
-		body["name"] = strings.TrimSpace(form.Get("name"))
-	}
 	return body, nil
+}
+
+func parseWholeNumber(text string) (*int, error) {
+	n, err := strconv.Atoi(text)
+	if err != nil {
+		return nil, fmt.Errorf("“%s” is not a whole number", words.ClipForSentence(text))
+	}
+	return &n, nil
 }
 
 // maxCarriedText limits the length, in bytes, of a test input that is carried in the URL so that it is still
@@ -223,7 +229,7 @@ func saveScript(v *web.Visit) (string, error) {
 	if name := v.PathValue("name"); name != "" {
 		method = http.MethodPut
 		path = decoderPath(name)
-	} else if body["name"] == "" {
+	} else if body.Name == "" {
 		return "", web.InvalidField("name", "enter a name for the decoder")
 	}
 	query := url.Values{"saved": {""}}

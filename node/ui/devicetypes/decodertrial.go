@@ -15,14 +15,20 @@ import (
 
 // scriptTrial is the result of testing a script or a built-in decoder on one value.
 type scriptTrial struct {
-	api.Tried
-	ResourcePath string // ResourcePath and Time are set if a device's last payload was decoded
-	Time         time.Time
+	api.DecoderTrial
 
 	At               words.Moment
 	Outcome          string
 	Returned, Stored string // indented JSON
 	Proposed         string // indented JSON of the proposed output definition
+}
+
+// trialRequest tests unsaved settings. Unlike api.TryValue it can omit the value, so that the API finds a payload.
+type trialRequest struct {
+	api.DecoderChange
+	Value  string `json:"value,omitempty"`
+	Path   string `json:"resourcePath"`
+	Device string `json:"device,omitempty"`
 }
 
 // useProposedOutput copies the output definition that the last test proposed into the posted form. Showing
@@ -35,17 +41,17 @@ func useProposedOutput(v *web.Visit) (string, error) {
 // tryScript tests the posted settings on the bytes that the user entered. If there are none, or the user
 // asked for the last payload, it uses the last payload of the device that the form names.
 func tryScript(v *web.Visit, typed url.Values) (*scriptTrial, error) {
-	body, err := formToScript(v.PostForm)
+	settings, err := formToScript(v.PostForm)
 	if err != nil {
 		return nil, err
 	}
-	body["resourcePath"] = strings.TrimSpace(typed.Get("resourcePath"))
+	body := trialRequest{DecoderChange: settings, Path: strings.TrimSpace(typed.Get("resourcePath"))}
 	value := strings.TrimSpace(typed.Get("value"))
 	switch wantsLast := v.PostForm.Get("do") == "decode-last"; {
 	case value != "" && !wantsLast:
-		body["value"] = value
+		body.Value = value
 	case v.FormText("device") != "":
-		body["device"], err = formDevice(v, "device")
+		body.Device, err = formDevice(v, "device")
 		if err != nil {
 			return nil, err
 		}
@@ -57,10 +63,10 @@ func tryScript(v *web.Visit, typed url.Values) (*scriptTrial, error) {
 		path = decoderPath(name)
 	}
 	t := &scriptTrial{}
-	if err := v.Do(http.MethodPost, path+"/try", body, t); err != nil {
+	if err := v.Do(http.MethodPost, path+"/try", body, &t.DecoderTrial); err != nil {
 		return nil, err
 	}
-	if t.ResourcePath != "" {
+	if t.Path != "" {
 		typed.Del("value") // so that the next test uses the same payload
 	}
 	t.At, t.Returned, t.Stored = v.Clock.Moment(t.Time), words.IndentJSON(t.Result), words.IndentJSON(t.Answer)

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"dormouse/node/api"
-	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -18,7 +17,7 @@ import (
 func decoderFilterField(decoder string) string { return "filter." + decoder }
 
 // decodersToForm puts the decoders of a mapping into its form.
-func decodersToForm(decoders []objectview.MappedDecoderAction, f url.Values) {
+func decodersToForm(decoders []api.MappedDecoderAction, f url.Values) {
 	for _, d := range decoders {
 		f.Add("decoder", d.Decoder)
 		f.Set(decoderFilterField(d.Decoder), d.Filter)
@@ -33,7 +32,7 @@ func formToDecoders(f url.Values) (actions []json.RawMessage) {
 	for _, name := range f["decoder"] {
 		name = strings.TrimSpace(name)
 		if name != "" {
-			d := objectview.MappedDecoderAction{
+			d := api.MappedDecoderAction{
 				Decoder:     name,
 				Filter:      strings.TrimSpace(f.Get(decoderFilterField(name))),
 				DecodeEmpty: slices.Contains(f["decodeEmpty"], name),
@@ -46,7 +45,7 @@ func formToDecoders(f url.Values) (actions []json.RawMessage) {
 
 // decoderOption is a decoder that the user can select in the mapping form.
 type decoderOption struct {
-	objectview.MappedDecoderAction
+	api.MappedDecoderAction
 	FilterField string
 	Chosen      bool
 }
@@ -55,7 +54,7 @@ type decoderOption struct {
 func decoderOptions(v *web.Visit, f url.Values) (list []decoderOption, err error) {
 	all, err := decoderList(v)
 	for _, d := range all {
-		action := objectview.MappedDecoderAction{
+		action := api.MappedDecoderAction{
 			Decoder:     d.Name,
 			Filter:      f.Get(decoderFilterField(d.Name)),
 			DecodeEmpty: slices.Contains(f["decodeEmpty"], d.Name),

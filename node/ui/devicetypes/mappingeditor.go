@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/rule"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/parts/objectview"
@@ -38,7 +39,7 @@ type mappingEditor struct {
 // newMappingEditor builds the form for a resource's mapping, with a preview of what the mapping would produce
 // from real values.
 func newMappingEditor(v *web.Visit, t *objectview.DeviceType, r *objectview.TypeResource) (*mappingEditor, error) {
-	m := objectview.ResourceMapping{}
+	m := api.ResourceMapping{}
 	if r.Mapping != nil {
 		m = *r.Mapping
 	}
@@ -149,7 +150,7 @@ func suggestedFields(t *objectview.DeviceType, r *objectview.TypeResource) url.V
 
 // mappingToForm writes a mapping into the form values f, and returns f. The fields of parts that the mapping
 // lacks keep their values, which serve as defaults if the user enables those parts.
-func mappingToForm(m *objectview.ResourceMapping, f url.Values) url.Values {
+func mappingToForm(m *api.ResourceMapping, f url.Values) url.Values {
 	tickIf := func(name string, ticked bool) {
 		if ticked {
 			f.Set(name, "on")
@@ -200,7 +201,7 @@ func mappingToForm(m *objectview.ResourceMapping, f url.Values) url.Values {
 }
 
 // mappingCommand returns the arguments of the dormouse command that saves the same mapping.
-func mappingCommand(t *objectview.DeviceType, resource int, m *objectview.ResourceMapping) string {
+func mappingCommand(t *objectview.DeviceType, resource int, m *api.ResourceMapping) string {
 	b, err := json.Marshal(m)
 	if err != nil {
 		return ""

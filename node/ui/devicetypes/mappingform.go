@@ -8,33 +8,33 @@ import (
 	"strings"
 
 	"dormouse/internal/domain/rule"
-	"dormouse/node/ui/parts/objectview"
+	"dormouse/node/api"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
 
 // formToMapping reads a mapping from the form. It ignores the fields of parts that are switched
 // off, and rules without a comparison.
-func formToMapping(f url.Values) objectview.ResourceMapping {
+func formToMapping(f url.Values) api.ResourceMapping {
 	text := func(name string) string { return strings.TrimSpace(f.Get(name)) }
-	m := objectview.ResourceMapping{IgnoreEmpty: f.Has("ignore"), Observe: f.Has("observe")}
+	m := api.ResourceMapping{IgnoreEmpty: f.Has("ignore"), Observe: f.Has("observe")}
 	if m.Observe {
 		m.Attributes = text("attributes")
 		m.Alone = f.Has("alone")
 	}
 	if f.Has("measurement") {
-		m.Measurement = &objectview.MappedSeries{
+		m.Measurement = &api.MappedSeries{
 			Type: text("m.type"), Series: text("m.series"), Unit: text("m.unit"), UnitFromDevice: f.Has("m.deviceUnit"),
 		}
 	}
 	if f.Has("alarm") {
-		m.Alarm = &objectview.MappedAlarm{
+		m.Alarm = &api.MappedAlarm{
 			Severity: f.Get("a.severity"), Type: text("a.type"), Status: f.Get("a.status"), Text: text("a.text"),
 		}
 		m.Alarm.When = parseRule(f.Get("a.rule"), f.Get("a.value"))
 	}
 	if f.Has("event") {
-		m.Event = &objectview.MappedEvent{Type: text("e.type"), Text: text("e.text")}
+		m.Event = &api.MappedEvent{Type: text("e.type"), Text: text("e.text")}
 	}
 	if f.Has("actions") {
 		for _, name := range f["action"] {
@@ -51,17 +51,17 @@ func formToMapping(f url.Values) objectview.ResourceMapping {
 }
 
 // parseRule builds a rule from the value of a select option. It returns nil if none is chosen.
-func parseRule(key, value string) *objectview.MappedRule {
+func parseRule(key, value string) *api.MappedRule {
 	kind, comparison, ok := strings.Cut(key, " ")
 	if !ok {
 		return nil
 	}
-	return &objectview.MappedRule{Type: kind, Rule: comparison, Value: value}
+	return &api.MappedRule{Type: kind, Rule: comparison, Value: value}
 }
 
 // parseRuleGroups reads the validation rules from the form. Each rule has one value in each of
 // v.group, v.rule and v.value.
-func parseRuleGroups(f url.Values) (groups [][]objectview.MappedRule) {
+func parseRuleGroups(f url.Values) (groups [][]api.MappedRule) {
 	keys := f["v.rule"]
 	values := f["v.value"]
 	lastGroup := ""
@@ -144,12 +144,12 @@ func ruleLists(choices []rule.Choice, key string) (lists []ruleList) {
 // ruleGroups lays out the validation rules for the form. A value is valid if all rules of one group
 // hold. The group with the index extend gets an empty rule: len(groups) adds a new group, and -1
 // adds nothing.
-func ruleGroups(groups [][]objectview.MappedRule, choices []rule.Choice, extend int) (boxes [][]ruleLine) {
+func ruleGroups(groups [][]api.MappedRule, choices []rule.Choice, extend int) (boxes [][]ruleLine) {
 	groups = slices.Clone(groups)
 	if len(groups) == 0 || extend >= len(groups) {
-		groups = append(groups, []objectview.MappedRule{{}})
+		groups = append(groups, []api.MappedRule{{}})
 	} else if extend >= 0 {
-		groups[extend] = append(slices.Clone(groups[extend]), objectview.MappedRule{})
+		groups[extend] = append(slices.Clone(groups[extend]), api.MappedRule{})
 	}
 	line := 0
 	for i, group := range groups {

@@ -7,6 +7,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/rule"
+	"dormouse/node/api"
 	"dormouse/node/ui/parts/objectview"
 )
 
@@ -49,7 +50,7 @@ func TestRuleWords(t *testing.T) {
 			}
 		}
 	}
-	boxes := ruleGroups([][]objectview.MappedRule{{{Type: "number", Rule: "greater", Value: "1"}}}, rule.Choices(lwm2m.KindFloat), 1)
+	boxes := ruleGroups([][]api.MappedRule{{{Type: "number", Rule: "greater", Value: "1"}}}, rule.Choices(lwm2m.KindFloat), 1)
 	if len(boxes) != 2 || len(boxes[0]) != 1 || boxes[1][0].Value != "" {
 		t.Errorf("%+v", boxes)
 	}

@@ -1,7 +1,7 @@
 package devicetypes
 
 import (
-	"encoding/json"
+	"cmp"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -35,37 +35,16 @@ type previewRow struct {
 	Becomes               []outputLabel
 }
 
-// previewValue is a value in the API's response to a test of a mapping.
-type previewValue struct {
-	Source, Path, Refused string
-	Value                 json.RawMessage
-	Time                  time.Time
-	Becomes               []previewOutput
-}
-
-// previewOutput is one output of a mapping, such as a measurement or an alarm. Kind determines which fields
-// are set.
-type previewOutput struct {
-	Kind, Type, Series, Unit, Severity, Status, Text string
-	Fragment, Member, Decoder                        string
-	Value                                            json.RawMessage
-	Bytes                                            []byte
-}
-
 // maxPreviewDevices limits the devices whose values the preview shows.
 const maxPreviewDevices = 5
 
 // previewMapping asks the API to apply a mapping to the typed value and to the last values of a few
 // devices. It stores nothing. If the mapping is invalid, the result lists the errors.
 func previewMapping(
-	v *web.Visit, t *objectview.DeviceType, resource int, m *objectview.ResourceMapping, fields url.Values,
+	v *web.Visit, t *objectview.DeviceType, resource int, m *api.ResourceMapping, fields url.Values,
 ) (mappingPreview, error) {
 	preview := mappingPreview{Hidden: !v.Can(access.DataRead | access.InventoryRead)}
-	request := struct {
-		Mapping *objectview.ResourceMapping `json:"mapping"`
-		Value   *string                     `json:"value,omitempty"`
-		Devices []string                    `json:"devices,omitempty"`
-	}{Mapping: m}
+	request := api.MappingTrial{Mapping: platform.Encode(m)}
 	if value := fields.Get("try"); value != "" {
 		request.Value = &value
 	}
@@ -81,17 +60,13 @@ func previewMapping(
 		}
 		preview.Devices = request.Devices
 	}
-	var answer struct {
-		Values   []previewValue
-		Decoders []api.DecoderReach
-		Faults   []struct{ Member, Text string }
-	}
+	var answer api.MappingTried
 	err := v.Do(http.MethodPost, t.Path(resource)+"/trial?version="+url.QueryEscape(t.Version), request, &answer)
 	if err != nil {
-		_ = json.Unmarshal([]byte(web.AsError(err).Body), &answer) // an error response may list the mapping's errors
-	}
-	for _, f := range answer.Faults {
-		preview.Errors = append(preview.Errors, fieldErrorPrefix(f.Member)+f.Text)
+		fault, _ := platform.ParseFault([]byte(web.AsError(err).Body)) // it may list the mapping's errors
+		for _, f := range fault.Faults {
+			preview.Errors = append(preview.Errors, fieldErrorPrefix(f.Member)+f.Text)
+		}
 	}
 	if err != nil && len(preview.Errors) == 0 {
 		return preview, err
@@ -115,7 +90,7 @@ func previewMapping(
 // devicesWithObject returns a few devices that have an object. If known is not nil, it holds their
 // IDs from an earlier call. A search may have to read all devices, so it gives up after a second
 // and returns none.
-func devicesWithObject(v *web.Visit, object int, known []string) (list []struct{ ID, Name string }, err error) {
+func devicesWithObject(v *web.Visit, object int, known []string) (list []platform.Source, err error) {
 	query := url.Values{"pageSize": {strconv.Itoa(maxPreviewDevices)}}
 	if known != nil {
 		known = known[:min(len(known), maxPreviewDevices)]
@@ -130,7 +105,7 @@ func devicesWithObject(v *web.Visit, object int, known []string) (list []struct{
 	}
 	quick, cancel := web.WithTimeout(v, time.Second)
 	defer cancel()
-	found, _, err := web.GetListPage[struct{ ID, Name string }](
+	found, _, err := web.GetListPage[platform.Source](
 		quick, platform.ObjectsPath, platform.ManagedObjects, query)
 	if err != nil && quick.Context().Err() != nil && v.Context().Err() == nil {
 		return nil, nil
@@ -162,21 +137,24 @@ func fieldErrorPrefix(member string) string {
 // maxPreviewValue limits the characters of a value in the preview. A payload may have thousands.
 const maxPreviewValue = 40
 
-func newPreviewRow(t *previewValue, c words.Clock) previewRow {
+func newPreviewRow(t *api.TriedValue, c words.Clock) previewRow {
 	row := previewRow{
 		Path:    t.Path,
 		Value:   human.Clip(words.UnquoteJSON(t.Value), maxPreviewValue),
 		Refused: t.Refused,
-		Came:    c.Moment(t.Time),
+	}
+	if t.Time != nil {
+		row.Came = c.Moment(*t.Time)
 	}
 	for i := range t.Becomes {
-		row.Becomes = append(row.Becomes, t.Becomes[i].label())
+		row.Becomes = append(row.Becomes, effectLabel(&t.Becomes[i]))
 	}
 	return row
 }
 
-// label returns the icon and the text that show this output.
-func (o *previewOutput) label() outputLabel {
+// effectLabel returns the icon and the text that show an output of a mapping.
+func effectLabel(o *api.MappingEffect) outputLabel {
+	text := *cmp.Or(o.Text, new(""))
 	switch o.Kind {
 	case "MEASUREMENT":
 		return outputLabel{
@@ -185,13 +163,13 @@ func (o *previewOutput) label() outputLabel {
 	case "ALARM":
 		switch {
 		case strings.HasPrefix(o.Type, "c8y_LWM2M"): // the server's own alarm about a failed mapping
-			return outputLabel{"s-failed", "bad", "Fails", o.Text}
+			return outputLabel{"s-failed", "bad", "Fails", text}
 		case o.Status == "CLEARED":
 			return outputLabel{"alarm", "", "Clears", "alarms of type " + o.Type}
 		}
-		return outputLabel{"alarm", "", alarmLabel(o.Severity, o.Status), o.Text}
+		return outputLabel{"alarm", "", alarmLabel(o.Severity, o.Status), text}
 	case "EVENT":
-		return outputLabel{"ops", "", "Event", o.Text}
+		return outputLabel{"ops", "", "Event", text}
 	case "DECODER":
 		return outputLabel{"out", "", "To decoder " + o.Decoder, human.Bytes(int64(len(o.Bytes)))}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/util/human"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/client"
 	"dormouse/node/ui/parts/operationview"
@@ -18,18 +19,13 @@ import (
 // postOperationsPage edits the commands that run on each device after it has registered.
 type postOperationsPage struct {
 	Sentence, Text  string
-	Faults          []lineFault
+	Faults          []api.LineFault
 	Checked         bool // the typed commands have no errors
 	Saved, CanWrite bool
 	Device          string // endpoint name of the device for the trial
 	Outcome         *trialStatus
 	Command         string
 	Warning         string // warning about hazardous commands that have not been sent or saved yet
-}
-
-type lineFault struct {
-	Line int
-	Text string
 }
 
 // trialStatus is the status of the operation that tries the commands on one device.
@@ -52,17 +48,17 @@ func showPostOperations(v *web.Visit) (web.View, error) {
 			Data:     postOperationsPage{Outcome: f},
 		}, err
 	}
-	var stored struct{ Text string }
+	stored := api.CommandText{Text: new("")}
 	if err := v.Get(platform.PostOperationsPath, nil, &stored); err != nil {
 		return web.View{}, err
 	}
 	p := postOperationsPage{
-		Text:     stored.Text,
+		Text:     *stored.Text,
 		Saved:    v.URL.Query().Has("saved"),
 		CanWrite: v.Can(access.DeviceAdmin | access.OperationCreate),
 	}
 	p.Sentence = "No commands run after a device registers"
-	if n := len(web.CommandLines(stored.Text)); n > 0 {
+	if n := len(web.CommandLines(*stored.Text)); n > 0 {
 		p.Sentence = words.Count(int64(n), "command") + human.OneOrMany(int64(n), " runs", " run") +
 			" after each registration"
 	}
@@ -70,8 +66,8 @@ func showPostOperations(v *web.Visit) (web.View, error) {
 		p.Text = v.PostFormValue("text")
 		p.Device = v.PostFormValue("device")
 		p.Saved = false
-		var checked struct{ Faults []lineFault }
-		body := map[string]string{"text": p.Text}
+		var checked api.CommandText
+		body := api.CommandText{Text: &p.Text}
 		if err := v.Do(http.MethodPut, platform.PostOperationsPath+"?dryRun=true", body, &checked); err != nil {
 			return web.View{}, err
 		}
@@ -109,14 +105,14 @@ func savePostOperations(v *web.Visit) (string, error) {
 		return "", web.ErrShowFormAgain
 	}
 	return web.Root + "types/after?saved",
-		v.Do(http.MethodPut, platform.PostOperationsPath, map[string]string{"text": v.PostFormValue("text")}, nil)
+		v.Do(http.MethodPut, platform.PostOperationsPath, api.CommandText{Text: new(v.PostFormValue("text"))}, nil)
 }
 
 // tryPostOperations runs the commands of the form on one device, without saving them.
 func tryPostOperations(v *web.Visit) (string, error) {
 	name := strings.TrimSpace(v.PostFormValue("device"))
 	if name == "" {
-		return "", web.InvalidInput("Enter the endpoint name of the device on which to test the commands.")
+		return "", web.InvalidField("device", "Enter the endpoint name of the device on which to test the commands.")
 	}
 	if web.MustWarn(v, view.Interrupts) {
 		return "", web.ErrShowFormAgain

@@ -41,7 +41,7 @@ func redecode(v *web.Visit) (string, error) {
 	}
 	if !to.IsZero() {
 		if to.Before(from) {
-			return "", web.InvalidInput("dateTo: the end date must not be before the start date")
+			return "", web.InvalidField("dateTo", "the end date must not be before the start date")
 		}
 		to = to.AddDate(0, 0, 1)
 	}
@@ -55,8 +55,7 @@ func formDay(v *web.Visit, field string) (time.Time, error) {
 	text := v.FormText(field)
 	day, err := time.ParseInLocation(time.DateOnly, text, cmp.Or(v.Clock.Zone, time.UTC))
 	if err != nil && text != "" {
-		return day, web.InvalidInput(
-			"%s: “%s” is not a valid date such as 2026-01-31", field, words.ClipForSentence(text))
+		return day, web.InvalidField(field, "“%s” is not a valid date such as 2026-01-31", words.ClipForSentence(text))
 	}
 	return day, nil
 }

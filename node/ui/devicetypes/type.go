@@ -1,7 +1,6 @@
 package devicetypes
 
 import (
-	"encoding/json"
 	"net/http"
 	"net/url"
 	"slices"
@@ -149,7 +148,7 @@ func describeOperations(operations string) string {
 }
 
 // outputLabels returns a label for each output of the mapping.
-func outputLabels(m *objectview.ResourceMapping) (list []outputLabel) {
+func outputLabels(m *api.ResourceMapping) (list []outputLabel) {
 	if m.Measurement != nil {
 		list = append(list, outputLabel{Icon: "chart", Word: "Measurement"})
 	}
@@ -188,7 +187,7 @@ func alarmLabel(severity, status string) string {
 
 // describeRules turns validation rules into a text such as "at least 1 and at most 9, or equals
 // 20".
-func describeRules(groups [][]objectview.MappedRule) string {
+func describeRules(groups [][]api.MappedRule) string {
 	texts := make([]string, len(groups))
 	for i, group := range groups {
 		lines := make([]string, len(group))
@@ -200,20 +199,15 @@ func describeRules(groups [][]objectview.MappedRule) string {
 	return strings.Join(texts, ", or ")
 }
 
-// mappingPath returns the API path of the mapping that the posted form is about.
+// mappingPath returns the API path of the mapping that the request is about.
 func mappingPath(v *web.Visit) string {
 	return api.ProtocolsPath + "/" + url.PathEscape(v.PathValue("object")) + "/resources/" +
-		url.PathEscape(v.PostFormValue("r")) + "?version=" + url.QueryEscape(v.PathValue("version"))
+		url.PathEscape(v.FormValue("r")) + "?version=" + url.QueryEscape(v.PathValue("version"))
 }
 
 func saveMapping(v *web.Visit) (string, error) {
-	var stored json.RawMessage
 	next := v.URL.Path + "?saved&r=" + url.QueryEscape(v.PostFormValue("r"))
-	return next, v.Do(http.MethodPut, mappingPath(v), formToMapping(v.PostForm), &stored)
-}
-
-func removeMapping(v *web.Visit) (string, error) {
-	return v.URL.Path + "?r=" + url.QueryEscape(v.PostFormValue("r")), v.Do(http.MethodDelete, mappingPath(v), nil, nil)
+	return next, v.Do(http.MethodPut, mappingPath(v), formToMapping(v.PostForm), nil)
 }
 
 func removeType(v *web.Visit) (string, error) {

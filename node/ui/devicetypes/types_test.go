@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"testing"
 
+	"dormouse/node/api"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -17,7 +18,7 @@ func TestFormOf(t *testing.T) {
 		`{"measurement":{"type":"T","series":"T.v","unit":"C"},"alarm":{"severity":"MINOR","type":"a","status":"CLEARED","text":"b","when":{"type":"regex","rule":"matches","value":"a b"}},` +
 			`"customActions":["device:updateModelNumber",{"decoder":"x"}],"autoObserve":true,"validation":[[{"type":"number","rule":"greater","value":"1"}],[{"type":"string","rule":"equals","value":""},{"type":"string","rule":"equalsNot","value":"x"}]]}`,
 	} {
-		var m objectview.ResourceMapping
+		var m api.ResourceMapping
 		if err := json.Unmarshal([]byte(text), &m); err != nil {
 			t.Fatal(err)
 		}
@@ -48,8 +49,8 @@ func TestTypesInWords(t *testing.T) {
 		uploadButtonLabel(1, 0):                                 "Create it",
 		uploadButtonLabel(2, 1):                                 "Create 2, change 1",
 		postOperationsCommand("read /3/0\n\nwrite /3/0/14 'a'"): `post-operations set 'read /3/0' 'write /3/0/14 '\''a'\'''`,
-		describeChange(plannedChange{Resource: `5700 "Value"`, Member: "type", Old: "Float", New: "Integer"}):                                                                                          `5700 "Value": type “Float” becomes “Integer”`,
-		describeRules([][]objectview.MappedRule{{{Type: "number", Rule: "greaterOrEqual", Value: "1"}, {Type: "number", Rule: "lower", Value: "9"}}, {{Type: "number", Rule: "equals", Value: "20"}}}): "at least 1 and less than 9, or equals 20",
+		describeChange(plannedChange{Resource: `5700 "Value"`, Member: "type", Old: "Float", New: "Integer"}):                                                                                   `5700 "Value": type “Float” becomes “Integer”`,
+		describeRules([][]api.MappedRule{{{Type: "number", Rule: "greaterOrEqual", Value: "1"}, {Type: "number", Rule: "lower", Value: "9"}}, {{Type: "number", Rule: "equals", Value: "20"}}}): "at least 1 and less than 9, or equals 20",
 	} {
 		if got != want {
 			t.Errorf("got  %s\nwant %s", got, want)

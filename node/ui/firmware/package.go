@@ -90,10 +90,10 @@ func showPackage(v *web.Visit) (web.View, error) {
 }
 
 // packageFields returns the fragments of a package that its form sets.
-func packageFields(form url.Values) map[string]any {
-	return map[string]any{
-		"description": strings.TrimSpace(form.Get("description")),
-		"c8y_Filter":  map[string]string{"type": strings.TrimSpace(form.Get("type"))},
+func packageFields(form url.Values) platform.Members {
+	return platform.Members{
+		"description": platform.Encode(strings.TrimSpace(form.Get("description"))),
+		"c8y_Filter":  platform.Encode(map[string]string{"type": strings.TrimSpace(form.Get("type"))}),
 	}
 }
 
@@ -102,7 +102,7 @@ func changePackage(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return "", v.Do(http.MethodPut, platform.ObjectsPath+"/"+p.ID, packageFields(v.PostForm), nil)
+	return "", v.Do(http.MethodPut, platform.ObjectsPath+"/"+p.ID, platform.ObjectChangeJSON{Members: packageFields(v.PostForm)}, nil)
 }
 
 // packageDeletion asks before a package is deleted, or the one version that the URL names.

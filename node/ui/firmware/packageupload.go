@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"io"
-	"maps"
 	"mime/multipart"
 	"net/http"
 	"net/url"
@@ -100,7 +99,7 @@ func addVersion(v *web.Visit, all []platform.FirmwarePackage, file *multipart.Pa
 	if problem := checkVersion(update, file != nil, field("type"), pkg); problem != "" {
 		return "", &web.Error{Status: http.StatusUnprocessableEntity, Message: problem}
 	}
-	var binary, newPackage, version struct{ ID, Self string }
+	var binary, newPackage, version platform.Source
 	defer func() {
 		if err != nil {
 			deleteLeftovers(v, version.ID, newPackage.ID, binary.ID)
@@ -119,17 +118,17 @@ func addVersion(v *web.Visit, all []platform.FirmwarePackage, file *multipart.Pa
 		update.URL = binary.Self
 	}
 	if pkg == nil {
-		object := map[string]any{"type": r.PackageType, "name": update.Name, "c8y_Global": struct{}{}}
-		maps.Copy(object, packageFields(v.PostForm))
+		object := platform.ObjectChangeJSON{Type: &r.PackageType, Name: &update.Name, Members: packageFields(v.PostForm)}
+		object.Members["c8y_Global"] = platform.Encode(struct{}{})
 		if err := v.Do(http.MethodPost, platform.ObjectsPath, object, &newPackage); err != nil {
 			return "", err
 		}
 		pkg = &platform.FirmwarePackage{ID: newPackage.ID}
 	}
-	err = v.Do(http.MethodPost, platform.ObjectsPath, map[string]any{
-		"type": r.VersionType, "c8y_Global": struct{}{},
-		r.PackageType: map[string]string{"version": update.Version, "url": update.URL},
-	}, &version)
+	err = v.Do(http.MethodPost, platform.ObjectsPath, platform.ObjectChangeJSON{Type: &r.VersionType, Members: platform.Members{
+		"c8y_Global":  platform.Encode(struct{}{}),
+		r.PackageType: platform.Encode(map[string]string{"version": update.Version, "url": update.URL}),
+	}}, &version)
 	if err == nil && file != nil {
 		err = addChildAddition(v, version.ID, binary.ID)
 	}
@@ -140,7 +139,7 @@ func addVersion(v *web.Visit, all []platform.FirmwarePackage, file *multipart.Pa
 }
 
 func addChildAddition(v *web.Visit, parent, child string) error {
-	reference := map[string]any{"managedObject": map[string]string{"id": child}}
+	reference := platform.ReferenceTo[platform.Source]{Object: platform.Source{ID: child}}
 	return v.Do(http.MethodPost, platform.ObjectsPath+"/"+parent+"/childAdditions", reference, nil)
 }
 

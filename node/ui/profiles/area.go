@@ -23,8 +23,8 @@ func Area() web.Area {
 			"devices/{id}/compare": {Show: deviceview.WithHeader("compare", showCompare),
 				Actions: map[string]web.FormAction{
 					"sync": writeChosenValues, "refresh": refreshComparedValues, "back": operationview.Cancel,
-					"profile": saveAsProfile, "forget": deleteProfile,
-					"keep": keepChosenValues,
+					"profile": explainTakenName(saveAsProfile, "Choose another name, or tick the box to replace that profile."),
+					"forget":  deleteProfile, "keep": keepChosenValues,
 				}},
 			"devices/{id}/desired": {
 				Show:    deviceview.WithHeader("desired", showDesiredState),
@@ -35,7 +35,9 @@ func Area() web.Area {
 			}},
 			"profiles": {Show: showProfiles, Actions: map[string]web.FormAction{"forget": deleteProfile}},
 			"profiles/edit": {
-				Show: showProfile, Actions: map[string]web.FormAction{"save": web.ChangeAction(saveProfile)},
+				Show: showProfile, Actions: map[string]web.FormAction{
+					"save": explainTakenName(web.ChangeAction(saveProfile), "Choose another name."),
+				},
 			},
 		},
 		MainMenu: web.Menu{

@@ -1,7 +1,6 @@
 package profiles
 
 import (
-	"crypto/rand"
 	"net/http"
 	"net/url"
 	"strings"
@@ -35,7 +34,6 @@ type comparePage struct {
 	Saved    bool
 
 	Reading         []pendingRefresh
-	Once            string // a random key, so that a double click creates one operation
 	CanAsk, CanSave bool
 	CanKeep         bool
 }
@@ -72,7 +70,7 @@ func showCompare(v *web.Visit, top *deviceview.Header) (_ web.View, err error) {
 	p := &comparePage{
 		Top: top, With: strings.TrimSpace(params.Get("with")), ReadOnly: params.Has("all"), Saved: params.Has("saved"),
 		Name: v.PostFormValue("name"), Taken: v.FormError != nil && v.FormError.Status == http.StatusConflict,
-		Once: rand.Text(), CanAsk: v.Can(access.OperationCreate), CanSave: v.Can(access.InventoryWrite),
+		CanAsk: v.Can(access.OperationCreate), CanSave: v.Can(access.InventoryWrite),
 		CanKeep: campaignview.KeepFormAddress(v) != "",
 	}
 	if p.With != "" {

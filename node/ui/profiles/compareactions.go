@@ -47,8 +47,11 @@ func keepChosenValues(v *web.Visit) (string, error) {
 
 // queueOnce creates an operation, unless an earlier post of the same form has created it.
 func queueOnce(v *web.Visit, device, text string) error {
-	key := fmt.Sprintf("ui-%x", sha256.Sum256([]byte(v.PostFormValue("once")+"\n"+device+"\n"+text)))
-	_, err := v.API().CreateOperation(v.Context(), device, client.Request{Command: text, IdempotencyKey: key})
+	request := client.Request{Command: text}
+	if v.SubmissionKey() != "" {
+		request.IdempotencyKey = fmt.Sprintf("ui-%x", sha256.Sum256([]byte(v.SubmissionKey()+"\n"+device+"\n"+text)))
+	}
+	_, err := v.API().CreateOperation(v.Context(), device, request)
 	return err
 }
 
@@ -73,9 +76,8 @@ func refreshComparedValues(v *web.Visit) (string, error) {
 }
 
 func saveAsProfile(v *web.Visit) (string, error) {
-	body := map[string]any{
-		"name": v.PostFormValue("name"), "device": v.PathValue("id"), "replace": v.PostForm.Has("replace"),
-	}
+	body := api.NewProfile{Device: v.PathValue("id"), Replace: v.PostForm.Has("replace")}
+	body.Name = v.PostFormValue("name")
 	return v.URL.Path + "?saved", v.Do(http.MethodPost, api.ProfilesPath, body, nil)
 }
 

@@ -2,7 +2,6 @@ package profiles
 
 import (
 	"cmp"
-	"crypto/rand"
 
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
@@ -12,9 +11,8 @@ import (
 // desiredPage shows the desired state of a device, value by value. The UI says that a device "keeps"
 // the profile that is its desired state.
 type desiredPage struct {
-	Top  *deviceview.Header
-	New  string // link to the form that sets a desired state, or ""
-	Once string // a random key, so that a double click creates one operation
+	Top *deviceview.Header
+	New string // link to the form that sets a desired state, or ""
 }
 
 func showDesiredState(v *web.Visit, top *deviceview.Header) (web.View, error) {
@@ -25,7 +23,7 @@ func showDesiredState(v *web.Visit, top *deviceview.Header) (web.View, error) {
 			return web.View{}, err
 		}
 	}
-	p := desiredPage{top, campaignview.KeepFormAddress(v, "device", top.Device.ID), rand.Text()}
+	p := desiredPage{top, campaignview.KeepFormAddress(v, "device", top.Device.ID)}
 	return web.View{Template: "desired", Title: "Desired state, " + top.Device.Name, Section: "devices", Data: p}, nil
 }
 

@@ -59,12 +59,13 @@ func readDesiredForm(v *web.Visit) (*desiredForm, error) {
 		return nil, err
 	}
 	params := v.URL.Query()
+	filter, groupErr := fleetview.JoinGroup(v, "group", v.FormText("q"))
 	if v.PostForm.Has("q") {
-		params.Set("q", v.FormText("q"))
+		params.Set("q", filter)
 		v.URL.RawQuery = params.Encode()
 	}
 	f := &desiredForm{Ticked: params.Has("device"), OnlyOne: len(params["device"]) == 1, Source: params.Get("profile")}
-	f.selectionErr = f.Selection.Read(v, deviceview.MaxNamed)
+	f.selectionErr = cmp.Or(groupErr, f.Selection.Read(v, deviceview.MaxNamed))
 	f.Editor = newProfileEditor(v, f.Selection.IDs)
 	if v.Method != http.MethodPost {
 		f.reportOnly = params.Get("keep") == "report"
@@ -286,7 +287,7 @@ func setDesiredState(v *web.Visit) (string, error) {
 	}
 	if !p.stored {
 		err := v.Do(http.MethodPost, api.ProfilesPath,
-			map[string]any{"name": p.profile.Name, "values": p.profile.Values}, nil)
+			api.NewProfile{Profile: p.profile}, nil)
 		// Ignore the error if the profile now exists with these values, as it does after a double click.
 		stored, _ := campaignview.LoadProfile(v, p.profile.Name)
 		if err != nil && !sameValues(stored.Values, p.profile.Values) {

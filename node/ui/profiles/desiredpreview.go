@@ -11,6 +11,7 @@ import (
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -45,8 +46,14 @@ func showDesiredForm(v *web.Visit) (web.View, error) {
 		}
 	}
 	if !f.Ticked {
+		group := v.FormText("group")
+		rest := v.FormText("q")
+		if !v.PostForm.Has("q") {
+			group, rest = fleetview.SplitGroup(v, v.URL.Query().Get("q"))
+		}
 		f.Fields = []web.FieldView{
-			{FieldSpec: deviceview.FilterField, Name: "q", Type: "text", Value: v.URL.Query().Get("q")},
+			{FieldSpec: deviceview.FilterField, Name: "q", Type: "text", Value: rest},
+			{FieldSpec: fleetview.GroupField, Name: "group", Type: "text", Value: group},
 		}
 	}
 	drift := web.FieldView{Name: "keep",

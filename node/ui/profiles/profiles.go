@@ -3,11 +3,11 @@ package profiles
 import (
 	"net/http"
 	"net/url"
-	"time"
 
 	"dormouse/internal/domain/profile"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
+	"dormouse/node/client"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
@@ -75,11 +75,8 @@ type profilePage struct {
 	profileView
 	Editor    *profileEditor // nil if the profile can only be read
 	Typed     string         // the name that the user typed for a new profile
-	Version   string         // the version of the profile that the form was filled with
 	JustSaved bool
 }
-
-func versionOfProfile(p *profile.Profile) string { return p.Time.Format(time.RFC3339Nano) }
 
 // editorForFleet returns an editor that offers the settings of the tenant's first devices.
 func editorForFleet(v *web.Visit) *profileEditor {
@@ -106,9 +103,7 @@ func showProfile(v *web.Visit) (_ web.View, err error) {
 	}
 	if v.Can(access.InventoryWrite) && len(stored.Values) <= maxEditedValues {
 		p.Editor = editorForFleet(v)
-		p.Version = versionOfProfile(stored)
 		if v.Method == http.MethodPost {
-			p.Version = v.FormText("version")
 			p.Editor.readForm(v.PostForm)
 			_, _ = p.Editor.values() // called only to mark the invalid fields
 		} else {
@@ -118,8 +113,7 @@ func showProfile(v *web.Visit) (_ web.View, err error) {
 	return web.View{Template: "profile", Title: title, Section: "profiles", Data: p}, err
 }
 
-// saveProfile builds the request that stores the selected settings. It returns an error if saving would
-// overwrite a change that somebody else has made since the form was loaded.
+// saveProfile builds the request that stores the selected settings.
 func saveProfile(v *web.Visit) (c web.APIChange, err error) {
 	e := editorForFleet(v)
 	e.readForm(v.PostForm)
@@ -131,22 +125,29 @@ func saveProfile(v *web.Visit) (c web.APIChange, err error) {
 	exists := v.URL.Query().Get("name") != ""
 	if exists {
 		name = v.URL.Query().Get("name")
-		stored, err := campaignview.LoadProfile(v, name)
-		if err != nil {
-			return c, err
-		}
-		if versionOfProfile(stored) != v.FormText("version") && !sameValues(stored.Values, values) {
-			return c, &web.Error{
-				Status: http.StatusConflict,
-				Message: "Nothing was saved, because someone changed the profile after you opened it. " +
-					"Open the profile again.",
-			}
-		}
 	}
-	body := map[string]any{"name": name, "values": values, "replace": exists}
+	body := api.NewProfile{Profile: profile.Profile{Name: name, Values: values}, Replace: exists}
 	return web.APIChange{
 		Method: http.MethodPost, Path: api.ProfilesPath, Body: body, Next: profileAddress(name) + "&saved",
 	}, nil
+}
+
+// explainTakenName wraps an action that creates a profile. If a profile has the posted name already, it shows the advice
+// beside the name.
+func explainTakenName(create web.FormAction, advice string) web.FormAction {
+	return func(v *web.Visit) (string, error) {
+		next, err := create(v)
+		name := v.FormText("name")
+		if client.StatusCode(err) != http.StatusConflict || name == "" {
+			return next, err
+		}
+		if _, loadErr := campaignview.LoadProfile(v, name); loadErr != nil {
+			return next, err
+		}
+		taken := web.InvalidField("name", "A profile with this name exists already. %s", advice)
+		taken.Status = http.StatusConflict
+		return "", taken
+	}
 }
 
 func idsOfFound(found *api.Found) (list []string) {

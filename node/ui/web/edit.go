@@ -234,8 +234,8 @@ type pageLoad struct {
 
 type pageLoadKey struct{}
 
-// editConflict is the kind of the error of conflictError, whose text needs no rewording.
-const editConflict = "ui/edit conflict"
+// EditConflict is the kind of the error of conflictError, whose text needs no rewording.
+const EditConflict = "ui/edit conflict"
 
 func conflictError(names []string, stored map[string]storedField) *Error {
 	var changes []string
@@ -260,7 +260,7 @@ func conflictError(names []string, stored map[string]storedField) *Error {
 		}
 	}
 	return &Error{
-		Status: http.StatusConflict, Kind: editConflict, Body: fieldErrorsBody(fields),
+		Status: http.StatusConflict, Kind: EditConflict, Body: fieldErrorsBody(fields),
 		Message: "Nothing was saved, because someone else has " + strings.Join(changes, " and ") +
 			" since you opened this page. The form still has your input. Save again to replace their change.",
 	}

@@ -28,7 +28,8 @@ type FieldSpec struct {
 	Lines                    bool // the field is a text area
 	Options                  []InputOption
 	Kind                     ValueKind
-	Secret                   bool // the API never returns the field's value
+	Secret                   bool   // the API never returns the field's value
+	Choices                  string // the address of the field's suggestions; see Input.Choices
 }
 
 // FieldFold is a collapsible group of form fields. The group starts collapsed, unless one of its fields has a value or
@@ -45,6 +46,7 @@ type FieldView struct {
 	FieldSpec
 	Name, Value, Problem string
 	Type                 string          // the type of the HTML input
+	Together             string          // see Input.Together
 	Chosen               map[string]bool // the checked options of a group of checkboxes
 	Removable            bool            // the field offers to remove the stored headers
 	Remove               bool            // the user has chosen to remove them

@@ -73,11 +73,11 @@ func rejectionPatches(f *htmlForm, posted url.Values, e *Error, labels map[strin
 	showsReasons := slices.ContainsFunc(f.controls, func(c *control) bool { return c.has("aria-invalid") })
 	for _, field := range rejectedFields(e) {
 		c := f.controlFor(field.Field)
-		if c == nil || c.has("aria-invalid") || showsReasons && e.Kind != editConflict {
+		if c == nil || c.has("aria-invalid") || showsReasons && e.Kind != EditConflict {
 			continue
 		}
 		reason := field.Reason
-		if e.Kind != editConflict {
+		if e.Kind != EditConflict {
 			reason = ReplaceFieldNames(reason, labels)
 		}
 		id := "wrong-" + strings.Join(strings.Fields(c.name), "-")

@@ -254,7 +254,7 @@ func errorView(f *Error) View {
 // It returns nil if there is no error. If the form uploaded a file, an error that names no field of the
 // form is returned unchanged, because its names then refer to the contents of the file.
 func labelledFormError(v *Visit, labels map[string]string) *Error {
-	if v.FormError == nil || v.FormError.Kind == editConflict {
+	if v.FormError == nil || v.FormError.Kind == EditConflict {
 		return v.FormError
 	}
 	if _, isLabelled := labels[FirstFieldError(v.FormError).Field]; !isLabelled && v.MultipartForm != nil && len(v.MultipartForm.File) > 0 {

@@ -10,7 +10,7 @@ cases:
   - {page: "devices/{id}/alarms", do: ackall}
   - {page: alarms, at: "alarms?status=ACKNOWLEDGED", do: reopen}
   - {page: alarms, do: ack}
-  - {page: alarms, before: ["DELETE /alarm/alarms?source={id}"], do: ackall, unshown: No alarm is left., fields: {count: "0", before: "{now}"}}
+  - {page: alarms, before: ["DELETE /alarm/alarms?source={id}"], do: ackall, unshown: No alarm is left., fields: {asOf: "{now}"}}
   - {page: alarms, before: *alarms, do: clear}
   - {page: alarms/clear, do: confirm}
 

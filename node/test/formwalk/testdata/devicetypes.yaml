@@ -11,7 +11,7 @@ cases:
   - {page: *type, at: *flow, do: try, fields: {try: "1.5"}}
   - {page: *type, at: *flow, do: rule0, variants: "^rule[0-9]+$"}
   - {page: *type, at: *flow, do: alone, fields: {r: "1"}, unshown: No device has rejected a composite observation.}
-  - {page: *type, at: *flow, do: unmap}
+  - {page: "types/{object}/{version}/unmap", at: "types/33000/1.0/unmap?r=1", do: confirm}
   - {page: *type, at: "types/33000/1.0?remove", do: remove}
 
   - {page: types/after, do: check, fields: {text: read /3/0/9}, unshown: A script sends it while the user types.}
@@ -22,7 +22,7 @@ cases:
   - {page: &decoder "types/decoders/{name}", at: types/decoders/flow, do: change, fields: {timeout: "7"}, rival: {timeout: "8"}}
   - {page: *decoder, at: types/decoders/flow, do: try, fields: {value: 0a0b, path: /33000/0/1}}
   - {page: *decoder, at: types/decoders/flow, do: again, unshown: No payload has failed.}
-  - {page: *decoder, at: types/decoders/flow, do: remove}
+  - {page: "types/decoders/{name}/remove", at: types/decoders/flow/remove, do: confirm}
 
   - page: types/script
     also: [*decoder]

@@ -3,12 +3,13 @@ package deviceview
 import (
 	"testing"
 
+	"dormouse/node/api"
 	"dormouse/node/ui/parts/objectview"
 )
 
 func TestRefusedValuesAreNotAwaited(t *testing.T) {
 	types := []objectview.ObjectType{{Object: 3303, Name: "Temperature", Resources: []objectview.TypeResource{
-		{ID: 5700, Mapping: &objectview.ResourceMapping{Measurement: &objectview.MappedSeries{Series: "t.v"}}},
+		{ID: 5700, Mapping: &api.ResourceMapping{Measurement: &api.MappedSeries{Series: "t.v"}}},
 		{ID: 5750},
 	}}}
 	for second, awaited := range map[string]int{"PENDING": 1, "REFUSED": 0, "NO_ROOM": 0} {
@@ -30,8 +31,8 @@ func TestOrigins(t *testing.T) {
 		t.Fatalf("%+v", all)
 	}
 	o := &SeriesSources{Known: map[string]SeriesSource{}}
-	mapped := func(series string) *objectview.ResourceMapping {
-		return &objectview.ResourceMapping{Measurement: &objectview.MappedSeries{Series: series}}
+	mapped := func(series string) *api.ResourceMapping {
+		return &api.ResourceMapping{Measurement: &api.MappedSeries{Series: series}}
 	}
 	for i, name := range []string{"LwM2M Server", "Temperature", "Water meter", "Pump"} {
 		all[i].Name = name

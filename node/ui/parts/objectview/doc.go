@@ -1,7 +1,7 @@
 // Package objectview loads and formats LwM2M objects for the pages of several areas.
 //
 // [DeviceObjects] has the objects of one device with their definitions, [LastValue] is a last known value, and
-// [AutoObserveStatus] describes the automatic observations. [DeviceType] and [ResourceMapping] describe device
+// [AutoObserveStatus] describes the automatic observations. [DeviceType] describes device
 // types and their mappings as the API returns them.
 package objectview
 

@@ -23,7 +23,7 @@ type TypeResource struct {
 	Name, Operations, Type, Units              string
 	Description, MappingOrigin, MappingVersion string
 	MultipleInstances                          bool
-	Mapping                                    *ResourceMapping
+	Mapping                                    *api.ResourceMapping
 }
 
 // Path returns the API path of a resource of the type, or of the type itself for a negative ID.

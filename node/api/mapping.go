@@ -1,4 +1,4 @@
-package objectview
+package api
 
 import "encoding/json"
 
@@ -9,7 +9,7 @@ type MappedDecoderAction struct {
 	DecodeEmpty bool   `json:"decodeEmpty,omitempty"`
 }
 
-// ResourceMapping is the mapping of a resource as the API returns it. It defines how the server processes the
+// ResourceMapping is the mapping of a resource in requests and responses. It defines how the server processes the
 // resource's values.
 type ResourceMapping struct {
 	Measurement *MappedSeries     `json:"measurement,omitempty"`
@@ -67,5 +67,5 @@ func (m *ResourceMapping) SplitActions() (actions []string, decoders []MappedDec
 	return actions, decoders
 }
 
-// Key joins a rule's type and comparison into the value of a select option.
+// Key joins a rule's type and comparison into one text, such as "number greater".
 func (r *MappedRule) Key() string { return r.Type + " " + r.Rule }
