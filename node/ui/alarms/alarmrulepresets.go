@@ -49,11 +49,11 @@ var notInRuleName = regexp.MustCompile(`[^A-Za-z0-9]+`)
 // ruleFormOfAlarm fills the form from the resource mapping that raised an alarm. The notes explain how the rule
 // would behave differently from the mapping.
 func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetview.LinkedNote, err error) {
-	var a fleetview.Alarm
+	var a platform.AlarmJSON
 	if err := v.Get(platform.AlarmsPath+"/"+url.PathEscape(id), nil, &a); err != nil {
 		return nil, nil, err
 	}
-	path, err := lwm2m.ParsePath(a.MappedPath())
+	path, err := lwm2m.ParsePath(mappedPath(&a))
 	if err != nil || path.Len() < 3 {
 		return nil, nil, web.InvalidInput("Cannot create a rule from this alarm, because it was not raised by a " +
 			"resource mapping.")

@@ -63,12 +63,12 @@ func showAlarms(v *web.Visit, top *deviceview.Header) (web.View, error) {
 	afterOpen := v.URL.Query().Get("open")
 	q := web.NonEmptyQuery("source", top.Device.ID, "resolved", "false", "pageSize", strconv.Itoa(web.RowsPerList),
 		"cursor", afterOpen)
-	open, more, err := web.GetListPage[fleetview.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
+	open, more, err := web.GetListPage[platform.AlarmJSON](v, platform.AlarmsPath, platform.AlarmsList, q)
 	if err != nil {
 		return web.View{}, err
 	}
 	q = web.NonEmptyQuery("source", top.Device.ID, "resolved", "true", "pageSize", "50", "cursor", after)
-	past, next, err := web.GetListPage[fleetview.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
+	past, next, err := web.GetListPage[platform.AlarmJSON](v, platform.AlarmsPath, platform.AlarmsList, q)
 	if err != nil {
 		return web.View{}, err
 	}
@@ -81,7 +81,7 @@ func showAlarms(v *web.Visit, top *deviceview.Header) (web.View, error) {
 		p.Next = "?" + url.Values{"after": {next}}.Encode()
 	}
 	for _, a := range open {
-		if a.CreationTime.After(since) {
+		if a.Created.After(since) {
 			p.New++
 			continue
 		}
@@ -90,7 +90,7 @@ func showAlarms(v *web.Visit, top *deviceview.Header) (web.View, error) {
 	}
 	for _, a := range past {
 		row := p.newRow(v, &a)
-		if a.LastUpdated.After(since) { // just cleared: the row stays among the open ones
+		if a.Updated.After(since) { // just cleared: the row stays among the open ones
 			p.Open = append(p.Open, row)
 			continue
 		}
@@ -112,7 +112,7 @@ func alarmSentence(n int, more bool) string {
 }
 
 // newRow builds the row of an alarm. An alarm about a mapping gets a link to that mapping.
-func (p *alarmsPage) newRow(v *web.Visit, a *fleetview.Alarm) alarmRow {
+func (p *alarmsPage) newRow(v *web.Visit, a *platform.AlarmJSON) alarmRow {
 	r := newAlarmRow(v, a, &p.shelves)
 	if path, is := mappingAlarmPath(a.Type); is && v.Can(access.ProtocolRead) {
 		r.MappingAddress, r.MappingLabel = mappingLink(v, path, p.Top.Device)
@@ -120,23 +120,24 @@ func (p *alarmsPage) newRow(v *web.Visit, a *fleetview.Alarm) alarmRow {
 	return r
 }
 
-func newAlarmRow(v *web.Visit, a *fleetview.Alarm, shelves *shelfFinder) alarmRow {
+func newAlarmRow(v *web.Visit, a *platform.AlarmJSON, shelves *shelfFinder) alarmRow {
 	c := v.Clock
+	origin := originOf(a)
 	r := alarmRow{
-		ID: a.ID, Text: withInstance(a.Text, a.ResourcePath), Type: a.Type, Severity: web.SeverityLooks[a.Severity],
+		ID: a.ID, Text: withInstance(a.Text, origin.ResourcePath), Type: a.Type, Severity: web.SeverityLooks[a.Severity],
 		Status: a.Status, Count: a.Count, Last: c.Moment(a.Time),
 	}
 	r.TypeName = fleetview.AlarmTypeName(a.Type)
 	r.First = r.Last
 	r.ShelvedUntil = c.Moment(shelves.shelvedUntil(v, a))
-	if !a.FirstOccurrenceTime.IsZero() {
-		r.First = c.Moment(a.FirstOccurrenceTime)
+	if !a.First.IsZero() {
+		r.First = c.Moment(a.First)
 	}
-	if at, err := time.Parse(time.RFC3339, a.Latest.Time); err == nil && a.Status != "CLEARED" {
-		r.Latest = words.ClipForSentence(words.ResourceText(a.Latest.Value))
+	if at, err := time.Parse(time.RFC3339, origin.Latest.Time); err == nil && a.Status != "CLEARED" {
+		r.Latest = words.ClipForSentence(words.ResourceText(origin.Latest.Value))
 		r.LatestAt = c.Moment(at)
-		if a.ResourcePath != "" && a.Latest.Path != a.ResourcePath {
-			r.Latest = withInstance(r.Latest, a.Latest.Path)
+		if origin.ResourcePath != "" && origin.Latest.Path != origin.ResourcePath {
+			r.Latest = withInstance(r.Latest, origin.Latest.Path)
 		}
 	}
 	r.Campaign = campaignview.PausedLink(v, a.Type)
@@ -146,7 +147,7 @@ func newAlarmRow(v *web.Visit, a *fleetview.Alarm, shelves *shelfFinder) alarmRo
 
 // ruleLinks returns the links to open or shelve the rule that raised an alarm. For an alarm that a mapping raised,
 // it returns a link to the form that creates a rule from it.
-func ruleLinks(v *web.Visit, a *fleetview.Alarm) (links []web.Link) {
+func ruleLinks(v *web.Visit, a *platform.AlarmJSON) (links []web.Link) {
 	rule, _ := fleetview.RuleOfAlarm(a.Type)
 	shelve := "/shelve?device=" + a.Source.ID
 	if name, isFlood := strings.CutPrefix(a.Type, alarmrule.FloodPrefix); isFlood {
@@ -159,7 +160,7 @@ func ruleLinks(v *web.Visit, a *fleetview.Alarm) (links []web.Link) {
 	if rule != "" && v.Can(shelveNeeds) && a.Status != "CLEARED" {
 		links = append(links, web.Link{Name: "Shelve…", Address: alarmRuleAddress(rule) + shelve})
 	}
-	if a.MappedPath() != "" && v.Can(ruleChangeNeeds) {
+	if mappedPath(a) != "" && v.Can(ruleChangeNeeds) {
 		links = append(links, web.Link{Name: "Make this a rule", Address: alarmRulesAddress + "/_new?alarm=" + a.ID})
 	}
 	return links

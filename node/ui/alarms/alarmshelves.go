@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/alarmrule"
+	"dormouse/codec/platform"
 	"dormouse/internal/util/timing"
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/ui/parts/fleetview"
@@ -18,7 +19,7 @@ type shelfFinder struct {
 }
 
 // shelvedUntil returns the end of the shelving period that covers an acknowledged alarm, or the zero time.
-func (f *shelfFinder) shelvedUntil(v *web.Visit, a *fleetview.Alarm) (end time.Time) {
+func (f *shelfFinder) shelvedUntil(v *web.Visit, a *platform.AlarmJSON) (end time.Time) {
 	name, _ := fleetview.RuleOfAlarm(a.Type)
 	if flooded, isFlood := strings.CutPrefix(a.Type, alarmrule.FloodPrefix); isFlood {
 		name = flooded

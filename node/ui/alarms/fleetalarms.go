@@ -229,7 +229,7 @@ func (p *fleetAlarmsPage) addRows(v *web.Visit) error {
 	q := p.Choice.APIQuery()
 	q.Set("pageSize", strconv.Itoa(web.RowsPerList))
 	q.Set("cursor", v.URL.Query().Get("after"))
-	found, next, err := web.GetListPage[fleetview.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
+	found, next, err := web.GetListPage[platform.AlarmJSON](v, platform.AlarmsPath, platform.AlarmsList, q)
 	if next != "" {
 		p.Next = v.AddressWith("after", next)
 	}
@@ -243,7 +243,7 @@ func (p *fleetAlarmsPage) addRows(v *web.Visit) error {
 	devices, _ := deviceview.LoadDevices(v, sources) // a row whose device cannot be read has no links
 	showsMappings := v.Can(access.ProtocolRead) && web.StreamOf(v.Request) == nil
 	for _, a := range found {
-		if a.CreationTime.After(loaded) {
+		if a.Created.After(loaded) {
 			p.New++
 			continue
 		}

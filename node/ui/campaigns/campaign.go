@@ -86,6 +86,7 @@ func showCampaign(v *web.Visit) (web.View, error) {
 
 func newCampaignPage(v *web.Visit, c *rollout.Campaign) *campaignPage {
 	n := &c.Counts
+	c.Plan = *withGroupNames(v, c.Plan)
 	p := &campaignPage{
 		Row: campaignview.NewRow(v, c), Waves: newWaveTable(c, v.Clock), Plan: planFacts(v, c),
 		Forecast: newForecastChart(c.Forecast, n.Total-n.Failed-n.Skipped-n.Cancelled-n.Removed, v.Clock),
@@ -184,7 +185,7 @@ func planFacts(v *web.Visit, c *rollout.Campaign) (facts []planFact) {
 		add("Not to", rollout.DescribeFilter(fleetview.NameGroups(v, filter)), web.DevicesURL(filter))
 	}
 	for _, fold := range campaignFolds {
-		add(fold.name, fold.describe(withGroupNames(v, c.Plan)), "")
+		add(fold.name, fold.describe(&c.Plan), "")
 	}
 	add("Note", c.Note, "")
 	add("Created", stamp(c.Created)+", by "+v.ShortActor(c.Creator), "")

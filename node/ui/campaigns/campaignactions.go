@@ -253,6 +253,7 @@ func confirmCampaignStart(v *web.Visit) (web.View, error) {
 	}
 	inputs := append(web.ConfirmInputs(preview.Fit, planWarning(&c.Plan)),
 		web.HiddenInput("previewed", digestOfDraft(c)))
+	preview.Plan = *withGroupNames(v, preview.Plan)
 	p.Preview = newCampaignPreview(&preview, v.Clock)
 	p.Form = web.NewChangeForm(v, "start", "Start", "main", inputs...)
 	return web.View{Template: "campaign-step", Title: p.Heading, Section: "campaigns", Data: p}, nil

@@ -239,6 +239,7 @@ func (p *campaignFormPage) addPreview(v *web.Visit, d *campaignDraft) *rollout.P
 		v.FormError = cmp.Or(v.FormError, web.AsError(err))
 		return nil
 	}
+	preview.Plan = *withGroupNames(v, preview.Plan)
 	p.Preview = newCampaignPreview(&preview, v.Clock)
 	p.Hidden = append(p.Hidden, web.HiddenInput("previewed", web.DigestOf(body)),
 		web.HiddenInput("fingerprint", preview.Fingerprint))

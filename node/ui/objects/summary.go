@@ -13,7 +13,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/client"
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -76,7 +75,7 @@ func (s *deviceSummary) addAlarms(v *web.Visit, d *deviceview.Device) error {
 		if open == 0 || room == 0 {
 			continue
 		}
-		alarms, _, err := web.GetListPage[fleetview.Alarm](v, platform.AlarmsPath, platform.AlarmsList, url.Values{
+		alarms, _, err := web.GetListPage[platform.AlarmJSON](v, platform.AlarmsPath, platform.AlarmsList, url.Values{
 			"source": {d.ID}, "resolved": {"false"}, "severity": {severity}, "pageSize": {strconv.Itoa(room)},
 		})
 		if err != nil {
@@ -85,7 +84,7 @@ func (s *deviceSummary) addAlarms(v *web.Visit, d *deviceview.Device) error {
 		for _, a := range alarms {
 			s.Alarms = append(s.Alarms, summaryAlarm{
 				Severity: web.SeverityLooks[severity], Text: human.Clip(cmp.Or(a.Text, a.Type), 160),
-				Since: v.Clock.Moment(cmp.Or(a.FirstOccurrenceTime, a.Time)), IsAcknowledged: a.Status == "ACKNOWLEDGED",
+				Since: v.Clock.Moment(cmp.Or(a.First, a.Time)), IsAcknowledged: a.Status == "ACKNOWLEDGED",
 			})
 		}
 	}

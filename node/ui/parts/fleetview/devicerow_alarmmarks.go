@@ -68,7 +68,7 @@ func readAlarmTexts(v *web.Visit, severity string, sources []string, texts map[s
 		"sources": {strings.Join(sources, ",")}, "resolved": {"false"}, "severity": {severity},
 		"pageSize": {strconv.Itoa(alarmsPerSource * len(sources))},
 	}
-	found, next, err := web.GetListPage[Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
+	found, next, err := web.GetListPage[platform.AlarmJSON](v, platform.AlarmsPath, platform.AlarmsList, q)
 	if half := len(sources) / 2; web.IsNotFound(err) && half > 0 { // one of the devices has just been deleted
 		readAlarmTexts(v, severity, sources[:half], texts)
 		readAlarmTexts(v, severity, sources[half:], texts)
