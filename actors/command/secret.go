@@ -62,9 +62,11 @@ func CheckNotBlanked(text string, registry *model.Registry) error {
 	if !strings.Contains(text, model.Blanked) {
 		return nil
 	}
-	at := redactedURLPattern.FindStringIndex(text)
-	if at != nil {
-		return errorAt(text, at[0], 1, foundBlanks)
+	for _, at := range redactedURLPattern.FindAllStringIndex(text, -1) {
+		line, _, _ := strings.Cut(text[strings.LastIndexByte(text[:at[0]], '\n')+1:], "\n")
+		if !UpdatesFirmware(line) { // an update gets the real URL from the repository
+			return errorAt(text, at[0], 1, foundBlanks)
+		}
 	}
 	lines, _ := ParseBlanked(text) // syntax errors are reported when the caller parses the text
 	types := cmp.Or(registry, model.Core()).Types(nil)
@@ -102,6 +104,9 @@ var redactedValuePattern = regexp.MustCompile(`^"?(\*{3,}|(2[aA]){3,})"?$|"\*{3,
 
 // redactedURLPattern matches a URL whose user information or one of whose parameters is redacted.
 var redactedURLPattern = regexp.MustCompile(`://(\*{8}@|[^\s"]*=\*{8})`)
+
+// IsRedactedURL reports whether the credentials in a URL have been redacted.
+func IsRedactedURL(url string) bool { return redactedURLPattern.MatchString(url) }
 
 func (s *scanner) isBlanked(word string) bool { return s.blanked && word == model.Blanked }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/dropped"
 	"dormouse/actors/keyring"
 	"dormouse/codec/wire"
@@ -78,6 +79,9 @@ var nothingSaid Provision
 func (e *Endpoint) putProvision(now time.Time, serial uint64, d *provision.Device, fx *Effects) {
 	key := wire.EndpointKey(e.id)
 	p := &Provision{Serial: serial, Changed: now, Device: d.WithoutKeys()}
+	if e.shard.Env.SealsCommands() {
+		p.Device.FirmwareURL = changelog.BlankURLs(d.FirmwareURL) // the registration record has the URL that is used
+	}
 	old, _ := e.provisioned() // the caller has read it
 	if old != nil {
 		p.Gate = old.Gate

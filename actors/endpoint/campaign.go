@@ -40,7 +40,8 @@ func (h campaignHost) SetHasParts(has bool) {
 }
 
 func (h campaignHost) ReadRecord(key []byte) ([]byte, bool, error) {
-	return h.e.shard.state().Get(h.e.shard.ID, wire.ClassCampaigns, key, nil)
+	value, found, err := h.e.shard.state().Get(h.e.shard.ID, wire.ClassCampaigns, key, nil)
+	return h.openParts(value), found, err
 }
 
 func (h campaignHost) Registration() campaignwork.Registration {

@@ -6,6 +6,7 @@ import (
 	"dormouse/actors/campaign/campaignwork"
 	"dormouse/actors/firmware"
 	"dormouse/codec/ids"
+	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
 )
 
@@ -29,7 +30,8 @@ func RestoreCampaigns(s State, shard ids.Shard, id ids.Endpoint, b *wire.Batch) 
 		changed = p.Restored(firmware.VersionText(last.Value)) || changed
 	}
 	if changed {
-		b.Put(wire.ClassCampaigns, wire.EndpointKey(id), campaignwork.AppendParts(nil, parts))
+		sealed, _ := sealedrecord.Cut(record)
+		b.Put(wire.ClassCampaigns, wire.EndpointKey(id), campaignwork.AppendParts(sealedrecord.AppendHead(nil, sealed), parts))
 	}
 	return nil
 }

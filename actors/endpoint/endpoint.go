@@ -165,6 +165,7 @@ func (e *Endpoint) readRegistration() {
 	if err != nil {
 		agenda.Abort(fmt.Errorf("endpoint %016x: cannot read the stored registration: %w", uint64(e.id), err))
 	}
+	e.shard.Env.OpenSettings(e.id, e.whole)
 	if e.owners != nil { // the mapping of the current message may be changing them
 		e.whole.learn().owners, e.owners = e.owners, nil
 	}
@@ -291,7 +292,7 @@ func (e *Endpoint) save(now time.Time, fx *Effects) {
 	b := e.id.Append(e.shard.scratch[:0])
 	key := b[:len(b):len(b)]
 	if e.saveRegistration {
-		b = e.reg().AppendAt(e.shard.Env.FormatLevel(), b)
+		b = e.sealedRegistration().AppendAt(e.shard.Env.FormatLevel(), b)
 		fx.Batch.Put(wire.ClassRegistration, key, b[len(key):])
 	}
 	if e.saveContact || e.saveRegistration {

@@ -47,6 +47,7 @@ func (s Settings) With(change platform.Fragments) (Settings, error) {
 		return s, fmt.Errorf("endpoint: cannot decode the stored fragments of the device: %w", err)
 	}
 	change = change.Without(reserved...) // the server's own: a client sends back what it read
+	change = withoutRedactedURL(change, stored)
 	for _, f := range change {
 		if read, ok := settings[f.Name]; ok {
 			if err := read(&s, f.Raw); err != nil {

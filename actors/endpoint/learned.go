@@ -30,6 +30,7 @@ type learned struct {
 
 	replacement *replacement.Record // may be nil
 	units       devicetype.Units    // from format level 8 on
+	sealedURL   string              // see Env.OpenSettings
 }
 
 // learn returns the registration's optional fields for modification. It allocates them on first use.
@@ -79,7 +80,8 @@ func (l *learned) appendSections(dst []byte) []byte {
 	dst = section(dst, tagSkips, l.skips.Append)
 	dst = section(dst, tagDoubtedPackages, l.doubted.Append)
 	dst = section(dst, tagReplacement, l.replacement.Append)
-	return section(dst, tagUnits, l.units.Append)
+	dst = section(dst, tagUnits, l.units.Append)
+	return section(dst, tagSealedURL, func(b []byte) []byte { return append(b, l.sealedURL...) })
 }
 
 func (l *learned) parseSection(tag byte, f *wire.Fields) {
@@ -108,6 +110,8 @@ func (l *learned) parseSection(tag byte, f *wire.Fields) {
 		l.doubted = installed.ParseDoubts(f)
 	case tagUnits:
 		l.units = devicetype.ParseUnits(f)
+	case tagSealedURL:
+		l.sealedURL = string(f.Rest())
 	case tagReplacement:
 		record, err := replacement.Parse(f.Rest())
 		l.replacement = &record

@@ -115,6 +115,7 @@ const (
 	tagDoubtedPackages = 31
 	tagReplacement     = 32
 	tagUnits           = 33 // from the eighth format level on
+	tagSealedURL       = 34 // from the eighth format level on
 )
 
 const (
@@ -277,7 +278,7 @@ func (r *Registration) parseSection(tag byte, f *wire.Fields) {
 	case tagLooked:
 		r.Looked = f.Time()
 	case tagOwners, tagRefusals, tagHistory, tagEndDevice, tagHeldAlarms, tagDefaultPeriods, tagBasicAttempts, tagSkips,
-		tagDoubtedPackages, tagReplacement, tagUnits:
+		tagDoubtedPackages, tagReplacement, tagUnits, tagSealedURL:
 		r.learn().parseSection(tag, f)
 	case tagDialect:
 		r.Dialect = command.Dialect(f.Byte())

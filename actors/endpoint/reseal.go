@@ -26,7 +26,9 @@ func (e *Endpoint) reseal(ev *Reseal, fx *Effects) {
 		err = e.resealProvision(fx)
 	}
 	if err == nil {
+		e.saveRegistration = e.saveRegistration || e.known && e.reg().Settings.has(firmwareURLSetting)
 		e.firmware().Save(fx)
+		e.campaigns().Save(fx)
 		err = e.resealCommands(fx)
 	}
 	replyError(ev.Reply, err, fx)
@@ -35,6 +37,7 @@ func (e *Endpoint) reseal(ev *Reseal, fx *Effects) {
 // SealedClasses have records with secrets.
 var SealedClasses = []wire.Class{
 	wire.ClassContact, wire.ClassCredentials, wire.ClassProvision, wire.ClassSecret, wire.ClassResumption, wire.ClassFirmware,
+	wire.ClassCampaigns, wire.ClassRegistration,
 }
 
 // Sealed are the parts of a stored record of one of SealedClasses that are sealed, none
@@ -46,7 +49,12 @@ func Sealed(class wire.Class, value []byte) (parts [][]byte, err error) {
 		parts, err = sealedPartsOfContact(value)
 	case wire.ClassSecret, wire.ClassResumption:
 		parts = [][]byte{value}
-	case wire.ClassFirmware:
+	case wire.ClassRegistration:
+		sealed := sealedPartOfRegistration(value)
+		if sealed != nil {
+			parts = [][]byte{sealed}
+		}
+	case wire.ClassFirmware, wire.ClassCampaigns:
 		sealed, _ := sealedrecord.Cut(value)
 		if sealed != nil {
 			parts = [][]byte{sealed}

@@ -196,7 +196,14 @@ func (w Work) storeParts(fx *agenda.Effects) {
 	*scratch = record[:0]
 	if !bytes.Equal(record, run.stored) {
 		run.stored = append(run.stored[:0], record...)
-		fx.Batch.Put(wire.ClassCampaigns, wire.EndpointKey(w.host.ID()), run.stored)
+		w.Save(fx)
+	}
+}
+
+// Save writes the record of the parts even if it has not changed, which encrypts its URLs with the current seal key.
+func (w Work) Save(fx *agenda.Effects) {
+	if len(w.Parts()) > 0 && w.run().stored != nil {
+		fx.Batch.Put(wire.ClassCampaigns, wire.EndpointKey(w.host.ID()), w.host.SealParts(w.run().stored))
 	}
 }
 

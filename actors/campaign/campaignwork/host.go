@@ -37,6 +37,8 @@ type Storage interface {
 	SetHasParts(bool)
 	// ReadRecord reads a record of class wire.ClassCampaigns.
 	ReadRecord(key []byte) (record []byte, found bool, err error)
+	// SealParts returns the value to store for the record of the parts. ReadRecord reverses it.
+	SealParts(record []byte) []byte
 	// Scratch returns a buffer for encoding a record. Its contents last until the next call of the host.
 	Scratch() *[]byte
 	// SetTimer makes sure that the endpoint's stored timer fires no later than at.

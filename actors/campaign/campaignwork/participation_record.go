@@ -10,6 +10,7 @@ import (
 	"dormouse/actors/campaign"
 	"dormouse/actors/desired"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
 )
 
@@ -72,7 +73,8 @@ func appendRestored(dst []byte, t *campaign.Terms) []byte {
 
 // ParseParts decodes the parts that AppendParts encoded. The result does not reference b.
 func ParseParts(b []byte) (parts []*Part, err error) {
-	f := wire.NewFields(b)
+	_, record := sealedrecord.Cut(b)
+	f := wire.NewFields(record)
 	version := f.Byte()
 	if version < recordVersion || version > restoredVersion {
 		return nil, errRecord

@@ -186,12 +186,11 @@ func (c *Change) applyEdit(d *editRequest, revision uint64, counts map[*kindRule
 	}
 	var before json.RawMessage
 	if found {
-		f := wire.NewFields(value)
-		f.Byte()
-		if err := Expect(f.Uvarint(), d.Revision); err != nil {
+		storedRevision, record := cutRevision(value)
+		if err := Expect(storedRevision, d.Revision); err != nil {
 			return err
 		}
-		before = f.Rest()
+		before = record
 	} else if d.Record == nil || d.Revision != 0 {
 		return api.Refuse(api.ErrNotFound, "There is no %s %q.", k.name, d.Name)
 	}
@@ -212,7 +211,7 @@ func (c *Change) applyEdit(d *editRequest, revision uint64, counts map[*kindRule
 		}
 		counts[k]++
 	}
-	c.Batch.Put(wire.ClassDefinition, key, append(binary.AppendUvarint([]byte{definitionVersion}, revision), d.Record...))
+	c.Batch.Put(wire.ClassDefinition, key, c.Group.seal(k, key, revision, d.Record))
 	return c.Note(tenant, k.name+activity, k.name+"/"+d.Name, k.auditValue(before), k.auditValue(d.Record))
 }
 

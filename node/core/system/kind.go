@@ -1,11 +1,11 @@
 package system
 
 import (
-	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"strings"
 
+	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -22,6 +22,8 @@ type kindRules struct {
 	limit int
 	check func(record json.RawMessage) error
 	shown func(record json.RawMessage) any // returns the summary for the audit log; if nil, the whole record is logged
+
+	redact func(quoted string) string // see Kind.Sealing; may be nil
 }
 
 // MaxDefinition is the maximum size of a definition's JSON record, in bytes.
@@ -71,6 +73,7 @@ func (k *Kind[T]) Showing(f func(*T) any) *Kind[T] {
 // auditValue returns the value that represents a record in the audit log: the kind's summary if the
 // kind defines one, and otherwise the record itself. It returns nil for a nil record.
 func (k *kindRules) auditValue(record json.RawMessage) any {
+	record, _ = k.redacted(record)
 	switch {
 	case record == nil:
 		return nil
@@ -113,6 +116,12 @@ func (k *Kind[T]) parse(name string, value []byte) (d Defined[T], err error) {
 	return d, nil
 }
 
+// read decodes a stored definition with its secrets.
+func (k *Kind[T]) read(g *Group, tenant, name string, stored []byte) (Defined[T], error) {
+	value, _ := g.open(append(definitionPrefix(tenant, k.name), name...), stored) // see open
+	return k.parse(name, value)
+}
+
 // Rewrite edits a stored definition during the restore of a backup, when no [Group] is available. It decodes
 // the raw record (of wire.ClassDefinition), passes it to the function change, and returns the re-encoded
 // value with the same revision. It returns nil if the record is of another kind, or if that function returns
@@ -123,12 +132,13 @@ func (k *Kind[T]) Rewrite(key, value []byte, change func(*T) bool) ([]byte, erro
 	if !isOfKind {
 		return nil, nil
 	}
+	sealed, value := sealedrecord.Cut(value)
 	d, err := k.parse(name, value)
 	if err != nil || !change(&d.Record) {
 		return nil, err
 	}
 	record, err := json.Marshal(d.Record)
-	return append(binary.AppendUvarint([]byte{definitionVersion}, d.Revision), record...), err
+	return appendDefinition(sealedrecord.AppendHead(nil, sealed), d.Revision, record), err
 }
 
 // Get reads one definition of a tenant from this node's replica of the system group. found is false if
@@ -136,7 +146,7 @@ func (k *Kind[T]) Rewrite(key, value []byte, change func(*T) bool) ([]byte, erro
 func (k *Kind[T]) Get(g *Group, tenant, name string) (d Defined[T], found bool, err error) {
 	value, found, err := g.Get(wire.ClassDefinition, append(definitionPrefix(tenant, k.name), name...))
 	if err == nil && found {
-		d, err = k.parse(name, value)
+		d, err = k.read(g, tenant, name, value)
 	}
 	return d, found && err == nil, err
 }
@@ -149,13 +159,13 @@ func (k *Kind[T]) All(g *Group, tenant string, old map[string]Defined[T]) (all m
 	all = make(map[string]Defined[T], len(old))
 	err = g.Scan(wire.ClassDefinition, prefix, nil, false, func(key, value []byte) (bool, error) {
 		name := string(key[len(prefix):])
-		f := wire.NewFields(value)
-		f.Byte()
+		revision, _ := cutRevision(value)
 		d, known := old[name]
-		if !known || d.Revision != f.Uvarint() {
+		if !known || d.Revision != revision {
 			changed = true
 			var err error
-			if d, err = k.parse(name, value); err != nil {
+			d, err = k.read(g, tenant, name, value)
+			if err != nil {
 				return false, err
 			}
 		}
@@ -174,7 +184,7 @@ func (k *Kind[T]) List(g *Group, tenant, after string, limit int) (list []Define
 		from = append(definitionPrefix(tenant, k.name), after...)
 	}
 	err = g.Page(wire.ClassDefinition, prefix, from, limit, func(key, value []byte) error {
-		d, err := k.parse(string(key[len(prefix):]), value)
+		d, err := k.read(g, tenant, string(key[len(prefix):]), value)
 		list = append(list, d)
 		return err
 	})

@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/client"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
 	"dormouse/node/service/credentials"
 	"dormouse/persistence/archive"
@@ -26,7 +27,7 @@ func (s keySet) add(keys ...string) {
 	}
 }
 
-// addRecords adds the fingerprints of the keys that encrypt the device secrets in records. It skips
+// addRecords adds the fingerprints of the keys that encrypt the secrets in records. It skips
 // records that cannot be parsed, because no key would make those readable.
 func (s keySet) addRecords(records *wire.Batch) {
 	_ = records.Each(func(w wire.Write) error { // cannot fail: the batch was built or parsed by this process
@@ -36,6 +37,10 @@ func (s keySet) addRecords(records *wire.Batch) {
 }
 
 func (s keySet) addRecord(w wire.Write) {
+	if w.Class == wire.ClassObject || w.Class == wire.ClassDefinition {
+		sealed, _ := sealedrecord.Cut(w.Value)
+		s.add(seal.KeyOf(sealed))
+	}
 	if slices.Contains(client.SealedClasses, w.Class) {
 		parts, _ := client.Sealed(w.Class, w.Value)
 		for _, sealed := range parts {

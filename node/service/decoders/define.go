@@ -65,7 +65,8 @@ func checkRecord(r *record) error {
 	return nil
 }
 
-var kind = system.NewKind("decoder", access.ProtocolWrite, maxDecoders, checkRecord).Showing((*record).auditView)
+var kind = system.NewKind("decoder", access.ProtocolWrite, maxDecoders, checkRecord).Showing((*record).auditView).
+	Sealing(system.RedactHTTPPath)
 
 // checkName returns an error if a decoder name cannot be used as one segment of a URL path. Letters of
 // any alphabet are allowed.

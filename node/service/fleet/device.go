@@ -31,7 +31,11 @@ func (v view) records(id ids.Endpoint) (r records, found bool, err error) {
 		return r, false, err
 	}
 	r, err = parseRecords(id, registration, contact)
-	return r, err == nil && v.whose.has(r.Record.Tenant), err
+	if err != nil {
+		return r, false, err
+	}
+	v.env.OpenSettings(id, r.Record)
+	return r, v.whose.has(r.Record.Tenant), nil
 }
 
 // requireDevice is records for a device that must be there.
@@ -56,6 +60,7 @@ func parseRecords(id ids.Endpoint, registration, contact []byte) (r records, err
 
 // managedObject shows a device as the platform does.
 func (v view) managedObject(r records, now time.Time) platform.ManagedObject {
+	v.env.OpenSettings(r.ID, r.Record) // a list does not get its records from view.records
 	m := v.device(r, now).ManagedObject()
 	v.addAlarmCounts(&m, r.Record.Tenant, r.Contact.Data, true)
 	return m

@@ -83,6 +83,8 @@ func (f *Fleet) checkPackage(ctx context.Context, r repository, id ids.Object, u
 		packages, err = f.packagesOfFile(ctx, file)
 	case u.URL == "":
 		packages, err = f.resolveVersionURL(ctx, r, u)
+	case command.IsRedactedURL(u.URL):
+		packages, err = f.resolveRedactedURL(ctx, r, u)
 	default:
 		packages, err = f.packagesOfURL(ctx, r, u.URL)
 	}

@@ -3,6 +3,7 @@ package profiles
 import (
 	"context"
 
+	"dormouse/actors/changelog"
 	"dormouse/internal/domain/profile"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -13,6 +14,7 @@ import (
 const maxProfiles = 100
 
 var kind = system.NewKind("device profile", access.InventoryWrite, maxProfiles, (*profile.Profile).Check).
+	Sealing(changelog.BlankURLs).
 	Showing(func(p *profile.Profile) any { return map[string]any{"source": p.Source, "values": len(p.Values)} })
 
 // Store implements api.Profiles. It is safe for concurrent use.

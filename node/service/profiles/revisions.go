@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/desired"
 	"dormouse/actors/endpoint"
 	"dormouse/internal/domain/profile"
@@ -28,6 +29,7 @@ const (
 )
 
 var revisionKind = system.NewKind("profile revision", access.OperationCreate, maxRevisions, (*desired.Revision).Check).
+	Sealing(changelog.BlankURLs).
 	Showing(func(r *desired.Revision) any { return map[string]any{"profile": r.Profile, "values": len(r.Values)} })
 
 // recordName returns the name under which a revision is stored. The number is padded with zeros, so

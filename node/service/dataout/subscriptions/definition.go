@@ -45,7 +45,8 @@ type record struct {
 	CommandSession uint32 `json:"commandSession,omitempty"`
 }
 
-var kind = system.NewKind("subscription", access.TenantAdmin, maxSubscriptions, (*record).check).Showing((*record).auditView)
+var kind = system.NewKind("subscription", access.TenantAdmin, maxSubscriptions, (*record).check).Showing((*record).auditView).
+	Sealing(system.RedactHTTPPath)
 
 // check validates the kinds, the filter and the rate limit of a subscription, and verifies that its
 // target contains no unencrypted secret.
