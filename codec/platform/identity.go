@@ -79,7 +79,30 @@ type ExternalIDList struct {
 // AppendExternalIDs appends those of an object. They are few, and come without
 // pages and statistics.
 func AppendExternalIDs(dst []byte, object ids.Object, list []ExternalID, base string) []byte {
-	shown := ExternalIDList{base + ExternalIDsAddress(object), []ExternalIDJSON{}}
+	return appendExternalIDs(dst, ExternalIDsAddress(object), list, base)
+}
+
+// IdentitySearchPath is the route that looks up many external IDs.
+const IdentitySearchPath = "/identity/search"
+
+// ExternalIDSearch is the body of a request to IdentitySearchPath.
+type ExternalIDSearch struct {
+	IDs []ExternalIDName `json:"externalIds"`
+}
+
+// ExternalIDName is an external ID without its managed object.
+type ExternalIDName struct {
+	Type string `json:"type"`
+	ID   string `json:"externalId"`
+}
+
+// AppendFoundExternalIDs appends the response to an ExternalIDSearch.
+func AppendFoundExternalIDs(dst []byte, list []ExternalID, base string) []byte {
+	return appendExternalIDs(dst, IdentitySearchPath, list, base)
+}
+
+func appendExternalIDs(dst []byte, path string, list []ExternalID, base string) []byte {
+	shown := ExternalIDList{base + path, []ExternalIDJSON{}}
 	for _, e := range list {
 		shown.IDs = append(shown.IDs, e.shown(base))
 	}

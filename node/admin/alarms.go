@@ -58,9 +58,9 @@ func (s *site) alarmRoutes() []route {
 			status:  http.StatusCreated, answer: shared("Alarm"), transient: true},
 		{id: "updateAlarms", method: "PUT", path: platform.AlarmsPath, serve: need(access.DataWrite, s.updateAlarms), scope: filtered,
 			summary: "Change the status of all alarms that match a filter", query: alarmParams, parameters: statusAndGroup, body: shared("AlarmChange"), example: `{"status":"ACKNOWLEDGED"}`,
-			answer: shared("Empty"), audit: "alarms.changed", quotaFree: true},
+			answer: shared("Empty"), changesMany: true, audit: "alarms.changed", quotaFree: true},
 		{id: "deleteAlarms", method: "DELETE", path: platform.AlarmsPath, serve: need(access.DataWrite, s.deleteAlarms), scope: denied,
-			summary: "Delete the alarms of a source or in a time range", query: alarmParams, parameters: statusAndSources, audit: "alarms.removed"},
+			summary: "Delete the alarms of a source or in a time range", query: alarmParams, parameters: statusAndSources, changesMany: true, audit: "alarms.removed"},
 		{id: "countAlarms", method: "GET", path: platform.AlarmsPath + "/count", serve: need(access.DataRead, s.countAlarms), scope: filtered,
 			summary: "Count alarms", query: alarmParams, parameters: statusAndGroup, answer: shared("Count"), anyAccept: true},
 		{id: "getAlarm", method: "GET", path: platform.AlarmsPath + "/{id}", serve: need(access.DataRead, s.getAlarm), scope: filtered,
@@ -283,7 +283,11 @@ func (s *site) updateAlarms(w http.ResponseWriter, r *http.Request) (answer, err
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	changed, err := s.telemetry(r).UpdateAlarms(r.Context(), f, change.Status)
+	var changed int64
+	err = s.changeOnce(r, body, func() (err error) {
+		changed, err = s.telemetry(r).UpdateAlarms(r.Context(), f, change.Status)
+		return err
+	})
 	if err != nil {
 		return answer{}, err
 	}
@@ -302,5 +306,5 @@ func (s *site) deleteAlarms(_ http.ResponseWriter, r *http.Request) (answer, err
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	return answer{}, s.telemetry(r).DeleteAlarms(r.Context(), f)
+	return answer{}, s.changeOnce(r, nil, func() error { return s.telemetry(r).DeleteAlarms(r.Context(), f) })
 }

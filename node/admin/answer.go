@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"net/url"
@@ -58,6 +59,9 @@ func (a answer) write(w http.ResponseWriter, r *http.Request) {
 func (s *site) refuse(w http.ResponseWriter, r *http.Request, area string, err error) {
 	if unknown, ok := errors.AsType[*platform.UnknownField](err); ok {
 		err = refuseJSON(jsonobject.Unknown("", unknown.Name, unknown.Known))
+	}
+	if errors.Is(err, context.Canceled) && errors.Is(context.Cause(r.Context()), context.DeadlineExceeded) { // see site.withTimeout
+		err = context.DeadlineExceeded
 	}
 	v, sentence := api.Judge(err)
 	if v.Status == http.StatusServiceUnavailable {

@@ -1,10 +1,15 @@
 package admin
 
 import (
+	"errors"
 	"net/http"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
 )
 
@@ -16,6 +21,9 @@ func (s *site) identityRoutes() []route {
 			summary: "Find a managed object by an external ID; a device's endpoint name is its external ID of type c8y_Serial", answer: shared("ExternalID")},
 		{id: "deleteExternalID", method: "DELETE", path: platform.ExternalIDsPath + "/{type}/{externalId...}", serve: need(access.InventoryWrite, s.deleteExternalID), scope: denied,
 			summary: "Delete an external ID", audit: "externalId.removed", before: s.getExternalID},
+		{id: "searchExternalIDs", method: "POST", path: platform.IdentitySearchPath, serve: need(access.InventoryRead, s.searchExternalIDs), scope: denied,
+			summary: "Find the managed objects of many external IDs; the response omits unknown IDs", body: shared("ExternalIDSearch"),
+			example: `{"externalIds":[{"type":"c8y_Serial","externalId":"meter-1"}]}`, answer: shared("ExternalIDs"), quotaFree: true},
 		{id: "listExternalIDs", method: "GET", path: platform.GlobalIDsPath + "/{id}/externalIds", serve: need(access.InventoryRead, onObject(s.listExternalIDs)), scope: filtered,
 			summary: "List the external IDs of a managed object", answer: shared("ExternalIDs")},
 		{id: "createExternalID", method: "POST", path: platform.GlobalIDsPath + "/{id}/externalIds", serve: need(access.InventoryWrite, onObject(s.createExternalID)), scope: denied,
@@ -27,6 +35,41 @@ func (s *site) identityRoutes() []route {
 func (s *site) getExternalID(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	e, err := s.in(r).ExternalID(r.Context(), r.PathValue("type"), r.PathValue("externalId"))
 	return itemOf(r, mediaExternalID, &e, platform.AppendExternalID, err)
+}
+
+// lookupsAtOnce is the number of external IDs that one request looks up concurrently, because each may be on another node.
+const lookupsAtOnce = 32
+
+// searchExternalIDs responds with the external IDs of the request that exist, in the same order.
+func (s *site) searchExternalIDs(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var wanted platform.ExternalIDSearch
+	if err := readStrictJSON(w, r, &wanted); err != nil {
+		return answer{}, err
+	}
+	if len(wanted.IDs) > platform.MaxPageSize {
+		return answer{}, api.Refuse(api.ErrTooLarge, "The request has %d external IDs, but the limit is %d.", len(wanted.IDs), platform.MaxPageSize)
+	}
+	inventory := s.in(r)
+	found := make([]platform.ExternalID, len(wanted.IDs))
+	lookups, ctx := errgroup.WithContext(r.Context())
+	lookups.SetLimit(lookupsAtOnce)
+	for i, name := range wanted.IDs {
+		lookups.Go(func() (err error) {
+			if ctx.Err() != nil {
+				return ctx.Err()
+			}
+			found[i], err = inventory.ExternalID(ctx, name.Type, name.ID)
+			if errors.Is(err, api.ErrNotFound) {
+				return nil
+			}
+			return err
+		})
+	}
+	if err := lookups.Wait(); err != nil {
+		return answer{}, err
+	}
+	found = slices.DeleteFunc(found, func(e platform.ExternalID) bool { return e.Object == 0 })
+	return answer{status: http.StatusOK, media: mediaExternalIDs, body: platform.AppendFoundExternalIDs(nil, found, baseOf(r))}, nil
 }
 
 func (s *site) listExternalIDs(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {

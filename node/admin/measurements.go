@@ -38,9 +38,9 @@ func (s *site) measurementRoutes() []route {
 		{id: "createMeasurement", method: "POST", path: platform.MeasurementsPath, serve: need(access.DataWrite, s.createMeasurement), scope: denied,
 			summary: "Store one measurement, or several in the form {\"measurements\":[...]}", body: shared("NewMeasurements"),
 			example: `{"source":{"id":"1099511627777"},"time":"2026-12-01T12:00:00.000Z","type":"c8y_Temperature","c8y_Temperature":{"T":{"value":21.7,"unit":"C"}}}`,
-			status:  http.StatusCreated, answer: shared("StoredMeasurements"), transient: true},
+			status:  http.StatusCreated, answer: shared("StoredMeasurements"), transient: true, changesMany: true},
 		{id: "deleteMeasurements", method: "DELETE", path: platform.MeasurementsPath, serve: need(access.DataWrite, s.deleteMeasurements), scope: denied,
-			summary: "Delete the measurements of a source or in a time range", query: measurementParams, audit: "measurements.removed"},
+			summary: "Delete the measurements of a source or in a time range", query: measurementParams, changesMany: true, audit: "measurements.removed"},
 		{id: "getSeries", method: "GET", path: platform.MeasurementsPath + "/series", serve: need(access.DataRead, s.getSeries), scope: filtered,
 			required: "source dateFrom dateTo",
 			summary:  "Show the values of several series side by side, for at most 5000 timestamps or aggregated; also available as CSV or Excel",
@@ -130,7 +130,7 @@ func (s *site) createMeasurement(w http.ResponseWriter, r *http.Request) (answer
 			return answer{}, err
 		}
 	}
-	made, err := s.telemetry(r).CreateMeasurements(r.Context(), wanted)
+	made, err := s.storeMeasurements(r, body, wanted, collection != nil)
 	if err != nil {
 		return answer{}, err
 	}
@@ -151,6 +151,25 @@ func (s *site) createMeasurement(w http.ResponseWriter, r *http.Request) (answer
 	return answer{status: http.StatusCreated, media: mediaMeasurements, body: append(out, "]}"...)}, nil
 }
 
+// storeMeasurements stores the measurements of a request. Repeating the request stores nothing twice, unless it has a
+// single measurement and no Idempotency-Key.
+func (s *site) storeMeasurements(r *http.Request, body []byte, wanted []platform.Measurement, isCollection bool) ([]platform.Measurement, error) {
+	data := s.telemetry(r)
+	key, err := requestKeyOf(r, body)
+	if err != nil {
+		return nil, err
+	}
+	if _, isTransient := data.(transient); isTransient || key.IsZero() && !isCollection {
+		return data.CreateMeasurements(r.Context(), wanted)
+	}
+	if !key.IsZero() { // the receipts of the sources say what is stored, so the request is never marked as completed
+		if _, err := s.requestKeys(r).BeginRequest(r.Context(), key); err != nil {
+			return nil, err
+		}
+	}
+	return data.CreateMeasurementsOnce(r.Context(), wanted, key)
+}
+
 func (s *site) getMeasurement(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	m, err := s.telemetry(r).Measurement(r.Context(), r.PathValue("id"))
 	return itemOf(r, mediaMeasurement, &m, platform.AppendMeasurement, err)
@@ -169,7 +188,7 @@ func (s *site) deleteMeasurements(_ http.ResponseWriter, r *http.Request) (answe
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	return answer{}, s.telemetry(r).DeleteMeasurements(r.Context(), f)
+	return answer{}, s.changeOnce(r, nil, func() error { return s.telemetry(r).DeleteMeasurements(r.Context(), f) })
 }
 
 // unprocessable records an error with status 422, for a request that is well-formed but cannot be carried

@@ -29,7 +29,7 @@ func (s *site) objectRoutes() []route {
 			example: `{"name":"Hall 3","c8y_Notes":null}`, answer: shared("ManagedObject"), audit: "object.changed", before: onObject(s.getObject)},
 		{id: "deleteManagedObject", method: "DELETE", path: platform.ObjectsPath + "/{id}", serve: need(access.DeviceAdmin, onObject(s.deleteObject)), scope: denied,
 			summary: "Delete a managed object, or a device with all its data", query: "cascade forceCascade withDeviceUser",
-			audit: "object.removed", before: onObject(s.getObject)},
+			changesMany: true, audit: "object.removed", before: onObject(s.getObject)},
 	})
 }
 

@@ -29,7 +29,7 @@ func (s *site) operationRoutes() []route {
 			example: `{"deviceId":"1099511627777","c8y_Command":{"text":"read /3/0/0"}}`, status: http.StatusCreated, answer: operationSchema,
 			audit: "operation.created"},
 		{id: "deleteOperations", method: "DELETE", path: platform.OperationsPath, serve: need(access.OperationCreate, s.deleteOperations), scope: denied,
-			summary: "Delete the operations that match a filter; active operations are ended first", query: operationParams, parameters: operationStatus, audit: "operations.removed"},
+			summary: "Delete the operations that match a filter; active operations are ended first", query: operationParams, parameters: operationStatus, changesMany: true, audit: "operations.removed"},
 		{id: "getOperation", method: "GET", path: platform.OperationsPath + "/{id}", serve: need(access.OperationRead, withInput(operationID, s.showOperation)), scope: filtered,
 			summary: "Show an operation with its result", query: "withTextDetails", answer: operationSchema},
 		{id: "updateOperation", method: "PUT", path: platform.OperationsPath + "/{id}", serve: need(access.OperationCreate, withInput(operationID, s.updateOperation)), scope: filtered,
@@ -142,11 +142,13 @@ func (s *site) deleteOperations(_ http.ResponseWriter, r *http.Request) (answer,
 	if len(statuses) == 0 {
 		statuses = []platform.Status{""}
 	}
-	for _, one := range statuses { // DeleteOperations takes only one status
-		filter.Status, filter.Also = one, [3]platform.Status{}
-		if err := s.in(r).DeleteOperations(r.Context(), filter); err != nil {
-			return answer{}, err
+	return answer{}, s.changeOnce(r, nil, func() error {
+		for _, one := range statuses { // DeleteOperations takes only one status
+			filter.Status, filter.Also = one, [3]platform.Status{}
+			if err := s.in(r).DeleteOperations(r.Context(), filter); err != nil {
+				return err
+			}
 		}
-	}
-	return answer{}, nil
+		return nil
+	})
 }

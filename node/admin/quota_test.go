@@ -40,7 +40,7 @@ var openWhenFull = []string{
 	"POST /retentions", "PUT /retentions/{id}", "PUT /alarm/alarms", "PUT " + api.AsidePath, "PUT " + api.SweepPath,
 	"POST " + api.CancelOperationsPath, "PUT /cancelFirmwareUpdate", "PUT /credentials/{endpointId...}", "POST /rotate",
 	"PUT /suspension", "POST /invalidate", "POST /release", "POST /move", "PUT /messages", "POST " + platform.CommandsPath,
-	"POST /try", "POST /dead", "POST /trial", "POST /plain-bootstrap",
+	"POST " + platform.IdentitySearchPath, "POST /try", "POST /dead", "POST /trial", "POST /plain-bootstrap",
 	"POST /retire", "POST /secondFactor", "POST /secondFactor/confirm", "POST /secondFactor/remove", "PUT /loginPolicy",
 }
 

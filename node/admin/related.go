@@ -16,6 +16,12 @@ import (
 	"dormouse/node/api/access"
 )
 
+// The activities in the audit log. A request for several children has one entry for each of them.
+const (
+	childAdded   = "child.added"
+	childRemoved = "child.removed"
+)
+
 // relationRoutes are those of children, and of parents, which are read alone.
 func (s *site) relationRoutes() (routes []route) {
 	for r := platform.ChildDevices; r <= platform.AdditionParents; r++ {
@@ -28,9 +34,12 @@ func (s *site) relationRoutes() (routes []route) {
 		routes = append(routes, []route{
 			{id: "add" + name, method: "POST", path: path, serve: need(access.InventoryWrite, s.addChildren(r)), scope: denied,
 				summary: "Add one or more existing managed objects, or a new managed object, to the " + r.String() + " of a managed object",
-				body:    shared("NewChild"), example: `{"name":"Hall 3"}`, status: http.StatusCreated, answer: shared("AddedChild"), audit: "child.added"},
+				body:    shared("NewChild"), example: `{"name":"Hall 3"}`, status: http.StatusCreated, answer: shared("AddedChild"), audit: childAdded},
+			{id: "remove" + name, method: "DELETE", path: path, serve: need(access.InventoryWrite, s.removeChildren(r)), scope: denied,
+				summary: "Remove several managed objects from the " + r.String() + " of their parent, without deleting the objects",
+				body:    shared("ChildReferences"), example: `{"references":[{"managedObject":{"id":"1099511627777"}}]}`, audit: childRemoved},
 			{id: "remove" + strings.TrimSuffix(name, "s"), method: "DELETE", path: path + "/{child}", serve: need(access.InventoryWrite, s.removeChild(r)), scope: denied,
-				summary: "Remove a managed object from the " + r.String() + " of its parent, without deleting the object", audit: "child.removed"},
+				summary: "Remove a managed object from the " + r.String() + " of its parent, without deleting the object", audit: childRemoved},
 		}...)
 	}
 	return inArea("inventory", routes)
@@ -80,60 +89,120 @@ func (s *site) addChildren(relation platform.Relation) handler {
 		if err != nil {
 			return answer{}, err
 		}
-		add := func() error { return s.addAllOrNone(r, id, relation, children) }
-		if err := s.regroupAndWarn(w, r, linkPlan(id, relation, false, children...), add); err != nil {
+		err = s.changeOnce(r, body, func() error {
+			add := func() error { return s.addAllOrNone(r, id, relation, children) }
+			return s.regroupAndWarn(w, r, linkPlan(id, relation, false, children...), add)
+		})
+		if err != nil {
+			return answer{}, err
+		}
+		objects, err := s.readChildren(r, id, relation, children)
+		if err != nil {
 			return answer{}, err
 		}
 		var shown []json.RawMessage
 		for _, child := range children {
-			m, err := s.in(r).Object(r.Context(), child)
-			if err != nil {
-				return answer{}, err
-			}
-			shown = append(shown, platform.AppendReference(nil, id, relation, &m, baseOf(r)))
+			shown = append(shown, objects[child].reference)
 		}
 		if !many {
 			return answer{status: http.StatusCreated, media: platform.MediaReference, body: shown[0]}, nil
 		}
+		for _, reference := range shown {
+			s.audit(r, access.Record{Activity: childAdded, What: r.URL.Path, After: reference})
+		}
 		self := baseOf(r) + platform.RelationAddress(id, relation)
-		return answer{status: http.StatusCreated, media: platform.MediaReferences, body: platform.AppendShown(nil, self, shown)}, nil
+		return answer{status: http.StatusCreated, media: platform.MediaReferences, body: platform.AppendShown(nil, self, shown), signed: true}, nil
 	})
+}
+
+// namedChild is a managed object that a request names as a child of a parent.
+type namedChild struct {
+	reference json.RawMessage // as the response shows it
+	isChild   bool
+}
+
+// readChildren reads the objects that a request names as children. It fails if one of them does not exist, or if they
+// do not fit into one response.
+func (s *site) readChildren(r *http.Request, parent ids.Object, relation platform.Relation, children []ids.Object) (map[ids.Object]namedChild, error) {
+	objects := map[ids.Object]namedChild{}
+	note := func(m *platform.ManagedObject) {
+		isChild := slices.ContainsFunc(m.References[relation.Reverse()], func(ref platform.Reference) bool { return ref.ID == parent })
+		objects[m.ID] = namedChild{platform.AppendReference(nil, parent, relation, m, baseOf(r)), isChild}
+	}
+	if len(children) > 1 { // a list combines the reads, but may end early, and omits unknown objects
+		list, err := s.in(r).Objects(r.Context(), filter.Selection{IDs: slices.Compact(slices.Sorted(slices.Values(children)))}, api.Page{Size: len(children)})
+		if err != nil {
+			return nil, err
+		}
+		for i := range list.Items {
+			note(&list.Items[i])
+		}
+	}
+	size := 0
+	for _, child := range children {
+		if _, isListed := objects[child]; !isListed {
+			m, err := s.in(r).Object(r.Context(), child)
+			if err != nil {
+				return nil, err
+			}
+			note(&m)
+		}
+		size += len(objects[child].reference)
+		if size > maxPageBytes {
+			return nil, api.Refuse(api.ErrUnprocessable, "The response would be larger than %d MiB. Add fewer children per request.", maxPageBytes>>20)
+		}
+	}
+	return objects, nil
 }
 
 // addAllOrNone adds children to a parent. If one is refused, it takes back the references that
 // it has made; those that were there before stay.
 func (s *site) addAllOrNone(r *http.Request, parent ids.Object, relation platform.Relation, children []ids.Object) error {
-	b, ctx := s.in(r), r.Context()
-	isNew, size := map[ids.Object]bool{}, 0
-	for _, child := range children {
-		m, err := b.Object(ctx, child)
-		if err != nil {
-			return err
-		}
-		if size += len(platform.AppendReference(nil, parent, relation, &m, "")); size > maxPageBytes {
-			return api.Refuse(api.ErrUnprocessable, "The response would be larger than %d MiB. Add fewer children per request.", maxPageBytes>>20)
-		}
-		isNew[child] = !slices.ContainsFunc(m.References[relation.Reverse()], func(ref platform.Reference) bool { return ref.ID == parent })
-	}
-	for i, child := range children {
-		err := b.AddChild(ctx, parent, relation, child)
-		if err == nil {
-			continue
-		}
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.timeout)
-		defer cancel()
-		for _, added := range children[:i+1] {
-			if !isNew[added] {
-				continue
-			}
-			if failed := b.RemoveChild(api.WithConfirmed(ctx, api.ExpireData), parent, relation, added); failed != nil && !errors.Is(failed, api.ErrNotFound) {
-				return api.Refuse(api.ErrUnknown, "Only some of the child objects were added before an error occurred, and those additions could not all be "+
-					"undone. List the children of the managed object to see which were added.")
-			}
-		}
+	before, err := s.readChildren(r, parent, relation, children)
+	if err != nil {
 		return err
 	}
-	return nil
+	err = s.in(r).AddChildren(r.Context(), parent, relation, children)
+	if err == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.timeout)
+	defer cancel()
+	added := slices.DeleteFunc(slices.Clone(children), func(child ids.Object) bool { return before[child].isChild })
+	if _, failed := s.in(r).RemoveChildren(api.WithConfirmed(ctx, api.ExpireData), parent, relation, added); failed != nil {
+		return api.Refuse(api.ErrUnknown, "Only some of the child objects were added before an error occurred, and those additions could not all be "+
+			"undone. List the children of the managed object to see which were added.")
+	}
+	return err
+}
+
+// removeChildren skips the objects that are not children, so that an interrupted request can be repeated.
+func (s *site) removeChildren(relation platform.Relation) handler {
+	return onObject(func(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
+		body, err := readBody(w, r)
+		if err != nil {
+			return answer{}, err
+		}
+		children, _, err := platform.ParseReferences(body)
+		if err != nil {
+			return answer{}, err
+		}
+		if _, err := s.in(r).Object(r.Context(), id); err != nil {
+			return answer{}, err
+		}
+		remove := func() error {
+			removed, err := s.in(r).RemoveChildren(r.Context(), id, relation, children)
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.timeout)
+			defer cancel()
+			for _, child := range removed { // also if the request has failed after removing some
+				s.audit(r.WithContext(ctx), access.Record{Activity: childRemoved, What: r.URL.Path + "/" + child.String()})
+			}
+			return err
+		}
+		return answer{signed: true}, s.changeOnce(r, body, func() error {
+			return s.regroupAndWarn(w, r, linkPlan(id, relation, true, children...), remove)
+		})
+	})
 }
 
 // isObject says that a body is an object rather than references.

@@ -28,7 +28,7 @@ func (s *site) eventRoutes() []route {
 			example: `{"source":{"id":"1099511627777"},"time":"2026-12-01T12:00:00.000Z","type":"c8y_DoorEvent","text":"The door was opened"}`,
 			status:  http.StatusCreated, answer: shared("Event"), transient: true},
 		{id: "deleteEvents", method: "DELETE", path: platform.EventsPath, serve: need(access.DataWrite, s.deleteEvents), scope: denied,
-			summary: "Delete the events of a source or in a time range", query: eventParams, audit: "events.removed"},
+			summary: "Delete the events of a source or in a time range", query: eventParams, changesMany: true, audit: "events.removed"},
 		{id: "getEvent", method: "GET", path: platform.EventsPath + "/{id}", serve: need(access.DataRead, get), scope: filtered,
 			summary: "Show an event", answer: shared("Event")},
 		{id: "updateEvent", method: "PUT", path: platform.EventsPath + "/{id}", serve: need(access.DataWrite, s.updateEvent), scope: denied,
@@ -114,5 +114,5 @@ func (s *site) deleteEvents(_ http.ResponseWriter, r *http.Request) (answer, err
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	return answer{}, s.telemetry(r).DeleteEvents(r.Context(), f)
+	return answer{}, s.changeOnce(r, nil, func() error { return s.telemetry(r).DeleteEvents(r.Context(), f) })
 }

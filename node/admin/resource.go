@@ -2,7 +2,6 @@ package admin
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"net/http"
@@ -92,7 +91,7 @@ func (s *site) limited(res resource) http.Handler {
 		return s.placed(res, s.inFlight, "concurrent requests", serve)
 	}
 	return s.placed(res, s.inFlight, "concurrent requests", func(w http.ResponseWriter, r *http.Request) {
-		ctx, cancel := context.WithTimeout(r.Context(), s.timeout)
+		ctx, cancel := s.withTimeout(res, w, r)
 		defer cancel()
 		serve(w, r.WithContext(ctx))
 	})

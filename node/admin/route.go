@@ -45,6 +45,7 @@ type route struct {
 
 	quotaFree   bool   // a POST or PUT that a tenant may send when its quota of stored bytes is used up
 	freeMembers string // members that a PUT may lengthen then, with blanks between them
+	changesMany bool   // the number of items that a request changes has no small limit; see site.withTimeout
 	transient   bool   // the handler obeys the processing mode TRANSIENT
 	anyAccept   bool   // the handler answers a client that accepts no JSON too
 	tables      bool   // the handler answers a client that accepts CSV or Excel too

@@ -31,7 +31,7 @@ func (s *site) tenantRoutes() []route {
 		{id: "updateTenant", method: "PUT", path: platform.TenantsPath + "/{id}", serve: need(access.TenantAdmin, s.updateTenant), scope: denied,
 			summary: "Change a tenant; its quotas are set in customProperties", body: shared("TenantChange"),
 			example: `{"company":"Acme","customProperties":{"quotas":{"devices":1000}}}`, answer: shared("Tenant"), quotaFree: true},
-		{id: "deleteTenant", method: "DELETE", path: platform.TenantsPath + "/{id}", serve: need(access.PlatformAdmin, s.deleteTenant), scope: denied,
+		{id: "deleteTenant", method: "DELETE", path: platform.TenantsPath + "/{id}", changesMany: true, serve: need(access.PlatformAdmin, s.deleteTenant), scope: denied,
 			summary: "Delete a tenant and all its data; the tenant must not have any managed objects"},
 	})
 }

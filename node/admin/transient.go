@@ -69,6 +69,11 @@ func (t transient) CreateMeasurements(ctx context.Context, all []platform.Measur
 	return all, nil
 }
 
+// CreateMeasurementsOnce implements api.Telemetry.
+func (t transient) CreateMeasurementsOnce(ctx context.Context, all []platform.Measurement, _ api.IdempotencyKey) ([]platform.Measurement, error) {
+	return t.CreateMeasurements(ctx, all)
+}
+
 // CreateEvent implements api.Telemetry.
 func (t transient) CreateEvent(ctx context.Context, e platform.Event) (platform.Event, error) {
 	e.ID = api.NoAlarm

@@ -27,6 +27,7 @@ import (
 type Backend interface {
 	Inventory
 	Relations
+	RequestKeys
 	Binaries
 	Packages
 	Identity
@@ -224,6 +225,16 @@ type Cascade struct {
 type IdempotencyKey struct {
 	Name [16]byte // hash of the collection and the client's key
 	Body [16]byte // hash of the request's body
+}
+
+// RequestKeys remembers the idempotency keys of requests that change many items, for at least 24 hours. It ignores the
+// zero key, and all keys until format level 8 is in force.
+type RequestKeys interface {
+	// BeginRequest binds a key to its body, and reports whether a request with this key has been completed. It returns
+	// ErrKeyReused if the key is bound to another body.
+	BeginRequest(ctx context.Context, key IdempotencyKey) (isCompleted bool, err error)
+	// CompleteRequest notes that a request with the key has made all of its changes.
+	CompleteRequest(ctx context.Context, key IdempotencyKey) error
 }
 
 // NewIdempotencyKey builds an IdempotencyKey by hashing the key that a client sent, and the request body. The

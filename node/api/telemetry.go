@@ -16,10 +16,15 @@ type Telemetry interface {
 	// Measurements lists the matching measurements, oldest first unless f.Revert is set.
 	Measurements(ctx context.Context, f MeasurementFilter, p Page) (List[platform.Measurement], error)
 	Measurement(ctx context.Context, id string) (platform.Measurement, error)
-	// CreateMeasurements stores measurements and returns them with their IDs. It is atomic for each
-	// source: if a measurement is rejected, no measurement of that source is stored, but the
-	// measurements of earlier sources remain stored.
+	// CreateMeasurements stores measurements and returns them with their IDs. It stores nothing if a
+	// source is unknown or a time is not accepted. After another error, each source has either all
+	// of its measurements or none.
 	CreateMeasurements(ctx context.Context, m []platform.Measurement) ([]platform.Measurement, error)
+	// CreateMeasurementsOnce is like CreateMeasurements, but a repeated call stores nothing twice. With
+	// a key, it skips the sources whose measurements a call with that key has stored. Without one, it
+	// takes the measurements of each source, type and time as a sequence, and skips the leading part
+	// with which the stored sequence already ends.
+	CreateMeasurementsOnce(ctx context.Context, m []platform.Measurement, key IdempotencyKey) ([]platform.Measurement, error)
 	DeleteMeasurement(ctx context.Context, id string) error
 	DeleteMeasurements(ctx context.Context, f MeasurementFilter) error
 	// Series returns the values of selected series of one source, as a table with a column for each

@@ -43,9 +43,7 @@ func TestDataCommands(t *testing.T) {
 		post(platform.AlarmsPath, `{`+at+`,"type":"door","severity":"MINOR","text":"open"}`)
 		post(platform.EventsPath, `{`+at+`,"type":"door","text":"opened","count":"many"}`)
 		many := strings.Repeat(`{`+at+`,"type":"t","a.b":{"T":{"value":9007199254740993,"unit":"°C"},"H":{"value":-1}}},`, 1+i*platform.MaxPageSize/2)
-		for range 1 + i {
-			post(platform.MeasurementsPath, `{"measurements":[`+strings.TrimSuffix(many, ",")+`]}`)
-		}
+		post(platform.MeasurementsPath, `{"measurements":[`+strings.TrimSuffix(strings.Repeat(many, 1+i), ",")+`]}`)
 	}
 	says(cli.Done, "overview", `^Devices: 2 \(2 never seen\)\n.*Open alarms: 4 \(2 critical, 2 minor\)\n.*2 +critical +smoke`)
 	says(cli.Done, "events list two --type door --zone +02:00", `^ID[^\n]*\n\S+ +`+day+`T13:00:00\+02:00 +two +door +opened\n$`)

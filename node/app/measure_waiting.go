@@ -42,6 +42,14 @@ func (a *App) pressure() owner.Pressure {
 	return owner.PressureOf(a.shell.Backlog())
 }
 
+// countDatagrams returns the number of datagrams that the node has received from devices.
+func (a *App) countDatagrams() uint64 {
+	if a.sockets == nil {
+		return 0
+	}
+	return a.sockets.Stats().Received
+}
+
 func (a *App) measureWaitingRoom() {
 	metrics.Register(a.metrics.Gauge, a.shell.Waiting, []metrics.Stat[shell.Waiting, int64]{
 		{Name: "waiting_room_devices", Help: "Devices that have datagrams in the overload queue.",

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/cmdtree"
@@ -61,7 +62,7 @@ func (inv *invocation) loadGroup(text string) (tree groupedit.Tree, group groups
 func (inv *invocation) changeGroups(requests []groupedit.Request, err error) error {
 	if err == nil {
 		warnings := groupedit.Preview(context.Background(), inv.api.client(), requests...)
-		err = groupedit.Send(context.Background(), inv.api.client(), requests...)
+		err = groupedit.Send(context.Background(), inv.api.withoutTimeout().client(), requests...) // a group can have any size
 		if err == nil {
 			inv.printWarnings(warnings)
 		}
@@ -210,8 +211,13 @@ func (inv *invocation) removeGroup() error {
 // findDevices finds the devices that arguments name, each once. It fails if any argument names no device.
 func (inv *invocation) findDevices(arguments []string) (devices []target, err error) {
 	seen := map[string]bool{}
+	byName := groupedit.FindEndpoints(context.Background(), inv.api.client(), arguments)
 	for _, text := range arguments {
-		d, err := inv.findDevice(text)
+		d := target{endpoint: text}
+		d.id, err = ids.ParseObject(byName[text])
+		if err != nil {
+			d, err = inv.findDevice(text)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -250,12 +256,17 @@ func (inv *invocation) unassignDevices() error {
 	if err != nil {
 		return err
 	}
+	var deviceIDs []string
+	for _, d := range devices {
+		deviceIDs = append(deviceIDs, d.id.String())
+	}
+	memberships, err := tree.ReadMemberships(context.Background(), inv.api.client(), group.ID, deviceIDs)
+	if err != nil {
+		return inv.api.explain(err)
+	}
 	var requests []groupedit.Request
 	for _, d := range devices {
-		m, err := tree.ReadMembership(context.Background(), inv.api.client(), group.ID, d.id.String())
-		switch {
-		case err != nil:
-			return inv.api.explain(err)
+		switch m := memberships[d.id.String()]; {
 		case !m.Direct && m.Subgroup != "":
 			return fmt.Errorf("nothing was changed, because %s is assigned to the subgroup %s: unassign it from "+
 				"that group instead", shown(d.endpoint), shown(m.Subgroup))

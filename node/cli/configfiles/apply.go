@@ -111,6 +111,9 @@ func nextStep(changes []*change) []*change {
 	k := changes[0].item().kind
 	n := 0
 	for k.saveMany != nil && n < len(changes) && changes[n].wanted != nil && changes[n].wanted.kind == k {
+		if n > 0 && k.fitsStep != nil && !k.fitsStep(changes[:n], changes[n]) {
+			break
+		}
 		n++
 	}
 	return changes[:max(n, 1)]

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
+
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
@@ -228,18 +230,49 @@ func reviewGroups(s *session, changes []*change) error {
 	return nil
 }
 
-// saveGroup creates a place, and replaces its provisional ID. If a node died between creating a subgroup and linking
+// groupsAtOnce is the number of groups that are created concurrently, so that they share the server's commits.
+const groupsAtOnce = 64
+
+// isIndependentGroup reports whether a group can be created at the same time as the groups of a step.
+func isIndependentGroup(step []*change, next *change) bool {
+	isLink := func(c *change) bool { return c.wanted.body["sameAs"] != nil }
+	isNeededFirst := func(c *change) bool { return isLink(c) || strings.HasPrefix(next.wanted.name, c.wanted.name+"/") }
+	return len(step) < groupsAtOnce && !isLink(next) && !slices.ContainsFunc(step, isNeededFirst)
+}
+
+// saveGroups creates places, and replaces their provisional IDs. If a node died between creating a subgroup and linking
 // it, the plan has seen that group at the top level, and the server now moves it to its place.
-func saveGroup(s *session, wanted, _ *item) (err error) {
+func saveGroups(s *session, changes []*change) error {
 	x := &s.groups
-	at := x.placeOf(wanted)
-	made := groups.Location{}
+	if wanted := changes[0].wanted; wanted.body["sameAs"] != nil {
+		at := x.placeOf(wanted)
+		x.places[at] = x.find(splitPath(textOf(wanted.body["sameAs"])))
+		return s.explain(groupedit.Send(s.ctx, s.Client, groupedit.Assign(at.parent.String(), x.places[at].String())))
+	}
+	made := make([]ids.Object, len(changes))
+	var requests errgroup.Group
+	for i, c := range changes {
+		requests.Go(func() (err error) {
+			made[i], err = createGroup(s, x.placeOf(c.wanted))
+			return err
+		})
+	}
+	if err := requests.Wait(); err != nil {
+		return s.explain(err)
+	}
+	for i, c := range changes {
+		x.places[x.placeOf(c.wanted)] = made[i]
+	}
+	if slices.ContainsFunc(made, x.tree.Has) {
+		return errOutdated
+	}
+	return nil
+}
+
+func createGroup(s *session, at place) (ids.Object, error) {
 	path := groups.TablePath
 	body := object{"path": at.name}
 	switch hasSlash := strings.Contains(at.name, "/"); { // only the inventory's routes accept a slash in a name
-	case wanted.body["sameAs"] != nil:
-		x.places[at] = x.find(splitPath(textOf(wanted.body["sameAs"])))
-		return s.explain(groupedit.Send(s.ctx, s.Client, groupedit.Assign(at.parent.String(), x.places[at].String())))
 	case hasSlash && at.parent == 0:
 		path = platform.ObjectsPath
 		body = object{"name": at.name, "type": groups.TopType, "c8y_IsDeviceGroup": object{}}
@@ -249,12 +282,9 @@ func saveGroup(s *session, wanted, _ *item) (err error) {
 	case at.parent != 0:
 		body["parent"] = at.parent.String()
 	}
-	err = s.Client.Do(s.ctx, http.MethodPost, path, body, &made)
-	if err == nil {
-		x.places[at], err = ids.ParseObject(made.ID)
+	var made groups.Location
+	if err := s.Client.Do(s.ctx, http.MethodPost, path, body, &made); err != nil {
+		return 0, err
 	}
-	if err == nil && x.tree.Has(x.places[at]) {
-		return errOutdated
-	}
-	return s.explain(err)
+	return ids.ParseObject(made.ID)
 }

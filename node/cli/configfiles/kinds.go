@@ -58,6 +58,8 @@ type kind struct {
 	remove func(s *session, stored *item) error
 	// saveMany takes the place of save for a kind whose items are much cheaper to save together.
 	saveMany func(s *session, changes []*change) error
+	// fitsStep reports whether saveMany can take a further change. If it is nil, saveMany takes all changes at once.
+	fitsStep func(step []*change, next *change) bool
 }
 
 // attachment describes a field whose text is kept in a file beside the item's file.
@@ -72,7 +74,7 @@ var kinds = []*kind{
 	{
 		name: "groups", noun: "group", basic: true, fields: "path sameAs", texts: "path sameAs",
 		identify: identifyGroup, load: loadGroups, arrange: arrangeGroups, review: reviewGroups,
-		checkRemoval: checkGroupRemoval, save: saveGroup, remove: removeGroup,
+		checkRemoval: checkGroupRemoval, saveMany: saveGroups, fitsStep: isIndependentGroup, remove: removeGroup,
 	},
 	{
 		name: "decoders", noun: "decoder", basic: true, path: api.DecodersPath, list: "decoders",

@@ -32,6 +32,12 @@
 // writes, [Here.Write] and [Here.Tell], hold the locks of their context until the write has finished. The key is
 // unlocked only when the caller and all its writes are done.
 //
+// # Changing many items
+//
+// A request that changes many items passes them to [ChangeAll], together with the function that changes one item. The
+// items thus share commits, while each of them gets the same checks and the same change log entries as a single change.
+// The function usually calls a Method, so no node needs to know a method for many items.
+//
 // # Background work
 //
 // Background work is a [Job], which a [Runner] calls for each shard that this node leads.

@@ -2,7 +2,10 @@ package owner
 
 import (
 	"context"
+	"math"
 	"sync"
+
+	"golang.org/x/sync/semaphore"
 )
 
 // KeyLocks is a set of locks, one for each key. A key uses memory only while its lock is held or awaited.
@@ -14,8 +17,8 @@ type KeyLocks[K comparable] struct {
 
 // entry is the lock of one key.
 type entry struct {
-	taken chan struct{} // has one element while the lock is held
-	users int           // number of goroutines that hold or wait for the lock
+	held  *semaphore.Weighted // Lock takes all of it, and Share one unit
+	users int                 // number of goroutines that hold or wait for the lock
 }
 
 // Lock waits until the key is free, and locks it. The caller must make all writes with the returned context,
@@ -25,44 +28,50 @@ type entry struct {
 // A key can stay locked for as long as its shard has no majority. If ctx ends while Lock is waiting, it
 // returns the error of ctx, and the key is not locked for the caller.
 func (s *KeyLocks[K]) Lock(ctx context.Context, key K) (locked context.Context, unlock func(), err error) {
+	return s.acquire(ctx, key, wholeLock)
+}
+
+// Share is like Lock, but excludes only the callers of Lock. It is for changes that depend on a record without
+// modifying it. Callers are served in order, so sharing a key cannot delay a call of Lock indefinitely.
+func (s *KeyLocks[K]) Share(ctx context.Context, key K) (locked context.Context, unlock func(), err error) {
+	return s.acquire(ctx, key, 1)
+}
+
+// wholeLock is the weight of an exclusive lock.
+const wholeLock = math.MaxInt64
+
+func (s *KeyLocks[K]) acquire(ctx context.Context, key K, weight int64) (locked context.Context, unlock func(), err error) {
 	s.mu.Lock()
 	if s.entries == nil {
 		s.entries = map[K]*entry{}
 	}
 	e := s.entries[key]
 	if e == nil {
-		e = &entry{taken: make(chan struct{}, 1)}
+		e = &entry{held: semaphore.NewWeighted(wholeLock)}
 		s.entries[key] = e
 	}
 	e.users++
 	s.mu.Unlock()
 
-	err = e.take(ctx)
+	err = e.take(ctx, weight)
 	if err != nil {
 		s.leave(key, e)
 		return ctx, nil, err
 	}
 	h := &hold{references: 1, free: func() {
-		<-e.taken
+		e.held.Release(weight)
 		s.leave(key, e)
 	}}
 	return Retaining(ctx, h), sync.OnceFunc(h.release), nil
 }
 
 // take acquires the lock. It takes a free lock even if ctx has ended, so that the clean-up after a cancelled
-// request does not depend on the random choice of a select statement.
-func (e *entry) take(ctx context.Context) error {
-	select {
-	case e.taken <- struct{}{}:
+// request can run.
+func (e *entry) take(ctx context.Context, weight int64) error {
+	if e.held.TryAcquire(weight) {
 		return nil
-	default:
 	}
-	select {
-	case e.taken <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return e.held.Acquire(ctx, weight)
 }
 
 // leave notes that a goroutine no longer holds or awaits the key's lock.

@@ -71,9 +71,30 @@ type Pacer struct {
 	Pressure func() Pressure
 	// IsTransferring reports whether the node is sending or receiving a shard. It may be nil.
 	IsTransferring func() bool
+	// Messages returns a number that changes whenever the node receives a message from a device. It may be nil.
+	Messages func() uint64
 
 	mu        sync.Mutex
 	restUntil [classes]time.Time // the end of the rests of all steps so far
+	messages  uint64             // the last result of Messages
+	activeAt  time.Time          // when that result last changed
+}
+
+// activeFor is how long devices count as active after a message has been noticed.
+const activeFor = 20 * time.Millisecond
+
+// areDevicesActive reports whether messages of devices are arriving, even if none of them has to wait.
+func (p *Pacer) areDevicesActive() bool {
+	if p.Messages == nil {
+		return false
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if messages := p.Messages(); messages != p.messages {
+		p.messages = messages
+		p.activeAt = time.Now()
+	}
+	return time.Since(p.activeAt) < activeFor
 }
 
 // charge accounts for a step that has just ended, and returns how long its pass must rest. The rests of one class

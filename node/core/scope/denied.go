@@ -25,6 +25,22 @@ func (Backend) AddChild(context.Context, ids.Object, platform.Relation, ids.Obje
 	return ErrDenied
 }
 
+func (Backend) AddChildren(context.Context, ids.Object, platform.Relation, []ids.Object) error {
+	return ErrDenied
+}
+
+func (Backend) RemoveChildren(context.Context, ids.Object, platform.Relation, []ids.Object) (none []ids.Object, err error) {
+	return none, ErrDenied
+}
+
+func (Backend) BeginRequest(context.Context, api.IdempotencyKey) (none bool, err error) {
+	return none, ErrDenied
+}
+
+func (Backend) CompleteRequest(context.Context, api.IdempotencyKey) error {
+	return ErrDenied
+}
+
 func (Backend) EnsureGroup(context.Context, string) (none ids.Object, err error) {
 	return none, ErrDenied
 }
@@ -146,6 +162,10 @@ func (Backend) Event(context.Context, string) (none platform.Event, err error) {
 }
 
 func (Backend) ServerInstance(context.Context, ids.Object) (none uint16, err error) {
+	return none, ErrDenied
+}
+
+func (Telemetry) CreateMeasurementsOnce(context.Context, []platform.Measurement, api.IdempotencyKey) (none []platform.Measurement, err error) {
 	return none, ErrDenied
 }
 

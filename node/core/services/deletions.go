@@ -1,6 +1,9 @@
 package services
 
-import "context"
+import (
+	"context"
+	"sync"
+)
 
 // maxNamedDeletions keeps an audit entry small.
 const maxNamedDeletions = 20
@@ -11,19 +14,27 @@ type Deletions struct {
 	First []string `json:"first"` // endpoint names
 }
 
+// deletionsTarget lets several goroutines add to one Deletions.
+type deletionsTarget struct {
+	mu sync.Mutex
+	*Deletions
+}
+
 type deletionsKey struct{}
 
-// WithDeletions returns a context in which NoteDeletion adds to d. It must be used by one goroutine at a time.
+// WithDeletions returns a context in which NoteDeletion adds to d. The caller may read d when the deletions have ended.
 func WithDeletions(ctx context.Context, d *Deletions) context.Context {
-	return context.WithValue(ctx, deletionsKey{}, d)
+	return context.WithValue(ctx, deletionsKey{}, &deletionsTarget{Deletions: d})
 }
 
 // NoteDeletion counts a deleted device, if the context asks for that.
 func NoteDeletion(ctx context.Context, endpoint string) {
-	d, _ := ctx.Value(deletionsKey{}).(*Deletions)
+	d, _ := ctx.Value(deletionsKey{}).(*deletionsTarget)
 	if d == nil {
 		return
 	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	d.Count++
 	if len(d.First) < maxNamedDeletions {
 		d.First = append(d.First, endpoint)

@@ -12,6 +12,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
+	"dormouse/node/core/owner"
 	"dormouse/node/service/credentials"
 	"dormouse/node/service/fleet"
 )
@@ -78,10 +79,16 @@ func (w *worker) begin(ctx context.Context, j *connector.Job, under chan<- slot,
 		w.unknown = few(csv.Unknown())
 		defer func() { w.all, w.warned = few(csv.Unknown()), csv.Warnings() }()
 	}
+	// Each goroutine serves many lines, because growing a new stack for each line would take much of the time.
+	tasks := make(chan func())
+	defer close(tasks)
 	for err == nil {
 		var line provision.Line
 		if line, err = from.Next(); err != nil || uint64(line.Number) <= j.Done {
 			continue
+		}
+		if line.Number%parallel == 0 && !w.o.Door.YieldToDevices(ctx, owner.ShortYield) {
+			return ctx.Err()
 		}
 		s := slot{make(chan connector.Outcome, 1), f.read}
 		if isCSV {
@@ -96,13 +103,23 @@ func (w *worker) begin(ctx context.Context, j *connector.Job, under chan<- slot,
 			s.done <- atFault(&line)
 			continue
 		}
-		lines.Go(func() {
+		task := func() {
 			if j.Kind == connector.Remove {
 				s.done <- w.remove(ctx, &line)
 			} else {
 				s.done <- w.importLine(ctx, &line, j.Kind == connector.Update)
 			}
-		})
+		}
+		select {
+		case tasks <- task:
+		default:
+			lines.Go(func() {
+				task()
+				for next := range tasks {
+					next()
+				}
+			})
+		}
 	}
 	return err
 }

@@ -168,7 +168,7 @@ func (w *world) results(t *testing.T, s *Service, id ids.Operation) string {
 }
 
 func (w *world) EnsureGroup(context.Context, string) (ids.Object, error) { return 2, nil }
-func (w *world) AddChild(context.Context, ids.Object, platform.Relation, ids.Object) error {
+func (w *world) AssignNewDevice(context.Context, ids.Object, ids.Object) error {
 	return nil
 }
 

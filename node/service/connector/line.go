@@ -14,6 +14,7 @@ import (
 	"dormouse/internal/util/msgcode"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
+	"dormouse/node/core/owner"
 	"dormouse/node/service/credentials"
 	"dormouse/node/service/fleet"
 )
@@ -113,15 +114,15 @@ func (w *worker) register(ctx context.Context, line *provision.Line) connector.O
 		if err != nil || group == 0 {
 			return err
 		}
-		return w.devices.AddChild(ctx, group, platform.ChildAssets, id)
+		return w.devices.AssignNewDevice(ctx, group, id)
 	})
 	return w.outcome(ctx, line, connector.Created, err)
 }
 
-// checkDuplicate returns api.ErrConflict if a line names a group and a device that already exists, so that such a
+// checkDuplicate returns api.ErrConflict if a line names a new group and a device that already exists, so that such a
 // line creates no empty group. A device that an earlier attempt of the same call has created is not a duplicate.
 func (w *worker) checkDuplicate(ctx context.Context, line *provision.Line, call fleet.Call) error {
-	if line.Device.Path == "" {
+	if line.Device.Path == "" || w.groups.known(line.Device.Path) != 0 {
 		return nil
 	}
 	_, err := w.devices.Differences(&provision.Device{Endpoint: line.Device.Endpoint})
@@ -136,32 +137,45 @@ func (w *worker) checkDuplicate(ctx context.Context, line *provision.Line, call 
 // maxGroups bounds the groups that are remembered of a file.
 const maxGroups = 10_000
 
-// groups are those that the devices of a file go to. They are made one after the other: two
-// lines that name the same new one must not make it twice.
+// groups remembers the groups that the devices of a file go to, so that only the first line with a path looks for its group.
 type groups struct {
-	mu sync.Mutex // held while one is looked for
+	paths owner.KeyLocks[string] // held while the group at a path is looked for
+
+	mu sync.Mutex // guards of
 	of map[string]ids.Object
 }
 
 // at is the group at a path, 0 for none.
 func (g *groups) at(ctx context.Context, devices Devices, path string) (ids.Object, error) {
-	if path == "" {
-		return 0, nil
+	if id := g.known(path); id != 0 || path == "" {
+		return id, nil
 	}
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if id, found := g.of[path]; found {
+	_, unlock, err := g.paths.Lock(ctx, path)
+	if err != nil {
+		return 0, err
+	}
+	defer unlock()
+	if id := g.known(path); id != 0 {
 		return id, nil
 	}
 	id, err := devices.EnsureGroup(ctx, path)
 	if err != nil {
 		return 0, err
 	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
 	if g.of == nil || len(g.of) == maxGroups {
 		g.of = map[string]ids.Object{}
 	}
 	g.of[path] = id
 	return id, nil
+}
+
+// known returns the remembered group at a path, or 0.
+func (g *groups) known(path string) ids.Object {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.of[path]
 }
 
 // remove deletes a device or, where an endpoint has nothing but credentials, those.

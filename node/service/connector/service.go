@@ -34,7 +34,7 @@ type Devices interface {
 	CountGroupsOf(endpoint string) (int, error)
 	Suspend(ctx context.Context, id ids.Object, suspended bool) error
 	EnsureGroup(ctx context.Context, path string) (ids.Object, error)
-	AddChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error
+	AssignNewDevice(ctx context.Context, group, device ids.Object) error
 	Object(ctx context.Context, id ids.Object) (platform.ManagedObject, error)
 	DeleteObject(ctx context.Context, id ids.Object, c api.Cascade) error
 	Invalidate(ctx context.Context, id ids.Object) error

@@ -131,11 +131,5 @@ func (f *Fleet) deleteOperationsOfAgent(ctx context.Context, filter api.Operatio
 	if err != nil {
 		return err
 	}
-	for i := range devices {
-		err = f.DeleteOperations(ctx, forDevice(filter, devices[i]))
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return f.changeAll(ctx, devices, func(device ids.Object) error { return f.DeleteOperations(ctx, forDevice(filter, device)) })
 }

@@ -84,7 +84,10 @@ func TestArgumentsAreGolden(t *testing.T) {
 		`{"id":7,"change":{"status":"FAILED","reason":"no"}}`:      operationArgs{7, platform.OperationChange{Status: platform.Failed, Reason: "no", Fragments: nil}},
 		`{"id":7}`: operationArgs{ID: 7},
 		`{"shard":3,"filter":{"device":0,"status":"PENDING","from":"2027-01-15T08:00:00.001Z"}}`: deleteOperationsArgs{
-			3, api.OperationFilter{Status: platform.Pending, From: timeAt(1)}},
+			In: 3, Filter: api.OperationFilter{Status: platform.Pending, From: timeAt(1)}},
+		`{"shard":3,"filter":{"device":0},"stepwise":true,"behind":7}`: deleteOperationsArgs{In: 3, Stepwise: true, Behind: 7},
+		`{"behind":7}`: deletedChunk{7},
+		`{"key":{"name":"AAAAAAAAAAAAAAAAAAAAAA==","body":"AAAAAAAAAAAAAAAAAAAAAA=="},"completed":true}`: requestArgs{Completed: true},
 		`{"device":7,"token":"t","bytes":512}`:              reportDownloadArgs{7, "t", 512},
 		`{"endpoint":"e"}`:                                  releaseArgs{"e"},
 		`{"object":7,"upload":8,"number":1,"bytes":"AP8="}`: partArgs{7, 8, 1, []byte{0, 255}},

@@ -279,41 +279,57 @@ const deleteChunk = 1000
 type deleteOperationsArgs struct {
 	In     ids.Shard           `json:"shard"`
 	Filter api.OperationFilter `json:"filter"`
+	// Stepwise asks the leader to return after one chunk, which begins after the operation Behind. A leader of release
+	// 0.6.0 ignores both fields, and deletes everything.
+	Stepwise bool          `json:"stepwise,omitempty"`
+	Behind   ids.Operation `json:"behind,omitempty"`
+}
+
+// deletedChunk is the result of deleteOperations.
+type deletedChunk struct {
+	Behind ids.Operation `json:"behind,omitempty"` // where to continue; 0 at the end
 }
 
 func (a deleteOperationsArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
 
-var deleteOperations = owner.NewVoid("deleteOperations", owner.Again, (*Fleet).deleteOperations)
+var deleteOperations = owner.New("deleteOperations", owner.Again, (*Fleet).deleteOperations)
 
-// DeleteOperations asks the owner of each shard in turn. A failure in the middle
-// leaves those of the shards before deleted, in part those of the shard that it
-// comes from, and all behind as they were; the same call again deletes the rest.
+// DeleteOperations asks the owner of each shard. After a failure, the same call deletes the rest.
 func (f *Fleet) DeleteOperations(ctx context.Context, filter api.OperationFilter) error {
 	if filter.HasAgent {
 		return f.deleteOperationsOfAgent(ctx, filter)
 	}
-	first, end := ids.Shard(0), ids.Shard(f.env.Shards)
 	if filter.HasDevice {
-		first = f.env.Shards.OfObject(filter.Device)
-		end = first + 1
+		return f.deleteOperationsIn(ctx, f.env.Shards.OfObject(filter.Device), filter)
 	}
-	for shard := first; shard < end; shard++ {
-		if err := deleteOperations.Do(ctx, f, deleteOperationsArgs{shard, filter}); err != nil {
-			return err
-		}
-	}
-	return nil
+	_, err := owner.AskShards(f.env.Shards, func(shard ids.Shard) (owner.Nothing, error) {
+		return owner.Nothing{}, f.deleteOperationsIn(ctx, shard, filter)
+	})
+	return err
 }
 
-// deleteOperations removes all of a shard that match, in chunks.
-func (f *Fleet) deleteOperations(ctx context.Context, at owner.Here, a *deleteOperationsArgs) error {
-	for {
+// deleteOperationsIn deletes the matching operations of one shard, with one call for each chunk.
+func (f *Fleet) deleteOperationsIn(ctx context.Context, shard ids.Shard, filter api.OperationFilter) error {
+	a := deleteOperationsArgs{In: shard, Filter: filter, Stepwise: true}
+	for f.door.YieldToDevices(ctx, owner.ShortYield) {
+		chunk, err := deleteOperations.Call(ctx, f, a)
+		if err != nil || chunk.Behind == 0 {
+			return err
+		}
+		a.Behind = chunk.Behind
+	}
+	return ctx.Err()
+}
+
+// deleteOperations removes the operations of a shard that match, in chunks.
+func (f *Fleet) deleteOperations(ctx context.Context, at owner.Here, a *deleteOperationsArgs) (deletedChunk, error) {
+	for behind := a.Behind; ; {
 		v := f.request()
-		from := []*operationStream{v.streamOf(a.In, a.Filter, 0)}
+		from := []*operationStream{v.streamOf(a.In, a.Filter, behind)}
 		if a.Filter.HasDevice {
 			var err error
-			if from, err = v.streams(a.Filter, 0); err != nil {
-				return err
+			if from, err = v.streams(a.Filter, behind); err != nil {
+				return deletedChunk{}, err
 			}
 		}
 		var found []ids.Operation
@@ -321,13 +337,18 @@ func (f *Fleet) deleteOperations(ctx context.Context, at owner.Here, a *deleteOp
 			found = append(found, op.ID)
 			return len(found) < deleteChunk, nil
 		})
-		if err != nil || len(found) == 0 {
-			return err
+		if err != nil {
+			return deletedChunk{}, err
 		}
-		for _, id := range found {
-			if err := f.deleteOperation(ctx, at, &operationArgs{ID: id}); err != nil && !errors.Is(err, api.ErrNotFound) {
-				return err
-			}
+		err = owner.ChangeAll(ctx, f.door, found, ids.Operation.Shard, func(id ids.Operation) error {
+			return unlessGone(f.deleteOperation(ctx, at, &operationArgs{ID: id}))
+		})
+		if err != nil || len(found) < deleteChunk {
+			return deletedChunk{}, err
+		}
+		behind = found[len(found)-1]
+		if a.Stepwise {
+			return deletedChunk{behind}, nil
 		}
 	}
 }

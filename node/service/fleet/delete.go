@@ -3,7 +3,6 @@ package fleet
 import (
 	"cmp"
 	"context"
-	"errors"
 	"time"
 
 	"dormouse/actors/changelog"
@@ -79,30 +78,53 @@ func (f *Fleet) deleteTree(ctx context.Context, id ids.Object, c api.Cascade, de
 // deleteChildren deletes the children of a kind, or lets go of them: without a cascade, and
 // where they have another parent, too.
 func (f *Fleet) deleteChildren(ctx context.Context, parent ids.Object, r platform.Relation, c api.Cascade, depth int) error {
-	v := f.request()
-	children := listing.Stream[ids.Object]{State: v.state, Shard: f.env.Shards.OfObject(parent), Class: wire.ClassRelation, Prefix: groups.Prefix(parent, r)}
+	stream := listing.Stream[ids.Object]{State: f.request().state, Shard: f.env.Shards.OfObject(parent), Class: wire.ClassRelation, Prefix: groups.Prefix(parent, r)}
 	for {
-		child, ok, err := children.Head()
-		if err != nil || !ok || ctx.Err() != nil {
-			return errors.Join(err, ctx.Err())
+		children, err := takeChunk(&stream)
+		err = cmp.Or(err, ctx.Err())
+		if err != nil || len(children) == 0 {
+			return err
 		}
-		children.Take()
 		if c.Children {
-			above, err := v.graph().Parents(child)
-			if err != nil {
-				return err
-			}
-			if len(above) == 1 && above[0].Other == parent || c.Force {
-				if err := f.deleteTree(ctx, child, c, depth-1); err != nil && !errors.Is(err, api.ErrNotFound) {
-					return err
-				}
-				continue
-			}
+			err = f.changeAll(ctx, children, func(child ids.Object) error { return unlessGone(f.cascadeTo(ctx, parent, r, child, c, depth)) })
+		} else {
+			_, err = f.RemoveChildren(ctx, parent, r, children)
 		}
-		if err := f.RemoveChild(ctx, parent, r, child); err != nil && !errors.Is(err, api.ErrNotFound) {
+		if err != nil {
 			return err
 		}
 	}
+}
+
+// takeChunk returns the next deleteChunk IDs of a stream, or fewer at its end.
+func takeChunk(stream *listing.Stream[ids.Object]) (chunk []ids.Object, err error) {
+	for len(chunk) < deleteChunk {
+		_, ok, err := stream.Head()
+		if err != nil || !ok {
+			return chunk, err
+		}
+		chunk = append(chunk, stream.Take())
+	}
+	return chunk, nil
+}
+
+// cascadeTo deletes a child together with its parent. A child that has another parent only leaves this one, unless the
+// cascade is forced. If all parents are being deleted concurrently, the last one therefore deletes the child.
+func (f *Fleet) cascadeTo(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object, c api.Cascade, depth int) error {
+	_, unlock, err := f.cascades.Lock(ctx, child)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	above, err := f.request().graph().Parents(child)
+	if err != nil {
+		return err
+	}
+	if isLast := len(above) == 1 && above[0].Other == parent; !isLast && !c.Force {
+		return f.RemoveChild(ctx, parent, r, child)
+	}
+	unlock()
+	return f.deleteTree(ctx, child, c, depth-1)
 }
 
 var removeObject = owner.New("removeObject", owner.Gone, (*Fleet).removeObject)

@@ -14,6 +14,7 @@ import (
 	"dormouse/node/core/services"
 	"dormouse/node/service/binaries"
 	"dormouse/node/service/credentials"
+	"dormouse/node/service/groups"
 )
 
 // Finder is a State that looks for a key in many shards at once.
@@ -42,6 +43,12 @@ type common struct {
 	// objects orders the changes of managed objects that are no devices: a
 	// change holds the lock of its object from reading to commit.
 	objects owner.KeyLocks[[16]byte]
+	// links holds a parent's end of a relation while that end is being changed. See Fleet.lockEnd.
+	links owner.KeyLocks[groups.Link]
+	// cascades holds a child while a deletion of one of its parents decides whether the child is deleted too.
+	cascades owner.KeyLocks[ids.Object]
+	// movingGroups holds a tenant's name while stored filters are being adapted to the move of a group.
+	movingGroups owner.KeyLocks[string]
 	// keys holds a client's Idempotency-Key while its first use is under way.
 	keys owner.KeyLocks[[16]byte]
 	// replacing holds a tenant's name while one of its devices is being replaced.

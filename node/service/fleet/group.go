@@ -57,6 +57,10 @@ func (f *Fleet) join(ctx context.Context, parent, group ids.Object) error {
 	if parent == 0 {
 		return nil
 	}
+	stamp, err := f.request().graph().Stamp(groups.Link{Object: group, Relation: platform.AssetParents, Other: parent})
+	if err != nil || stamp != 0 {
+		return err
+	}
 	return f.addChild(ctx, parent, platform.ChildAssets, group)
 }
 

@@ -52,7 +52,7 @@ func (f *Fleet) changeGroup(ctx context.Context, a *groupArgs) (platform.Managed
 	case !isGroupAfter(m.Fragments, a.Change):
 		err = f.checkGroupRemoval(ctx, a.ID, false)
 		if err == nil {
-			err = f.keepPaths(ctx, a.ID, func(t groups.Tree) { delete(t, a.ID) })
+			_, err = f.keepPaths(ctx, a.ID, func(t groups.Tree) { delete(t, a.ID) })
 		}
 	case !m.Has(isGroup):
 		var x *groupIndex
@@ -129,7 +129,12 @@ func (f *Fleet) changeParent(ctx context.Context, parent ids.Object, r platform.
 			return cmp.Or(cycleErr, err)
 		}
 	}
-	err := f.keepPaths(ctx, child, func(t groups.Tree) {
+	_, unlock, err := f.movingGroups.Lock(ctx, f.whose.tenant)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	hasPaths, err := f.keepPaths(ctx, child, func(t groups.Tree) {
 		g := t[child]
 		g.Parents = slices.DeleteFunc(slices.Clone(g.Parents), func(id ids.Object) bool { return id == parent })
 		if joins {
@@ -139,6 +144,9 @@ func (f *Fleet) changeParent(ctx context.Context, parent ids.Object, r platform.
 	})
 	if err != nil {
 		return err
+	}
+	if !hasPaths { // otherwise the next move must adapt the filters to a tree that has this move
+		unlock()
 	}
 	defer f.reportGroup(ctx, child)
 	return commit()
@@ -170,14 +178,15 @@ func (f *Fleet) checkDepthAsGroup(x *groupIndex, id ids.Object) error {
 }
 
 // keepPaths replaces the paths in stored filters that a change of one group's position would break. The function
-// change applies that change to a copy of the tree. The groups are read only if a filter has a path.
-func (f *Fleet) keepPaths(ctx context.Context, group ids.Object, change func(groups.Tree)) error {
+// change applies that change to a copy of the tree. The groups are read only if a filter has a path, which the
+// result reports.
+func (f *Fleet) keepPaths(ctx context.Context, group ids.Object, change func(groups.Tree)) (hasPaths bool, err error) {
 	if f.rewriteFilters == nil {
-		return nil
+		return false, nil
 	}
 	var before, after groups.Tree
 	var loadErr error
-	err := f.rewriteFilters(ctx, f.whose.tenant, func(filter string) string {
+	err = f.rewriteFilters(ctx, f.whose.tenant, func(filter string) string {
 		s, _ := search.Parse(filter) // an invalid filter has no group values
 		if loadErr != nil || !slices.ContainsFunc(s.GroupValues(), func(v search.Value) bool { return strings.Contains(v.Text, "/") }) {
 			return filter
@@ -192,5 +201,5 @@ func (f *Fleet) keepPaths(ctx context.Context, group ids.Object, change func(gro
 		}
 		return before.KeepPaths(filter, group, after)
 	})
-	return cmp.Or(loadErr, err)
+	return before != nil, cmp.Or(loadErr, err)
 }

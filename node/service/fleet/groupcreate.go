@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"strings"
 	"time"
 
 	"dormouse/codec/ids"
@@ -66,26 +67,38 @@ var createGroupPath = coordinated("createGroupPath", owner.Again, (*Fleet).creat
 
 // createGroupPath creates no group unless the tenant has room for all that are missing.
 func (f *Fleet) createGroupPath(ctx context.Context, a *pathArgs) (ids.Object, error) {
-	defer f.lockGroups(ctx)()
-	x, err := f.loadGroupIndex(ctx)
+	x, unlock, err := f.lockForNewGroups(ctx, len(a.Names))
 	if err != nil {
 		return 0, err
 	}
-	parent := a.Parent
-	for i, name := range a.Names {
-		id, err := f.findGroup(x, parent, name, a.AnyCase)
-		if err == nil && id == 0 {
-			err = x.checkRoom(len(a.Names) - i)
-			if err == nil {
-				id, err = f.makeGroup(ctx, x, parent, name)
-			}
-		}
+	defer unlock()
+	group := a.Parent
+	for i := range a.Names {
+		group, err = f.findOrMakeGroup(ctx, x, group, a.Names[i:], a.AnyCase)
 		if err != nil {
 			return 0, err
 		}
-		parent = id
 	}
-	return parent, nil
+	return group, nil
+}
+
+// findOrMakeGroup returns the group that has the first of the names below a parent. It creates that group only if the
+// tenant has room for all the names.
+func (f *Fleet) findOrMakeGroup(ctx context.Context, x *groupIndex, parent ids.Object, names []string, anyCase bool) (ids.Object, error) {
+	_, unlock, err := f.groupIndexes.places.Lock(ctx, tenantPlace{f.whose.tenant, groupPlace{parent, strings.ToLower(names[0])}})
+	if err != nil {
+		return 0, err
+	}
+	defer unlock()
+	id, err := f.findGroup(x, parent, names[0], anyCase)
+	if err != nil || id != 0 {
+		return id, err
+	}
+	err = x.checkRoom(len(names))
+	if err != nil {
+		return 0, err
+	}
+	return f.makeGroup(ctx, x, parent, names[0])
 }
 
 // findGroup is like groupIndex.find, but confirms the result with the stored group.
@@ -162,10 +175,6 @@ func (a newGroupArgs) HasKey() bool { return a.Object.HasKey() }
 
 var createGroup = coordinated("createGroup", owner.Keyed, (*Fleet).createGroup)
 
-// ampleRoom is the number of further groups that a tenant must have room for so that its groups are created
-// concurrently. Closer to the limit, each group is counted before the next is created.
-const ampleRoom = 1000
-
 // createGroup creates a managed object that is a device group.
 func (f *Fleet) createGroup(ctx context.Context, a *newGroupArgs) (m platform.ManagedObject, err error) {
 	if name := a.Object.Change.Name; name != nil {
@@ -173,27 +182,20 @@ func (f *Fleet) createGroup(ctx context.Context, a *newGroupArgs) (m platform.Ma
 			return m, err
 		}
 	}
-	unlock := f.lockGroups(ctx)
-	defer unlock()
-	x, err := f.loadGroupIndex(ctx)
-	if err == nil {
-		err = x.checkRoom(1)
-	}
+	x, unlock, err := f.lockForNewGroups(ctx, 1)
 	if err != nil {
 		return m, err
 	}
-	isConcurrent := len(x.groups)+ampleRoom <= maxGroups
-	if isConcurrent {
-		unlock()
+	defer unlock()
+	err = x.checkRoom(1)
+	if err != nil {
+		return m, err
 	}
 	m, err = createObject.Call(ctx, f, a.Object)
-	if isConcurrent {
-		defer f.lockGroups(ctx)()
-	}
 	if err != nil {
 		f.groupIndexes.set(f.whose.tenant, nil) // the group may exist nevertheless
 		return m, err
 	}
-	f.refreshIndex(m.ID)
+	_ = f.reindexGroup(x, m.ID) // a failure discards the index
 	return m, nil
 }

@@ -16,8 +16,8 @@ import (
 	"dormouse/node/core/owner"
 )
 
-// A tenant's groups are spread over all shards. One node, the tenant's group coordinator, creates and renames them
-// in turn, and keeps an index of them in memory, so that creating a group does not require reading all others.
+// A tenant's groups are spread over all shards. One node, the tenant's group coordinator, creates and renames them.
+// It keeps an index of them in memory, so that creating a group does not require reading all others.
 
 // maxGroups is the number of groups above which a tenant cannot create another. A tenant that has more groups from
 // an earlier release can still use and remove them.
@@ -44,7 +44,10 @@ func coordinated[A owner.Args, R any](name string, tries owner.Tries,
 
 // groupIndexes holds the recently used indexes by tenant. The zero value is ready to use.
 type groupIndexes struct {
-	turns owner.KeyLocks[string] // a tenant's lock guards the contents of its index
+	// turns has a lock for each tenant. Creations of groups share it, and everything else that uses the index takes it alone.
+	turns owner.KeyLocks[string]
+	// places holds a parent and a name while a group is looked for and created there.
+	places owner.KeyLocks[tenantPlace]
 
 	mu       sync.Mutex
 	byTenant map[string]*groupIndex
@@ -75,9 +78,17 @@ func (all *groupIndexes) set(tenant string, x *groupIndex) {
 // groupIndex finds a tenant's groups by parent and name. It expires, because a change of coordinator or a lost
 // notice can make it miss a change.
 type groupIndex struct {
-	groups groupTree
-	at     map[groupPlace][]ids.Object
-	until  time.Time
+	until time.Time
+
+	mu       sync.Mutex // guards the following fields among the creations that share the tenant's lock
+	groups   groupTree
+	at       map[groupPlace][]ids.Object
+	reserved int // the number of groups that are being created
+}
+
+type tenantPlace struct {
+	tenant string
+	groupPlace
 }
 
 // groupPlace is a parent, or 0 for the top of the tree, and a normalized name in lower case.
@@ -114,6 +125,8 @@ func (x *groupIndex) remove(id ids.Object) {
 // find returns the group with a normalized name below a parent, or 0. If anyCase is true and no group has exactly
 // that name, it accepts a name in another letter case.
 func (x *groupIndex) find(parent ids.Object, name string, anyCase bool) ids.Object {
+	x.mu.Lock()
+	defer x.mu.Unlock()
 	candidates := slices.Sorted(slices.Values(x.at[groupPlace{parent, strings.ToLower(name)}]))
 	for _, id := range candidates {
 		if provision.GroupName(x.groups[id].Name) == name {
@@ -128,6 +141,8 @@ func (x *groupIndex) find(parent ids.Object, name string, anyCase bool) ids.Obje
 
 // checkRoom returns an error unless the tenant may create the given number of groups.
 func (x *groupIndex) checkRoom(needed int) error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
 	if len(x.groups)+needed > maxGroups {
 		return api.Refuse(api.ErrUnprocessable,
 			"The group was not created, because the tenant would exceed its limit of %d groups. Remove a group first.", maxGroups)
@@ -135,8 +150,47 @@ func (x *groupIndex) checkRoom(needed int) error {
 	return nil
 }
 
+// reserve sets room aside for new groups, and reports whether the tenant has that much room. A negative count returns room.
+func (x *groupIndex) reserve(count int) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if count > 0 && len(x.groups)+x.reserved+count > maxGroups {
+		return false
+	}
+	x.reserved += count
+	return true
+}
+
+// lockForNewGroups returns the tenant's index for the creation of at most count groups. Such creations run concurrently
+// while the tenant has room for all of them. Otherwise the caller is alone, so that groupIndex.checkRoom is exact.
+func (f *Fleet) lockForNewGroups(ctx context.Context, count int) (x *groupIndex, unlock func(), err error) {
+	for {
+		_, unshare, err := f.groupIndexes.turns.Share(ctx, f.whose.tenant)
+		if err != nil {
+			return nil, nil, err
+		}
+		shared := f.groupIndexes.get(f.whose.tenant)
+		if shared != nil && shared.reserve(count) {
+			return shared, func() {
+				shared.reserve(-count)
+				unshare()
+			}, nil
+		}
+		unshare()
+		unlock = f.lockGroups(ctx)
+		x, err = f.loadGroupIndex(ctx)
+		if err == nil && x.checkRoom(count) != nil {
+			return x, unlock, nil
+		}
+		unlock()
+		if err != nil {
+			return nil, nil, err
+		}
+	}
+}
+
 // lockGroups waits for the turn to change the tenant's groups. Further calls of unlock do nothing.
-// It does not give up when ctx ends, because no unfinished write retains this lock, and a caller that has created a
+// It does not give up when ctx ends, because no unfinished write retains this lock, and a caller that has changed a
 // group must update the index.
 func (f *Fleet) lockGroups(ctx context.Context) (unlock func()) {
 	_, unlock, _ = f.groupIndexes.turns.Lock(context.WithoutCancel(ctx), f.whose.tenant)
@@ -155,7 +209,7 @@ func (f *Fleet) loadGroupIndex(ctx context.Context) (*groupIndex, error) {
 	// The lifetime grows with the cost of reading the groups, so reading takes a constant share of an import's time.
 	// It can be at least a second, because other nodes report their changes.
 	life := time.Second + time.Duration(min(len(tree), maxGroups))*time.Millisecond
-	x := &groupIndex{groupTree{}, map[groupPlace][]ids.Object{}, time.Now().Add(life)}
+	x := &groupIndex{groups: groupTree{}, at: map[groupPlace][]ids.Object{}, until: time.Now().Add(life)}
 	for id, g := range tree {
 		x.add(id, g)
 	}
@@ -163,7 +217,8 @@ func (f *Fleet) loadGroupIndex(ctx context.Context) (*groupIndex, error) {
 	return x, nil
 }
 
-// reindexGroup reads one group again, which may have been deleted. The caller must hold the lock of lockGroups.
+// reindexGroup reads one group again, which may have been deleted. The caller must hold the lock of lockGroups or
+// lockForNewGroups.
 func (f *Fleet) reindexGroup(x *groupIndex, id ids.Object) error {
 	v := f.request()
 	name, found, err := v.groupName(id)
@@ -175,6 +230,8 @@ func (f *Fleet) reindexGroup(x *groupIndex, id ids.Object) error {
 		f.groupIndexes.set(f.whose.tenant, nil)
 		return err
 	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
 	x.remove(id)
 	if found {
 		x.add(id, groupNode{Name: name, Parents: parents})

@@ -16,7 +16,7 @@ import (
 // keepKeys is how long an Idempotency-Key is remembered.
 const keepKeys = 24 * time.Hour
 
-// onceRecord is the value of wire.ClassOnce: time(8, ms) body(16) id(8).
+// onceRecord is the value of wire.ClassOnce: time(8, ms) body(16) id(8). The receipts of package telemetry are longer.
 const onceRecord = 32
 
 // used looks for a key that was used before, in the shard where the same request
@@ -92,7 +92,7 @@ func (f *Fleet) expireKeys(ctx context.Context, at owner.Here) error {
 	return owner.Sweep(ctx, f.env.State, at.Shard(), wire.ClassOnce, func(keys []owner.ScannedRecord) error {
 		var b wire.Batch
 		for _, r := range keys {
-			if len(r.Value) != onceRecord || int64(binary.BigEndian.Uint64(r.Value)) < limit {
+			if len(r.Value) < onceRecord || int64(binary.BigEndian.Uint64(r.Value)) < limit {
 				b.Delete(wire.ClassOnce, r.Key)
 			}
 		}

@@ -3,7 +3,6 @@ package fleet
 import (
 	"cmp"
 	"context"
-	"errors"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -191,9 +190,14 @@ func (f *Fleet) OwnedSince(id ids.Object) (since time.Time, found bool, err erro
 // because a daily background cleanup deletes what remains.
 func (f *Fleet) removeReferences(ctx context.Context, refs references) {
 	former := f.In(refs.tenant)
+	ends := make([]linkArgs, len(refs.Links))
 	for i, link := range refs.Links {
-		former.tidy(ctx, link.Reverse(), refs.Stamps[i])
+		ends[i] = linkArgs{link.Reverse(), refs.Stamps[i]}
 	}
+	_ = owner.ChangeAll(ctx, f.door, ends, func(end linkArgs) ids.Shard { return end.Shard(f.env) }, func(end linkArgs) error {
+		former.tidy(ctx, end.Link, end.Stamp)
+		return nil
+	})
 	for _, name := range refs.Names {
 		former.free(ctx, name)
 	}
@@ -254,10 +258,15 @@ func (f *Fleet) ReleaseAll(ctx context.Context, tenant string) error {
 		if err != nil {
 			return err
 		}
+		names := make([]releaseArgs, len(list.Items))
 		for i := range list.Items {
-			if err := releaseEndpoint.Do(ctx, in, releaseArgs{list.Items[i].Endpoint}); err != nil && !errors.Is(err, api.ErrNotFound) {
-				return err
-			}
+			names[i].Endpoint = list.Items[i].Endpoint
+		}
+		err = owner.ChangeAll(ctx, f.door, names, func(a releaseArgs) ids.Shard { return a.Shard(f.env) }, func(a releaseArgs) error {
+			return unlessGone(releaseEndpoint.Do(ctx, in, a))
+		})
+		if err != nil {
+			return err
 		}
 		p.Cursor = list.Cursor
 		if p.Cursor == "" {

@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 )
@@ -34,9 +35,9 @@ func (f *Fleet) unconfirmedLoss(ctx context.Context, links ...api.ConfigLink) (l
 	return loss, err
 }
 
-// protectData calls change, which changes a membership, unless that would let data expire. The routes for groups ask for a confirmation
+// protectData calls change, which changes memberships in one group, unless that would let data expire. The routes for groups ask for a confirmation
 // beforehand, so a rejection concerns concurrent changes, and larger tasks, such as an import, in which nobody can be asked.
-func (f *Fleet) protectData(ctx context.Context, r platform.Relation, l api.ConfigLink, change func(context.Context) error) error {
+func (f *Fleet) protectData(ctx context.Context, r platform.Relation, links []api.ConfigLink, change func(context.Context) error) error {
 	if r != platform.ChildAssets || f.retention == nil {
 		return runToEnd(ctx, change)
 	}
@@ -45,16 +46,20 @@ func (f *Fleet) protectData(ctx context.Context, r platform.Relation, l api.Conf
 		return err
 	}
 	defer end()
-	loss, err := f.unconfirmedLoss(ctx, l)
+	loss, err := f.unconfirmedLoss(ctx, links...)
 	if err != nil {
 		return err
 	}
 	if loss.DataLoss == "" {
 		return runToEnd(ctx, change)
 	}
+	members := links[0].Member.String()
+	if len(links) > 1 {
+		members = human.Count(int64(len(links)), "object")
+	}
 	return api.Refuse(api.ErrConflict, "The membership of %s in the group %s was not changed, because a retention rule depends on it, and %s. "+
 		"To confirm that, first change the membership in a separate request, for example with the command `dormouse groups`.",
-		l.Member, l.Group, loss.DataLoss)
+		members, links[0].Group, loss.DataLoss)
 }
 
 // confirmRelease requires a confirmation if only the rule of a group keeps some of a device's history. A released device

@@ -3,6 +3,8 @@ package fleet
 import (
 	"context"
 	"errors"
+	"slices"
+	"sync"
 	"time"
 
 	"dormouse/actors/changelog"
@@ -19,16 +21,47 @@ import (
 // look whether that closed a circle or the parent went meanwhile. Of two calls that
 // close one together at least one sees what the other wrote.
 func (f *Fleet) AddChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error {
-	return f.protectData(ctx, r, api.ConfigLink{Group: parent, Member: child}, func(ctx context.Context) error {
+	return f.AddChildren(ctx, parent, r, []ids.Object{child})
+}
+
+// AddChildren implements api.Relations.
+func (f *Fleet) AddChildren(ctx context.Context, parent ids.Object, r platform.Relation, children []ids.Object) error {
+	return f.changeChildren(ctx, parent, r, children, true, func(ctx context.Context, child ids.Object) error {
 		return f.changeParent(ctx, parent, r, child, true, func() error { return f.addChild(ctx, parent, r, child) })
 	})
 }
 
+// changeChildren calls change once for each child that joins or leaves a parent, unless that would let data expire.
+func (f *Fleet) changeChildren(ctx context.Context, parent ids.Object, r platform.Relation, children []ids.Object, joins bool,
+	change func(context.Context, ids.Object) error) error {
+	children = slices.Compact(slices.Sorted(slices.Values(children)))
+	links := make([]api.ConfigLink, len(children))
+	for i, child := range children {
+		links[i] = api.ConfigLink{Group: parent, Member: child, Removed: !joins}
+	}
+	return f.protectData(ctx, r, links, func(ctx context.Context) error {
+		return f.changeAll(ctx, children, func(child ids.Object) error { return change(ctx, child) })
+	})
+}
+
+// AssignNewDevice is AddChild for a group and a device that has just been registered. Such a device is no group and no
+// ancestor, so the checks before the writes are unnecessary.
+func (f *Fleet) AssignNewDevice(ctx context.Context, group, device ids.Object) error {
+	return f.changeChildren(ctx, group, platform.ChildAssets, []ids.Object{device}, true, func(ctx context.Context, device ids.Object) error {
+		return f.link(ctx, group, platform.ChildAssets, device)
+	})
+}
+
 func (f *Fleet) addChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error {
-	up := groups.Link{Object: child, Relation: r.Reverse(), Other: parent}
 	if err := f.noCircle(parent, child); err != nil {
 		return err
 	}
+	return f.link(ctx, parent, r, child)
+}
+
+// link writes both ends of a relation. It removes them again if they have closed a cycle, or if the parent is gone.
+func (f *Fleet) link(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error {
+	up := groups.Link{Object: child, Relation: r.Reverse(), Other: parent}
 	stamp := groups.NewStamp(time.Now(), f.env.Random())
 	if _, err := relate.Call(ctx, f, linkArgs{up.Reverse(), stamp}); err != nil {
 		return err
@@ -44,10 +77,14 @@ func (f *Fleet) addChild(ctx context.Context, parent ids.Object, r platform.Rela
 		_, err := relate.Call(ctx, f, linkArgs{up.Reverse(), there})
 		return err
 	}
-	err = f.noCircle(parent, child)
+	graph := f.request().graph()
+	hasChildren, err := graph.HasChildren(child)
+	if hasChildren { // a concurrent call that makes it a parent writes that end first
+		err = f.noCircle(parent, child)
+	}
 	if err == nil {
 		var left groups.Stamp
-		if left, err = f.request().graph().Stamp(up.Reverse()); err == nil && left == 0 {
+		if left, err = graph.Stamp(up.Reverse()); err == nil && left == 0 {
 			err = noObject(parent)
 		}
 	}
@@ -73,9 +110,30 @@ func (f *Fleet) noCircle(parent, child ids.Object) error {
 
 // RemoveChild implements api.Relations.
 func (f *Fleet) RemoveChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error {
-	return f.protectData(ctx, r, api.ConfigLink{Group: parent, Member: child, Removed: true}, func(ctx context.Context) error {
+	return f.changeChildren(ctx, parent, r, []ids.Object{child}, false, func(ctx context.Context, child ids.Object) error {
 		return f.changeParent(ctx, parent, r, child, false, func() error { return f.removeChild(ctx, parent, r, child) })
 	})
+}
+
+// RemoveChildren implements api.Relations.
+func (f *Fleet) RemoveChildren(ctx context.Context, parent ids.Object, r platform.Relation, children []ids.Object) (removed []ids.Object, err error) {
+	var mu sync.Mutex // guards removed
+	err = f.changeChildren(ctx, parent, r, children, false, func(ctx context.Context, child ids.Object) error {
+		stamp, err := f.request().graph().Stamp(groups.Link{Object: child, Relation: r.Reverse(), Other: parent})
+		if err != nil || stamp == 0 {
+			return err
+		}
+		err = f.changeParent(ctx, parent, r, child, false, func() error { return f.removeChild(ctx, parent, r, child) })
+		if err != nil {
+			return unlessGone(err)
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		removed = append(removed, child)
+		return nil
+	})
+	slices.Sort(removed)
+	return removed, err
 }
 
 func (f *Fleet) removeChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error {
@@ -125,27 +183,56 @@ var (
 	unrelate = owner.New("unrelate", owner.Gone, (*Fleet).unrelate)
 )
 
+// lockEnd locks one end of a relation. A child is locked as a whole, because its parents are counted. A parent only has
+// to stay in existence, so the relations to its children can change concurrently, and share commits.
+func (f *Fleet) lockEnd(ctx context.Context, l groups.Link) (locked context.Context, unlock func(), err error) {
+	if l.Relation.Parents() {
+		return f.objects.Lock(ctx, objectLock(l.Object))
+	}
+	ctx, unlockParent, err := f.objects.Share(ctx, objectLock(l.Object))
+	if err != nil {
+		return ctx, nil, err
+	}
+	ctx, unlockLink, err := f.links.Lock(ctx, l)
+	if err != nil {
+		unlockParent()
+		return ctx, nil, err
+	}
+	return ctx, func() {
+		unlockLink()
+		unlockParent()
+	}, nil
+}
+
+// exists reports whether the view has a managed object, without building the object's API form.
+func (v view) exists(id ids.Object) (bool, error) {
+	tenant, found, err := v.tenantOf(id)
+	return found && v.whose.has(tenant), err
+}
+
 // relate writes one end of a relation: at the parent's end the stamp, at the child's,
 // too, unless there is one already, and says which is there then. ErrNotFound where
 // there is no such object.
 func (f *Fleet) relate(ctx context.Context, at owner.Here, a *linkArgs) (stampResult, error) {
 	l, s := a.Link, a.Stamp
-	ctx, unlock, err := f.objects.Lock(ctx, objectLock(l.Object))
+	ctx, unlock, err := f.lockEnd(ctx, l)
 	if err != nil {
 		return stampResult{}, err
 	}
 	defer unlock()
-	if _, found, err := f.object(l.Object, time.Now()); err != nil || !found {
+	if found, err := f.exists(l.Object); err != nil || !found {
 		return stampResult{}, missing(err, found, l.Object)
 	}
 	if l.Relation.Parents() {
-		before, err := f.graph().Stamp(l)
-		if err != nil || before != 0 {
-			return stampResult{before}, err
-		}
 		parents, err := f.graph().Parents(l.Object)
 		if err != nil {
 			return stampResult{}, err
+		}
+		if slices.Contains(parents, l) {
+			before, err := f.graph().Stamp(l)
+			if err != nil || before != 0 {
+				return stampResult{before}, err
+			}
 		}
 		if len(parents) >= groups.MaxParents {
 			return stampResult{}, api.Refuse(api.ErrLimit, "The managed object %s has reached its limit of %d parents.", l.Object, len(parents))
@@ -170,13 +257,13 @@ func missing(err error, found bool, id ids.Object) error {
 // one that is given. ErrNotFound where there is none at the child's.
 func (f *Fleet) unrelate(ctx context.Context, at owner.Here, a *linkArgs) (stampResult, error) {
 	l, s := a.Link, a.Stamp
-	ctx, unlock, err := f.objects.Lock(ctx, objectLock(l.Object))
+	ctx, unlock, err := f.lockEnd(ctx, l)
 	if err != nil {
 		return stampResult{}, err
 	}
 	defer unlock()
 	if !f.whose.all { // the sweep may remove what is left of an object
-		if _, found, err := f.object(l.Object, time.Now()); err != nil || !found {
+		if found, err := f.exists(l.Object); err != nil || !found {
 			return stampResult{}, err
 		}
 	}

@@ -1,6 +1,14 @@
 package fleet
 
-import "context"
+import (
+	"context"
+	"time"
+
+	"dormouse/internal/util/timing"
+)
+
+// maxRunToEnd limits the steps of a request whose own deadline is far away, because it changes many items.
+const maxRunToEnd = time.Minute
 
 // runToEnd runs the steps of one change that writes to several shards. Once the steps have begun, only the deadline of
 // ctx stops them, so a client that disconnects does not leave half of the change for the daily cleanup.
@@ -14,7 +22,7 @@ func runToEnd(ctx context.Context, steps func(context.Context) error) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline)
+	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), timing.Min(deadline, time.Now().Add(maxRunToEnd)))
 	defer cancel()
 	return steps(ctx)
 }

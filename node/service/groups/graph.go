@@ -55,6 +55,15 @@ func (g Graph) Parents(o ids.Object) (list []Link, err error) {
 	return list, err
 }
 
+// HasChildren reports whether an object has a child of any kind.
+func (g Graph) HasChildren(o ids.Object) (found bool, err error) {
+	err = g.each(o, platform.ChildDevices, func(l Link) bool {
+		found = !l.Relation.Parents() // the relations to children are stored first
+		return false
+	})
+	return found, err
+}
+
 // Related returns all objects that an object has a relation to, in the order of their IDs.
 func (g Graph) Related(o ids.Object, r platform.Relation) (others []ids.Object, err error) {
 	err = g.each(o, r, func(l Link) bool {

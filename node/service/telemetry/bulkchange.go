@@ -10,16 +10,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/node/api"
+	"dormouse/node/core/owner"
 )
-
-// changesAtOnce is the number of alarms or events that one request changes concurrently, so that the changes
-// can share commits.
-const changesAtOnce = 64
 
 // UpdateAlarms sets the status of all alarms that match the filter, and returns the number of changed alarms. The number
 // omits a change whose confirmation was lost with a shard's leader. The method implements api.Telemetry.
@@ -67,7 +63,7 @@ func (s *Service) DeleteEvents(ctx context.Context, f api.ReportFilter) error {
 	c := bulkChange{service: s, change: func(id string, condition *reportArgs) error {
 		return changeEvent.Do(ctx, s, changeArgs{keyArgs: keyArgs{id}, If: condition})
 	}}
-	if _, err := c.applyByPage(ctx, &f, reportArgs{}, changesAtOnce); err != nil {
+	if _, err := c.applyByPage(ctx, &f, reportArgs{}, eachAlone); err != nil {
 		return err
 	}
 	return c.result()
@@ -98,7 +94,7 @@ type bulkChange struct {
 func (c *bulkChange) applyToAlarms(ctx context.Context, f api.AlarmFilter) error {
 	began := time.Now()
 	f.Revert = false
-	pages, err := c.applyByPage(ctx, &f.ReportFilter, alarmsOf(f), changesAtOnce)
+	pages, err := c.applyByPage(ctx, &f.ReportFilter, alarmsOf(f), eachAlone)
 	if err != nil || pages == 1 {
 		return err
 	}
@@ -106,13 +102,14 @@ func (c *bulkChange) applyToAlarms(ctx context.Context, f api.AlarmFilter) error
 	if f.Created.To.IsZero() || began.Before(f.Created.To) {
 		f.Created.To = began
 	}
-	_, err = c.applyByPage(ctx, &f.ReportFilter, alarmsOf(f), changesAtOnce)
+	_, err = c.applyByPage(ctx, &f.ReportFilter, alarmsOf(f), eachAlone)
 	return err
 }
 
-// applyByPage changes the items of one page, up to atOnce of them concurrently, and then reads the next page. A
-// request that times out has therefore still made progress. It returns the number of pages.
-func (c *bulkChange) applyByPage(ctx context.Context, f *api.ReportFilter, a reportArgs, atOnce int) (pages int, err error) {
+// applyByPage changes the items of one page, and then reads the next page. A request that is interrupted has therefore
+// still made progress. The function divide forms the lists of items that must be changed in order. The result is the
+// number of pages.
+func (c *bulkChange) applyByPage(ctx context.Context, f *api.ReportFilter, a reportArgs, divide func([]series.Key) [][]series.Key) (pages int, err error) {
 	if err := c.service.awaitTransfers(ctx, f.Sources...); err != nil {
 		return 0, err
 	}
@@ -123,7 +120,7 @@ func (c *bulkChange) applyByPage(ctx context.Context, f *api.ReportFilter, a rep
 			return pages, err
 		}
 		pages++
-		err = c.apply(ctx, storedIDs(all[:min(len(all), p.Size)]), &condition, atOnce)
+		err = c.apply(ctx, divide(storedKeys(all[:min(len(all), p.Size)])), &condition)
 		if err != nil || len(all) <= p.Size {
 			return pages, err
 		}
@@ -131,47 +128,54 @@ func (c *bulkChange) applyByPage(ctx context.Context, f *api.ReportFilter, a rep
 	}
 }
 
-// storedIDs returns the IDs of events or alarms. It omits lifecycle events, such as registrations, because they cannot
-// be changed.
-func storedIDs(list []report) (found []string) {
+// storedKeys returns the IDs of events or alarms as keys. It omits lifecycle events, such as registrations, because they
+// cannot be changed.
+func storedKeys(list []report) (found []series.Key) {
 	for _, r := range list {
-		if _, stored := series.ParseID(r.ID); stored {
-			found = append(found, r.ID)
+		if key, stored := series.ParseID(r.ID); stored {
+			found = append(found, key)
 		}
 	}
 	return found
 }
 
-// reopen changes the cleared alarms that match the filter. It changes one at a time, newest first, because a source can
-// have only one open alarm of each type.
+// eachAlone lets all items be changed concurrently.
+func eachAlone(items []series.Key) [][]series.Key { return slices.Collect(slices.Chunk(items, 1)) }
+
+// eachSourceInOrder keeps the items of each source in their order.
+func eachSourceInOrder(items []series.Key) [][]series.Key {
+	bySource := map[ids.Object][]series.Key{}
+	for _, key := range items {
+		bySource[key.Device] = append(bySource[key.Device], key)
+	}
+	return slices.Collect(maps.Values(bySource))
+}
+
+// reopen changes the cleared alarms that match the filter. It changes the alarms of a source one at a time, newest first,
+// because a source can have only one open alarm of each type.
 func (c *bulkChange) reopen(ctx context.Context, f api.AlarmFilter) error {
 	f.Revert = false
-	_, err := c.applyByPage(ctx, &f.ReportFilter, alarmsOf(f), 1)
+	_, err := c.applyByPage(ctx, &f.ReportFilter, alarmsOf(f), eachSourceInOrder)
 	return err
 }
 
-// apply changes the items with the given IDs, up to atOnce of them concurrently.
-func (c *bulkChange) apply(ctx context.Context, items []string, condition *reportArgs, atOnce int) error {
-	work, going := errgroup.WithContext(ctx)
-	work.SetLimit(atOnce)
-	for _, id := range items {
-		work.Go(func() error {
-			if err := going.Err(); err != nil {
-				return err
-			}
-			err := c.change(id, condition)
+// apply changes the items of each list in order. The items of a list must have the same source.
+func (c *bulkChange) apply(ctx context.Context, lists [][]series.Key, condition *reportArgs) error {
+	shardOf := func(list []series.Key) ids.Shard { return c.service.Env.Shards.OfObject(list[0].Device) }
+	return owner.ChangeAll(ctx, c.service.Options.Door, lists, shardOf, func(list []series.Key) error {
+		for _, key := range list {
+			err := c.change(key.ID(), condition)
 			switch {
 			case err == nil:
 				c.changed.Add(1)
 			case errors.Is(err, api.ErrUnprocessable):
-				c.reject(id, err)
+				c.reject(key.ID(), err)
 			case !isNotFound(err):
 				return err
 			}
-			return nil
-		})
-	}
-	return work.Wait()
+		}
+		return nil
+	})
 }
 
 func (c *bulkChange) reject(id string, err error) {

@@ -8,11 +8,13 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
+	"dormouse/node/core/listing"
 	"dormouse/node/core/owner"
 )
 
@@ -21,39 +23,91 @@ import (
 type newArgs struct {
 	Device ids.Object        `json:"device"`
 	New    []json.RawMessage `json:"new"`
+
+	// The following fields are only for measurements. Key requires format level 8. A leader of release 0.6.0 ignores Resumes.
+	Key     api.IdempotencyKey `json:"key,omitzero"`
+	Resumes bool               `json:"resumes,omitempty"` // see history.Recorder.MeasureRest
+
+	isRepeatable bool // every possible leader obeys Key or Resumes
 }
+
+// HasKey reports whether the call may be repeated. It implements owner.Key.
+func (a newArgs) HasKey() bool { return a.isRepeatable }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
 func (a newArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Device) }
 
-var createMeasurements = owner.New("createMeasurements", owner.Once, (*Service).createMeasurements)
+var createMeasurements = owner.New("createMeasurements", owner.Keyed, (*Service).createMeasurements)
 
-// CreateMeasurements stores measurements and returns them with their IDs. Consecutive measurements of
-// one source are stored atomically. After an error, the measurements of earlier sources remain stored.
-// The method implements api.Telemetry.
+// CreateMeasurements stores measurements and returns them with their IDs. It implements api.Telemetry.
 func (s *Service) CreateMeasurements(ctx context.Context, all []platform.Measurement) ([]platform.Measurement, error) {
+	return s.createAll(ctx, all, newArgs{})
+}
+
+// CreateMeasurementsOnce is like CreateMeasurements, but is safe to repeat. It implements api.Telemetry.
+func (s *Service) CreateMeasurementsOnce(ctx context.Context, all []platform.Measurement, key api.IdempotencyKey) ([]platform.Measurement, error) {
+	isUpgraded := s.Env.FormatLevel() >= format.Eighth
+	if isUpgraded && !key.IsZero() {
+		return s.createAll(ctx, all, newArgs{Key: key, isRepeatable: true})
+	}
+	return s.createAll(ctx, all, newArgs{Resumes: true, isRepeatable: isUpgraded})
+}
+
+// createAll stores the measurements of each source with one call, whose other arguments are those of template.
+func (s *Service) createAll(ctx context.Context, all []platform.Measurement, template newArgs) ([]platform.Measurement, error) {
 	kept := s.kept()
+	var sources []ids.Object
+	bySource := map[ids.Object][]*platform.Measurement{}
 	for i := range all {
 		m := &all[i]
 		if m.Time.UnixMilli() < kept.measurementCutoff(m.Source, &series.Shape{Type: m.Type, Series: m.Series}, m.Other.Append(nil)) {
 			return nil, tooOld(m.Time)
 		}
-	}
-	for i := 0; i < len(all); {
-		a := newArgs{Device: all[i].Source}
-		for k := i; k < len(all) && all[k].Source == a.Device; k++ {
-			a.New = append(a.New, platform.AppendMeasurement(nil, &all[k], ""))
+		if ms := m.Time.UnixMilli(); ms < 0 || ms > series.MaxTime {
+			return nil, refusal(history.ErrTime)
 		}
-		made, err := createMeasurements.Call(ctx, s, a)
-		if err != nil {
+		if bySource[m.Source] == nil {
+			sources = append(sources, m.Source)
+		}
+		bySource[m.Source] = append(bySource[m.Source], m)
+	}
+	if len(sources) > 1 { // the leader checks a single source before it stores anything
+		if err := s.checkNewSources(ctx, sources); err != nil {
 			return nil, err
 		}
-		for k, id := range made {
-			all[i+k].ID = id
+	}
+	err := owner.ChangeAll(ctx, s.Options.Door, sources, s.Env.Shards.OfObject, func(source ids.Object) error {
+		a := template
+		a.Device = source
+		for _, m := range bySource[source] {
+			a.New = append(a.New, platform.AppendMeasurement(nil, m, ""))
 		}
-		i += len(a.New)
+		made, err := createMeasurements.Call(ctx, s, a)
+		for i, id := range made {
+			bySource[source][i].ID = id
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
 	}
 	return all, nil
+}
+
+// checkNewSources returns an error unless all sources are managed objects of the tenant.
+func (s *Service) checkNewSources(ctx context.Context, sources []ids.Object) error {
+	view := s.request()
+	return listing.ReadAll(ctx, view.State, sources, func(source ids.Object) error {
+		_, _, found, err := view.Sources.Source(s.tenant, source)
+		if err == nil && !found {
+			return notASource(source)
+		}
+		return err
+	})
+}
+
+func notASource(id ids.Object) error {
+	return api.Refuse(api.ErrUnprocessable, "source.id %s is not the ID of a managed object.", id)
 }
 
 func tooOld(t time.Time) error {
@@ -72,13 +126,29 @@ func (s *Service) createMeasurements(ctx context.Context, at owner.Here, a *newA
 			all[i].Other = m.Other.Append(nil)
 		}
 	}
-	return owner.Result(func(made *[]string) error {
-		return s.write(ctx, at, a.Device, asNew, func(_ time.Time, r *history.Recorder, b *wire.Batch) error {
-			keys, err := r.MeasureEvery(all, b)
-			*made = (*made)[:0]
-			for _, k := range keys {
-				*made = append(*made, k.ID())
+	var keys []series.Key
+	if a.Key.IsZero() {
+		keys, err = s.measure(ctx, at, a.Device, func(_ time.Time, r *history.Recorder, b *wire.Batch) ([]series.Key, error) {
+			if a.Resumes {
+				return r.MeasureRest(all, b)
 			}
+			return r.MeasureEvery(all, b)
+		})
+	} else {
+		keys, err = s.measureWithReceipt(ctx, at, a, all)
+	}
+	for _, k := range keys {
+		made = append(made, k.ID())
+	}
+	return made, err
+}
+
+// measure commits the new measurements that the function record writes for a source, and returns their keys.
+func (s *Service) measure(ctx context.Context, at owner.Here, source ids.Object,
+	record func(time.Time, *history.Recorder, *wire.Batch) ([]series.Key, error)) ([]series.Key, error) {
+	return owner.Result(func(keys *[]series.Key) error {
+		return s.write(ctx, at, source, asNew, func(now time.Time, r *history.Recorder, b *wire.Batch) (err error) {
+			*keys, err = record(now, r, b)
 			return err
 		})
 	})
@@ -192,7 +262,7 @@ func (s *Service) measuringDevices(ctx context.Context, _ owner.Here, a *spanArg
 	}
 	seen := map[ids.Object]bool{}
 	for b := series.BucketOf(a.From); b <= series.BucketOf(a.To-1); b++ {
-		err := e.Points(b, noValues, func(device ids.Object, p *series.Point) bool {
+		err := e.PointsIn(b, &history.Window{From: a.From, To: a.To}, noValues, func(device ids.Object, p *series.Point) bool {
 			if !seen[device] && p.Time >= a.From && p.Time < a.To {
 				seen[device] = true
 				all = append(all, device)
@@ -223,18 +293,19 @@ func (s *Service) DeleteMeasurements(ctx context.Context, f api.MeasurementFilte
 	if err := s.awaitTransfers(ctx); err != nil {
 		return err
 	}
-	for shard := ids.Shard(0); shard < ids.Shard(s.Env.Shards); shard++ {
+	_, err := owner.AskShards(s.Env.Shards, func(shard ids.Shard) (none owner.Nothing, err error) {
 		devices, err := measuringDevices.Call(ctx, s, spanArgs{shard, a.From, a.To})
 		if err != nil {
-			return err
+			return none, err
 		}
-		for _, device := range devices {
-			if err := s.removeAll(ctx, device, a); err != nil && !isNotFound(err) {
+		return none, owner.ChangeAll(ctx, s.Options.Door, devices, s.Env.Shards.OfObject, func(device ids.Object) error {
+			if err := s.removeAll(ctx, device, a); !isNotFound(err) {
 				return err
 			}
-		}
-	}
-	return nil
+			return nil
+		})
+	})
+	return err
 }
 
 // removeAll deletes all measurements of a device that match the given arguments, in as many batches as
@@ -249,6 +320,9 @@ func (s *Service) removeAll(ctx context.Context, device ids.Object, a removeArgs
 		behind, err := remove.Call(ctx, s, a)
 		if err != nil || behind == 0 {
 			return err
+		}
+		if !s.Options.Door.YieldToDevices(ctx, owner.ShortYield) {
+			return ctx.Err()
 		}
 		a.From = behind
 	}

@@ -73,7 +73,7 @@ func (s *Service) writeOther(ctx context.Context, at owner.Here, source ids.Obje
 	case err != nil:
 		return err
 	case !owned && mode == asNew:
-		return api.Refuse(api.ErrUnprocessable, "source.id %s is not the ID of a managed object.", source)
+		return notASource(source)
 	case !owned:
 		if kept, err := s.leftBehind(source); err != nil || !kept {
 			if err != nil {
@@ -137,6 +137,7 @@ func refusal(err error) error {
 // locks holds the locks on the telemetry data of shards and of managed objects. They keep the data from
 // changing between a read and the commit that depends on that read.
 type locks struct {
-	shards  []shardLocks // kept here rather than in Service, so that Service stays comparable
-	sources owner.KeyLocks[ids.Object]
+	shards   []shardLocks // kept here rather than in Service, so that Service stays comparable
+	sources  owner.KeyLocks[ids.Object]
+	receipts owner.KeyLocks[[16]byte] // by receiptKey
 }

@@ -29,8 +29,12 @@ func readDevices(v *web.Visit) (devices []namedDevice, err error) {
 		return nil, web.InvalidInput("Enter 1 to %d devices, one on each line. To assign more devices, import a file "+
 			"with the column PATH.", deviceview.MaxSelectedDevices)
 	}
+	byName := groupedit.FindEndpoints(v.Context(), v.API(), lines)
 	for _, line := range lines {
-		id, err := findDevice(v, line)
+		id, isFound := byName[line]
+		if !isFound {
+			id, err = findDevice(v, line)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -70,11 +74,17 @@ func unassignDevices(v *web.Visit, all groupedit.Tree, group groups.Location) ([
 	if err != nil {
 		return nil, err
 	}
+	var deviceIDs []string
+	for _, d := range devices {
+		deviceIDs = append(deviceIDs, d.id)
+	}
+	memberships, err := all.ReadMemberships(v.Context(), v.API(), group.ID, deviceIDs)
+	if err != nil {
+		return nil, err
+	}
 	var list []groupedit.Request
 	for _, d := range devices {
-		switch m, err := all.ReadMembership(v.Context(), v.API(), group.ID, d.id); {
-		case err != nil:
-			return nil, err
+		switch m := memberships[d.id]; {
 		case m.Direct:
 			list = append(list, groupedit.Unassign(group.ID, d.id))
 		case m.Subgroup != "":

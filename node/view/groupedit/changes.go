@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -26,9 +25,11 @@ type Request struct {
 	plan         api.ConfigPlan // what the request does to the tree and its members
 }
 
-// Send sends requests one after another, and stops at the first error. If the server rejects a request because of
-// a conflict, Send reverses the earlier requests that only prepared it.
+// Send sends requests one after another, and stops at the first error. It combines the requests for the members of a
+// group. If the server rejects a request because of a conflict,
+// Send reverses the earlier requests that only prepared it.
 func Send(ctx context.Context, c *client.Client, requests ...Request) error {
+	requests = combine(requests)
 	for i, r := range requests {
 		if err := r.send(ctx, c); err != nil {
 			for _, done := range requests[:i] {
@@ -40,6 +41,38 @@ func Send(ctx context.Context, c *client.Client, requests ...Request) error {
 		}
 	}
 	return nil
+}
+
+// combine replaces successive requests that assign members to one group, or unassign them from it, with as few requests
+// as the API allows.
+func combine(requests []Request) (combined []Request) {
+	for len(requests) > 0 {
+		n := 1
+		for n < min(len(requests), platform.MaxReferences) && requests[0].canCombineWith(requests[n]) {
+			n++
+		}
+		r := requests[0]
+		if n > 1 {
+			var references []map[string]any
+			for _, one := range requests[:n] {
+				references = append(references, referenceTo(one.plan.Links[0].Member.String()))
+			}
+			r.Path = objectPath(r.plan.Links[0].Group.String()) + "/childAssets"
+			r.Body = map[string]any{platform.ReferencesList: references}
+		}
+		combined = append(combined, r)
+		requests = requests[n:]
+	}
+	return combined
+}
+
+func (r Request) canCombineWith(other Request) bool {
+	isPlainLink := func(r Request) bool { return len(r.plan.Links) == 1 && r.undo == nil }
+	return isPlainLink(r) && isPlainLink(other) && r.Method == other.Method && r.plan.Links[0].Group == other.plan.Links[0].Group
+}
+
+func referenceTo(member string) map[string]any {
+	return map[string]any{"managedObject": map[string]string{"id": member}}
 }
 
 func (r Request) send(ctx context.Context, c *client.Client) error {
@@ -64,8 +97,7 @@ func objectPath(id string) string { return platform.ObjectsPath + "/" + id }
 
 // Assign returns the request that adds a device or a subgroup to a group.
 func Assign(group, member string) Request {
-	body := map[string]any{"managedObject": map[string]string{"id": member}}
-	return Request{Method: http.MethodPost, Path: objectPath(group) + "/childAssets", Body: body, plan: linkPlan(group, member, false)}
+	return Request{Method: http.MethodPost, Path: objectPath(group) + "/childAssets", Body: referenceTo(member), plan: linkPlan(group, member, false)}
 }
 
 // Unassign returns the request that takes a device or a subgroup out of a group.
@@ -171,33 +203,4 @@ func (t Tree) Remove(group groups.Location) (requests []Request, err error) {
 		}
 	}
 	return append(requests, Request{Method: http.MethodDelete, Path: objectPath(group.ID) + "?cascade=false", plan: removalPlan(group.ID)}), nil
-}
-
-// Membership describes how a device belongs to a group.
-type Membership struct {
-	Direct   bool   // the device is assigned to the group itself
-	Subgroup string // the path of a subgroup to which the device is assigned, or ""
-}
-
-// ReadMembership finds out how the device with the given ID belongs to a group.
-func (t Tree) ReadMembership(ctx context.Context, c *client.Client, group, device string) (m Membership, err error) {
-	type reference struct{ ManagedObject struct{ ID string } }
-	var parents []string
-	path := objectPath(device) + "/" + platform.AssetParents.String()
-	query := url.Values{"withChildren": {"false"}}
-	for r, err := range client.List[reference](ctx, c, path, platform.ReferencesList, query) {
-		if err != nil {
-			return m, err
-		}
-		parents = append(parents, r.ManagedObject.ID)
-	}
-	m.Direct = slices.Contains(parents, group)
-	below := t.WithSubgroups(group)
-	for _, row := range t {
-		if row.ID != group && below[row.ID] && slices.Contains(parents, row.ID) {
-			m.Subgroup = row.Path
-			break
-		}
-	}
-	return m, nil
 }

@@ -1,0 +1,59 @@
+package admin
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"dormouse/node/api"
+	"dormouse/node/core/owner"
+)
+
+// manyTimeout limits the total time of a request that changes any number of items.
+const manyTimeout = time.Hour
+
+// withTimeout returns the context that limits the duration of a request to Options.Timeout. For a request that changes
+// many items, that limit applies to each batch of items instead.
+func (s *site) withTimeout(res resource, w http.ResponseWriter, r *http.Request) (limited context.Context, cancel func()) {
+	if m := res.methods[r.Method]; m == nil || !m.changesMany {
+		return context.WithTimeout(r.Context(), s.timeout)
+	}
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(manyTimeout + writeTimeout)) // where it can be set
+	ctx, cancelTotal := context.WithTimeout(r.Context(), manyTimeout)
+	ctx, cancelStall := owner.WithStallTimeout(ctx, s.timeout)
+	return ctx, func() {
+		cancelStall()
+		cancelTotal()
+	}
+}
+
+// requestKeyOf returns the Idempotency-Key of a request that changes many items. The query counts as part of the body,
+// because it selects the items.
+func requestKeyOf(r *http.Request, body []byte) (api.IdempotencyKey, error) {
+	return keyOf(r, " "+r.Method+" "+r.URL.Path, append([]byte(r.URL.Query().Encode()+"\n"), body...))
+}
+
+// changeOnce calls change, unless a request with the same Idempotency-Key has been completed. The function change must
+// be able to continue the work of an interrupted request.
+func (s *site) changeOnce(r *http.Request, body []byte, change func() error) error {
+	key, err := requestKeyOf(r, body)
+	if err != nil {
+		return err
+	}
+	if key.IsZero() {
+		return change()
+	}
+	keys := s.requestKeys(r)
+	isCompleted, err := keys.BeginRequest(r.Context(), key)
+	if err != nil || isCompleted {
+		return err
+	}
+	err = change()
+	if err != nil {
+		return err
+	}
+	return keys.CompleteRequest(r.Context(), key)
+}
+
+// requestKeys returns the keys of the caller's tenant. They reveal no item, so a user's device groups do not limit them.
+func (s *site) requestKeys(r *http.Request) api.RequestKeys { return s.backend(callerOf(r).Tenant) }

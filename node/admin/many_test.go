@@ -1,0 +1,102 @@
+package admin_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/node/admin"
+	"dormouse/node/api/access"
+	"dormouse/node/api/access/accesstest"
+	"dormouse/node/service/fleet/fleettest"
+)
+
+func referencesTo(children ...string) string {
+	return `{"references":[{"managedObject":{"id":"` + strings.Join(children, `"}},{"managedObject":{"id":"`) + `"}}]}`
+}
+
+// auditedAccess passes the activity and the subject of each audit entry to a channel.
+type auditedAccess struct {
+	accesstest.Everybody
+	entries chan string
+}
+
+func (a auditedAccess) Record(_ context.Context, _ *access.Principal, r access.Record) error {
+	a.entries <- r.Activity + " " + r.What
+	return nil
+}
+
+func TestManyChildrenAreAuditedLikeSingleOnes(t *testing.T) {
+	audit := auditedAccess{entries: make(chan string, 100)}
+	w := newWorld(t, func(o *admin.Options) { o.Access = audit })
+	path := platform.ObjectsPath + "/" + w.object("parent") + "/childAssets"
+	a, b, stranger := w.object("a"), w.object("b"), w.object("stranger")
+	w.want(201, "POST", path, referencesTo(a, b))
+	w.want(204, "DELETE", path, referencesTo(a, stranger))
+	w.want(404, "DELETE", platform.ObjectsPath+"/7/childAssets", referencesTo(b))
+
+	var got []string
+	for len(audit.entries) > 0 {
+		if entry := <-audit.entries; strings.HasPrefix(entry, "child.") {
+			got = append(got, entry)
+		}
+	}
+	if want := []string{"child.added " + path, "child.added " + path, "child.removed " + path + "/" + a}; !slices.Equal(got, want) {
+		t.Errorf("the audit log has %q, want %q", got, want)
+	}
+	if left := w.page(path, platform.ReferencesList).Items; len(left) != 1 {
+		t.Errorf("%d children are left", len(left))
+	}
+}
+
+func TestRepeatingARequestForManyMeasurements(t *testing.T) {
+	node := fleettest.New(t)
+	w := newWorldOn(t, node, func(o *admin.Options) { o.Telemetry = node.Telemetry })
+	at := time.Now().UTC().Format(time.RFC3339)
+	measurementOf := func(source string) string {
+		return fmt.Sprintf(`{"source":{"id":%q},"time":%q,"type":"t","t":{"T":{"value":1}}}`, source, at)
+	}
+	a, b := measurementOf(w.device("a")), measurementOf(w.object("b"))
+	collection := `{"measurements":[` + a + "," + b + "]}"
+	deletion := platform.MeasurementsPath + "?dateFrom=" + at
+	for i, step := range []struct {
+		method, path, body, key string
+		status, stored          int
+	}{
+		{"POST", platform.MeasurementsPath, collection, "", 201, 2},
+		{"POST", platform.MeasurementsPath, collection, "", 201, 2},
+		{"POST", platform.MeasurementsPath, a, "", 201, 3},
+		{"POST", platform.MeasurementsPath, a, "single", 201, 4},
+		{"POST", platform.MeasurementsPath, a, "single", 201, 4},
+		{"POST", platform.MeasurementsPath, b, "single", 422, 4},
+		{"DELETE", deletion, "", "deletion", 204, 0},
+		{"POST", platform.MeasurementsPath, collection, "both", 201, 2},
+		{"POST", platform.MeasurementsPath, collection, "both", 201, 2},
+		{"DELETE", deletion, "", "deletion", 204, 2},
+		{"DELETE", deletion + "&type=t", "", "deletion", 422, 2},
+	} {
+		var headers []string
+		if step.key != "" {
+			headers = append(headers, "Idempotency-Key: "+step.key)
+		}
+		w.want(step.status, step.method, step.path, step.body, headers...)
+		if stored := w.page(platform.MeasurementsPath, platform.MeasurementsList).Items; len(stored) != step.stored {
+			t.Fatalf("after step %d, %d measurements are stored, want %d", i, len(stored), step.stored)
+		}
+	}
+}
+
+func TestSearchingForExternalIDsOmitsUnknownOnes(t *testing.T) {
+	w := newWorld(t)
+	id := w.device("meter-1")
+	const known, unknown = `{"type":"c8y_Serial","externalId":"meter-1"}`, `{"type":"c8y_Serial","externalId":"nobody"}`
+	found := w.want(200, "POST", platform.IdentitySearchPath, `{"externalIds":[`+unknown+","+known+"]}").body
+	if !strings.Contains(found, `"id":"`+id+`"`) || strings.Contains(found, "nobody") {
+		t.Error(found)
+	}
+	w.want(413, "POST", platform.IdentitySearchPath, `{"externalIds":[`+strings.Repeat(known+",", platform.MaxPageSize)+known+"]}")
+}

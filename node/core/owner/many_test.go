@@ -1,0 +1,149 @@
+package owner
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+)
+
+const commitTime = 5 * time.Millisecond
+
+// batchLog records which items are changed at the same moment.
+type batchLog struct {
+	mu      sync.Mutex
+	last    time.Time
+	batches [][]int
+}
+
+// change notes an item, and waits for its commit.
+func (l *batchLog) change(item int) error {
+	l.mu.Lock()
+	if now := time.Now(); now != l.last {
+		l.last = now
+		l.batches = append(l.batches, nil)
+	}
+	l.batches[len(l.batches)-1] = append(l.batches[len(l.batches)-1], item)
+	l.mu.Unlock()
+	<-time.After(commitTime)
+	return nil
+}
+
+func upTo(n int) (items []int) {
+	for i := range n {
+		items = append(items, i)
+	}
+	return items
+}
+
+func oneOfFourShards(item int) ids.Shard { return ids.Shard(item % 4) }
+
+func newLoneDoor() *Door { return NewDoor(Options{Env: &endpoint.Env{Shards: 4}}) }
+
+func TestChangeAllCommitsTheItemsOfAShardTogether(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log batchLog
+		items := upTo(4 * maxBatch)
+		if err := ChangeAll(t.Context(), newLoneDoor(), items, oneOfFourShards, log.change); err != nil {
+			t.Fatal(err)
+		}
+		if changed := slices.Sorted(slices.Values(slices.Concat(log.batches...))); len(log.batches) != 4 || !slices.Equal(changed, items) {
+			t.Fatalf("%d items were changed in %d batches", len(changed), len(log.batches))
+		}
+		for i, batch := range log.batches {
+			if slices.ContainsFunc(batch, func(item int) bool { return oneOfFourShards(item) != ids.Shard(i) }) {
+				t.Errorf("batch %d mixes shards", i)
+			}
+		}
+	})
+}
+
+func TestChangeAllStopsAfterTheBatchThatFails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		failure := errors.New("the shard has no leader")
+		var finished atomic.Int64
+		err := ChangeAll(t.Context(), newLoneDoor(), upTo(4*maxBatch), oneOfFourShards, func(item int) error {
+			if item == 0 {
+				return failure
+			}
+			<-time.After(commitTime)
+			finished.Add(1)
+			return nil
+		})
+		if err != failure || finished.Load() != maxBatch-1 {
+			t.Errorf("got %v after %d changes", err, finished.Load())
+		}
+	})
+}
+
+func TestChangeAllBeginsWithASmallBatchWhileDevicesAreActive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log batchLog
+		var messages atomic.Uint64
+		d := newLoneDoor()
+		d.Pacer.Messages = func() uint64 { return messages.Add(1) }
+		if err := ChangeAll(t.Context(), d, upTo(maxBatch), oneOfFourShards, log.change); err != nil || len(log.batches[0]) != minBatch {
+			t.Errorf("the first batch has %d items: %v", len(log.batches[0]), err)
+		}
+	})
+}
+
+func TestBatchesDelayDevicesByLessThanACommit(t *testing.T) {
+	const perItem = 100 * time.Microsecond
+	pace := batchPace{size: minBatch}
+	largest := 0
+	for range 1000 {
+		size := pace.next(true)
+		largest = max(largest, size)
+		pace.record(commitTime + time.Duration(size)*perItem)
+	}
+	if largest <= minBatch || time.Duration(largest-minBatch)*perItem > commitTime {
+		t.Errorf("the largest batch has %d items", largest)
+	}
+	if size := pace.next(false); size != maxBatch {
+		t.Errorf("without devices, a batch has %d items", size)
+	}
+}
+
+func TestStallTimeoutEndsOnlyWorkWithoutProgress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := WithStallTimeout(t.Context(), 2*commitTime)
+		defer cancel()
+		if err := ChangeAll(ctx, newLoneDoor(), upTo(10*maxBatch), oneOfFourShards, new(batchLog).change); err != nil {
+			t.Errorf("work that makes progress ended with %v", err)
+		}
+		<-ctx.Done()
+		if cause := context.Cause(ctx); cause != context.DeadlineExceeded {
+			t.Errorf("the cause is %v", cause)
+		}
+	})
+}
+
+func TestSharedKeyExcludesOnlyLock(t *testing.T) {
+	var locks KeyLocks[string]
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	_, first, firstErr := locks.Share(ended, "group")
+	_, second, secondErr := locks.Share(ended, "group")
+	if err := errors.Join(firstErr, secondErr); err != nil {
+		t.Fatal(err)
+	}
+	first()
+	if _, _, err := locks.Lock(ended, "group"); err == nil {
+		t.Fatal("a shared key was locked")
+	}
+	second()
+	if _, _, err := locks.Lock(ended, "group"); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := locks.Share(ended, "group"); err == nil {
+		t.Error("a locked key was shared")
+	}
+}

@@ -1,0 +1,73 @@
+package fleet
+
+import (
+	"context"
+	"encoding/binary"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/node/api"
+	"dormouse/node/core/owner"
+)
+
+// A request that changes many items has no single commit in which its Idempotency-Key could be stored. The key has a
+// record of its own instead, in the shard that its hash selects. In place of an ID, that record has one of these values.
+const (
+	requestBegun = iota
+	requestCompleted
+)
+
+type requestArgs struct {
+	Key       api.IdempotencyKey `json:"key"`
+	Completed bool               `json:"completed,omitempty"`
+}
+
+func (a requestArgs) Shard(env *endpoint.Env) ids.Shard {
+	return env.Shards.Of(ids.Endpoint(binary.BigEndian.Uint64(a.Key.Name[:])))
+}
+
+var noteRequest = owner.New("noteRequest", owner.Again, (*Fleet).noteRequest)
+
+// BeginRequest implements api.RequestKeys.
+func (f *Fleet) BeginRequest(ctx context.Context, key api.IdempotencyKey) (isCompleted bool, err error) {
+	if !f.canRemember(key) {
+		return false, nil
+	}
+	return noteRequest.Call(ctx, f, requestArgs{Key: key})
+}
+
+// CompleteRequest implements api.RequestKeys.
+func (f *Fleet) CompleteRequest(ctx context.Context, key api.IdempotencyKey) error {
+	if !f.canRemember(key) {
+		return nil
+	}
+	return noteRequest.Do(ctx, f, requestArgs{Key: key, Completed: true})
+}
+
+func (f *Fleet) canRemember(key api.IdempotencyKey) bool {
+	return !key.IsZero() && f.env.FormatLevel() >= format.Eighth
+}
+
+// noteRequest stores that a request has begun or is completed, and reports whether it was completed before.
+func (f *Fleet) noteRequest(ctx context.Context, at owner.Here, a *requestArgs) (wasCompleted bool, err error) {
+	ctx, unlock, err := f.lockKey(ctx, a.Key)
+	if err != nil {
+		return false, err
+	}
+	defer unlock()
+	state, found, err := f.used(at.Shard(), a.Key)
+	if err != nil || state == requestCompleted || found && !a.Completed {
+		return state == requestCompleted, err
+	}
+	state = requestBegun
+	if a.Completed {
+		state = requestCompleted
+	}
+	record := once(a.Key, f.env.RecordTime(time.Now()))
+	var b wire.Batch
+	b.Put(wire.ClassOnce, record.Key, record.Value(state))
+	return false, at.Commit(ctx, &b)
+}
