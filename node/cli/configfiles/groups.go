@@ -236,7 +236,12 @@ const groupsAtOnce = 64
 // isIndependentGroup reports whether a group can be created at the same time as the groups of a step.
 func isIndependentGroup(step []*change, next *change) bool {
 	isLink := func(c *change) bool { return c.wanted.body["sameAs"] != nil }
-	isNeededFirst := func(c *change) bool { return isLink(c) || strings.HasPrefix(next.wanted.name, c.wanted.name+"/") }
+	top := splitPath(next.wanted.name)[0]
+	isNeededFirst := func(c *change) bool {
+		names := splitPath(c.wanted.name)
+		mayMoveTop := names[len(names)-1] == top // see saveGroups
+		return isLink(c) || mayMoveTop || strings.HasPrefix(next.wanted.name, c.wanted.name+"/")
+	}
 	return len(step) < groupsAtOnce && !isLink(next) && !slices.ContainsFunc(step, isNeededFirst)
 }
 
