@@ -1,14 +1,17 @@
 package formwalk
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/admin"
 )
 
 // editableResources holds, for each resource with an entity tag, a request that creates it and one that changes it.
@@ -114,4 +117,33 @@ func TestConditionalRequests(t *testing.T) {
 			}
 		}
 	})
+}
+
+// unconditionalPuts lists the PUT routes that give an order or a single value, or change what devices have reported.
+const unconditionalPuts = "cancelFirmwareUpdate changePassword pinView putProblemAside replaceBinary replaceDevice " +
+	"replaceEventFile revokeCertificates setMessageRecording setUserPassword suspendDevice updateAlarm updateAlarms " +
+	"updateBulkOperation updateEvent updateOperation"
+
+func TestEveryEditAcceptsIfMatch(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	var document struct {
+		Paths map[string]struct {
+			Put *struct {
+				OperationID string
+				Responses   map[string]any
+			}
+		}
+	}
+	must(t, json.Unmarshal(start(t).expect(t, http.StatusOK, http.MethodGet, admin.DocumentPath, "").Body, &document))
+	var without []string
+	for _, item := range document.Paths {
+		if item.Put != nil && item.Put.Responses["412"] == nil {
+			without = append(without, item.Put.OperationID)
+		}
+	}
+	slices.Sort(without)
+	if got := strings.Join(without, " "); got != unconditionalPuts {
+		t.Errorf("the PUT routes without If-Match are %s; add a new edit to editableResources in node/admin", got)
+	}
 }

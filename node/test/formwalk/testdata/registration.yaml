@@ -17,7 +17,7 @@ cases:
     do: save
     fields: {lwm2mRequestTimeout: "30000"}
     rival: {lwm2mRequestTimeout: "40000"}
-  - {page: "devices/{id}/settings", at: "devices/{keyed}/settings", do: bootstrap, unshown: The device has never registered., status: 422}
+  - {page: "devices/{id}/settings", at: "devices/{keyed}/settings", do: bootstrap, unshown: The device has never registered., status: 409}
   - {page: credentials/rotate, at: "credentials/rotate?endpoint=keyed", do: confirm}
   - {page: credentials/retire, at: "credentials/retire?endpoint=keyed", do: confirm}
   - page: credentials/allow
