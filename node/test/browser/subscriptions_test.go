@@ -199,7 +199,7 @@ func TestDataOut(t *testing.T) {
 	isText()
 }
 
-var hiddenField = regexp.MustCompile(`<input type="hidden" name="(proof|seen)" value="([^"]*)"`)
+var hiddenField = regexp.MustCompile(`<input type="hidden" name="(proof|seen|edit-version)" value="([^"]*)"`)
 
 // openForm returns the hidden fields of a page's form.
 func (r *plainReader) openForm(t *testing.T, page string) url.Values {

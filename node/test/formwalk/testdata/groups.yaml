@@ -8,5 +8,9 @@ cases:
   - {page: "groups/{group}", do: add, fields: {name: Pier}}
   - {page: "groups/{group}", do: assign, fields: {devices: meter}}
   - {page: "groups/{group}", do: unassign, fields: {devices: meter}}
-  - {page: "groups/{group}/move", do: move, fields: {parent: "{last}"}}
+  - page: groups/{group}/move
+    before: ['POST {agent}/groups {"path":"South"}']
+    do: move
+    fields: {parent: North}
+    rival: {parent: South}
   - {page: "groups/{group}/remove", do: confirm}
