@@ -9,8 +9,8 @@ cases:
   - {page: "groups/{group}", do: assign, fields: {devices: meter}}
   - {page: "groups/{group}", do: unassign, fields: {devices: meter}}
   - page: groups/{group}/move
-    before: ['POST {agent}/groups {"path":"South"}']
+    before: ['north = POST {agent}/groups {"path":"North"}', 'south = POST {agent}/groups {"path":"South"}']
     do: move
-    fields: {parent: North}
-    rival: {parent: South}
+    fields: {parent: "{north}"}
+    rival: {parent: "{south}"}
   - {page: "groups/{group}/remove", do: confirm}
