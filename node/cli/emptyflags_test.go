@@ -20,6 +20,8 @@ func TestEmptyFiltersAreRefused(t *testing.T) {
 		{"types", []string{"remove", "3303", "--dry-run"}, "does not accept --dry-run"},
 		{"devices", []string{"add", "a", "--psk", ""}, "--psk must not be empty"},
 		{"devices", []string{"show", "a", "--group", ""}, "show does not accept --group"},
+		{"retention", []string{"add", "EVENT", "1", "--source="}, "--source must not be empty"},
+		{"retention", []string{"add", "", "1"}, "must not be empty"},
 		{"tenants", []string{"add", "t", "--admin="}, "--admin must not be empty"},
 		{"users", []string{"remove", "ann", "--tenant="}, "--tenant must not be empty"},
 	} {

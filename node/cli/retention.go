@@ -1,9 +1,11 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -14,7 +16,7 @@ import (
 func init() { register(declareRetention) }
 
 func declareRetention(inv *invocation) command {
-	var only platform.RetentionRule
+	var only platform.RetentionRuleJSON
 	return command{
 		Use: "retention", Short: "set how long data and finished operations are kept", Topic: cmdtree.Devices,
 		Long: "DATA is MEASUREMENT, EVENT, ALARM, OPERATION, or * for the first three of these. If several rules match the same data, " +
@@ -34,7 +36,7 @@ func declareRetention(inv *invocation) command {
 }
 
 func (inv *invocation) listRetentionRules() error {
-	return printTable(inv, platform.RetentionPath, platform.RetentionList, "ID\tDATA\tTYPE\tFRAGMENT\tSOURCE\tDAYS\tWARNING", all, func(r platform.RetentionRule) []string {
+	return printTable(inv, platform.RetentionPath, platform.RetentionList, "ID\tDATA\tTYPE\tFRAGMENT\tSOURCE\tDAYS\tWARNING", all, func(r platform.RetentionRuleJSON) []string {
 		return []string{shown(r.ID), shown(r.DataType), shown(r.Type), shown(r.Fragment), shown(r.Source), fmt.Sprint(r.MaximumAge), orNone(shown(r.Warning))}
 	})
 }
@@ -51,15 +53,19 @@ func (inv *invocation) showRetentionDefaults() error {
 	return inv.say("Measurements, events and cleared alarms are kept for %d days. Finished operations are kept %s.", d.MaximumAge, period)
 }
 
-func (inv *invocation) addRetentionRule(only *platform.RetentionRule) error {
+func (inv *invocation) addRetentionRule(only *platform.RetentionRuleJSON) error {
 	days, err := strconv.ParseInt(inv.arguments[1], 10, 64)
 	if err != nil {
 		return fmt.Errorf("DAYS must be a whole number, but is %q", inv.arguments[1])
 	}
-	var added platform.RetentionRule
-	body := *only // empty fields are sent too, so that the server rejects them
+	body := *only
 	body.DataType = inv.arguments[0]
 	body.MaximumAge = days
+	// The request omits an empty field, so an unset variable in a script would make the rule delete more.
+	if slices.Contains([]string{body.DataType, body.Type, body.Fragment, body.Source}, "") {
+		return errors.New("DATA, --type, --fragment and --source must not be empty: use * to match any value")
+	}
+	var added platform.RetentionRuleJSON
 	if err := inv.ask(http.MethodPost, platform.RetentionPath, body, &added); err != nil {
 		return err
 	}
