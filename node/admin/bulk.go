@@ -58,9 +58,13 @@ func (s *site) bulkRoutes() []route {
 // uploadDevices answers 202: the file is safe, and its operation tells the rest.
 func (s *site) uploadDevices(w http.ResponseWriter, r *http.Request) (answer, error) {
 	u := api.BulkFile{Remove: r.Method == http.MethodDelete, Form: connector.CSV, Creator: callerOf(r).Actor()}
+	q := parseQuery(r.URL.RawQuery)
+	encoding := q.text("encoding")
+	if q.err != nil {
+		return answer{}, q.err
+	}
 	dry := false
 	if !u.Remove {
-		q := parseQuery(r.URL.RawQuery)
 		if dry, u.Update = q.bool("dryRun"), q.bool("update"); q.err != nil {
 			return answer{}, q.err
 		}
@@ -76,7 +80,7 @@ func (s *site) uploadDevices(w http.ResponseWriter, r *http.Request) (answer, er
 	if err != nil {
 		return answer{}, err
 	}
-	file, err := readDeviceFile(r.Context(), sent, u, cmp.Or(r.URL.Query().Get("encoding"), sent.charset))
+	file, err := readDeviceFile(r.Context(), sent, u, cmp.Or(encoding, sent.charset))
 	if err != nil {
 		return answer{}, err
 	}
