@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -272,8 +273,8 @@ func TestARemovedTenantLeavesNoCertificates(t *testing.T) {
 		_, err := n.api.Expect(http.StatusNoContent, "DELETE", "/tenant/tenants/acme", "")
 		return err
 	}))
-	if got := definitions(); len(got) > 0 {
-		t.Errorf("the removed tenant has left %q", got)
+	if got := definitions(); !slices.Equal(got, []string{"management\x00removed tenant\x00acme"}) {
+		t.Errorf("the removed tenant has left %q, want only the record of its removal", got)
 	}
 	sendJSON(t, n.api, http.StatusCreated, "POST", "/tenant/tenants", map[string]string{"id": "acme"})
 	if err := meter.connect(n.CoAPS()[0]); !errors.Is(err, secure.ErrRefused) {

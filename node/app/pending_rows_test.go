@@ -212,8 +212,9 @@ var withoutRow = map[string]string{
 	"class M, class W, class S, class V, class Z, class H, class v, class e, class J, class ]":                   "stored data",
 	"class c, class h, class p, class k, class m, class F, class f, class R, class E, class Y, class _, class s": "state of devices, objects and shards",
 	"class a, class A, class C, class i, class d, class w, class N, class x, class [, class \\":                  "indexes",
-	"class `":    "the loss of a resumable session costs its device only a full handshake",
-	"class \x7f": "the loss of the journal only makes the next backup read everything",
+	"class `":      "the loss of a resumable session costs its device only a full handshake",
+	"class \x7f":   "the loss of the journal only makes the next backup read everything",
+	"class \u0080": "fingerprints of the keys of deleted devices",
 	"class T, class U, class K, class L, class D": "tenants, logins and definitions",
 }
 

@@ -142,7 +142,8 @@ func TestAcknowledgeAllOfADeviceSparesANewAlarm(t *testing.T) {
 	shown := a.raise("shown", "MINOR")
 	post := a.openForLater("/ui/devices/" + a.device + "/alarms")
 	unseen := a.raise("unseen", "CRITICAL")
-	a.expect("the device's alarms", post("do=ackall"), []string{"2 open alarms", "1 alarm was not acknowledged"})
+	a.expect("the device's alarms", post("do=ackall"), []string{"1 alarm was not acknowledged"})
+	a.open("/ui/devices/"+a.device+"/alarms", "2 open alarms")
 	a.expectAlarmStatus("ACKNOWLEDGED", shown)
 	a.expectAlarmStatus("ACTIVE", unseen)
 }
