@@ -154,7 +154,7 @@ type DeadValue struct {
 
 // TryValue is the input for a test run of a decoder: a payload, its origin, and optional settings.
 type TryValue struct {
-	Value  string    `json:"value"` // in hex
+	Value  string    `json:"value,omitempty"` // in hex; if omitted, the last payload of Device is used
 	Path   string    `json:"resourcePath"`
 	Device string    `json:"device"`
 	Time   time.Time `json:"time,omitzero"` // the timestamp of the value; zero means now

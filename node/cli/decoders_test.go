@@ -180,6 +180,7 @@ func TestScriptDecoders(t *testing.T) {
 		{"try tank ff", "", Failed, "", "console: one byte\nThe script reported an error: The payload is too short."},
 		{"try tank", "", Usage, "", "--device"},
 		{"try tank --device none", "", Failed, "", "no device"},
+		{"try tank --device meter", "", Failed, "", "has not yet reported"},
 		{"try none 00", "", Failed, "", "There is no decoder"},
 	})
 	w.keepPayloads("tank", []byte{0, 1}, []byte{0, 2}, []byte{0xff})

@@ -23,7 +23,7 @@ type scriptTrial struct {
 	Proposed         string // indented JSON of the proposed output definition
 }
 
-// trialRequest tests unsaved settings. Unlike api.TryValue it can omit the value, so that the API finds a payload.
+// trialRequest tests the unsaved settings of the form. If it has no value, the API finds a payload of the device.
 type trialRequest struct {
 	api.DecoderChange
 	Value  string `json:"value,omitempty"`
