@@ -115,11 +115,19 @@ func showRegister(v *web.Visit) (web.View, error) {
 
 // registerCommand returns the curl command that adds the same device, without its keys.
 func registerCommand(v *web.Visit, body platform.Members) string {
-	change := web.APIChange{
-		Method: http.MethodPost, Path: platform.RegistrationsPath, Body: body,
-		Secrets: []string{"lwm2mPskKey", "bootstrapPskKey", web.PrivateKeyField},
-	}
+	change := web.APIChange{Method: http.MethodPost, Path: platform.RegistrationsPath, Body: body, Secrets: fieldsWithKeys(body)}
 	return change.Curl(v)
+}
+
+// fieldsWithKeys returns the names of the fields that are keys, or that contain one, as a list of servers can.
+func fieldsWithKeys(body platform.Members) (names []string) {
+	for name, value := range body {
+		field := platform.Fragment{Name: name, Raw: value}
+		if field.HoldsDeviceKey() {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // registerInput returns a function that gives the value of a field: the user's input after a POST,

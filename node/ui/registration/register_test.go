@@ -1,6 +1,10 @@
 package registration
 
-import "testing"
+import (
+	"net/url"
+	"slices"
+	"testing"
+)
 
 func TestFieldErrorsAreSentences(t *testing.T) {
 	for reason, want := range map[string]string{
@@ -11,6 +15,20 @@ func TestFieldErrorsAreSentences(t *testing.T) {
 	} {
 		if got := describeFieldError(reason, "", &formField{}); got != want {
 			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+func TestTheCommandHidesEveryKey(t *testing.T) {
+	for servers, want := range map[string][]string{
+		`[{"uri":"coap://a"}]`:                       {"lwm2mPskKey"},
+		`[{"uri":"coaps://a","lwm2mPskKey":"0a0b"}]`: {"lwm2mPskKey", "servers"},
+	} {
+		form := url.Values{"securityMode": {"PSK"}, "lwm2mPskId": {"a"}, "lwm2mPskKey": {"0c0d"}, "servers": {servers}}
+		got := fieldsWithKeys(registrationBody(form.Get, ""))
+		slices.Sort(got)
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: the command hides %v, want %v", servers, got, want)
 		}
 	}
 }
