@@ -103,6 +103,9 @@ type AutoObserved struct {
 	NextTry            string `json:"nextTry,omitempty"` // when the server retries after the device's rejection
 }
 
+// Failed reports whether the server tried to observe the resource and could not.
+func (a *AutoObserved) Failed() bool { return a.State == "REFUSED" || a.State == "NO_ROOM" }
+
 // PathAttributes holds the notification attributes of one LwM2M path, in a form such as
 // "pmin=60&pmax=600".
 type PathAttributes struct {

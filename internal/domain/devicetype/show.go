@@ -2,6 +2,7 @@ package devicetype
 
 import (
 	"encoding/json"
+	"strings"
 	"time"
 
 	"dormouse/codec/lwm2m"
@@ -85,6 +86,11 @@ type ResourceJSON struct {
 	Mapping        json.RawMessage `json:"mapping,omitempty"`       // see AppendMapping
 	MappingOrigin  string          `json:"mappingOrigin,omitempty"` // MANAGEMENT or OWN
 	MappingVersion string          `json:"mappingVersion,omitempty"`
+}
+
+// Allows reports whether the resource supports an operation, which is "R", "W" or "E".
+func (r *ResourceJSON) Allows(operation string) bool {
+	return strings.Contains(r.Operations, operation)
 }
 
 func (r Resource) shown() ResourceJSON {

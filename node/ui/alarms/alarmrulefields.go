@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"math"
 	"net/url"
 	"regexp"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"strings"
 
 	"dormouse/actors/alarmrule"
+	"dormouse/codec/platform"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -120,14 +122,14 @@ func ruleToForm(rule string) url.Values {
 	add = func(name string, raw json.RawMessage) {
 		var members map[string]json.RawMessage
 		var items []json.RawMessage
-		var corners []struct{ Lat, Lng json.Number }
+		var corners []alarmrule.Point
 		switch {
 		case name == "observe" && string(raw) == "true":
 		case name == "observe" && string(raw) == "false":
 			form.Del("observed")
 		case name == "area.polygon" && json.Unmarshal(raw, &corners) == nil:
 			for _, c := range corners {
-				form.Set(name, form.Get(name)+fmt.Sprintf("%s, %s\n", c.Lat, c.Lng))
+				form.Set(name, form.Get(name)+web.FieldText(c.Lat)+", "+web.FieldText(c.Lng)+"\n")
 			}
 		case json.Unmarshal(raw, &members) == nil:
 			for member, value := range members {
@@ -183,7 +185,7 @@ func parseDecimal(text string) (x float64, ok bool) {
 	return x, err == nil && decimalForm.MatchString(text)
 }
 
-// ruleFormReader converts form fields to the JSON fields of a rule. It keeps the first error, whose message begins
+// ruleFormReader converts form fields to the fields of a rule. It keeps the first error, whose message begins
 // with the name of the JSON field.
 type ruleFormReader struct {
 	form url.Values
@@ -194,30 +196,77 @@ func (r *ruleFormReader) fail(member, format string, args ...any) {
 	r.err = cmp.Or[error](r.err, web.InvalidField(member, format, args...))
 }
 
-// members returns the values of the named fields that are not empty, keyed by name without the prefix.
-func (r *ruleFormReader) members(prefix string, names ...string) map[string]any {
-	members := map[string]any{}
-	for _, name := range names {
-		text := strings.TrimSpace(r.form.Get(prefix + name))
-		switch kind := cmp.Or(ruleFields[prefix+name].Kind, ruleFields[name].Kind); {
-		case text == "":
-		case kind == web.SwitchValue:
-			members[name] = true
-		case kind == web.ListValue:
-			members[name] = r.corners(text)
-		case kind == web.NumberValue:
-			var ok bool
-			members[name], ok = parseDecimal(text)
-			if !ok {
-				r.fail(prefix+name,
-					"“%s” is not a valid number. Enter a number such as 1200 or -2.5, without a comma or a unit",
-					words.ClipForSentence(text))
-			}
-		default:
-			members[name] = text
+func (r *ruleFormReader) text(name string) string { return strings.TrimSpace(r.form.Get(name)) }
+
+// optionalNumber returns nil for an empty field.
+func (r *ruleFormReader) optionalNumber(name string) *float64 {
+	if r.text(name) == "" {
+		return nil
+	}
+	return new(r.number(name))
+}
+
+func (r *ruleFormReader) number(name string) float64 {
+	x, ok := parseDecimal(cmp.Or(r.text(name), "0"))
+	if !ok {
+		r.fail(name, "“%s” is not a valid number. Enter a number such as 1200 or -2.5, without a comma or a unit",
+			words.ClipForSentence(r.text(name)))
+	}
+	return x
+}
+
+// count parses a whole number that is not less than least. It returns 0 for an empty field.
+func (r *ruleFormReader) count(name string, least int) int {
+	x := r.number(name)
+	if r.text(name) != "" && (x != math.Trunc(x) || x < float64(least) || x > math.MaxInt32) {
+		r.fail(name, "“%s” is not valid. Enter a whole number, %d or greater", words.ClipForSentence(r.text(name)), least)
+	}
+	return int(x)
+}
+
+func (r *ruleFormReader) duration(name string) (d alarmrule.Duration) {
+	if r.text(name) == "" {
+		return 0
+	}
+	if err := d.UnmarshalJSON(platform.Encode(r.text(name))); err != nil {
+		r.fail(name, "%v", err)
+	}
+	return d
+}
+
+func (r *ruleFormReader) path() alarmrule.Pattern {
+	path, err := alarmrule.ParsePattern(r.text("path"))
+	if err != nil && r.text("path") != "" {
+		r.fail("path", "%v", err)
+	}
+	return path
+}
+
+// limit returns one threshold of a level, or nil if the level does not have it.
+func (r *ruleFormReader) limit(name string) *alarmrule.Limit {
+	limit := alarmrule.Limit{Field: r.text(name + ".field"), Default: r.optionalNumber(name)}
+	if limit == (alarmrule.Limit{}) {
+		return nil
+	}
+	return &limit
+}
+
+func (r *ruleFormReader) area() *alarmrule.Area {
+	if text := r.text("area.polygon"); text != "" {
+		polygon := r.corners(text)
+		if r.text("area.lat")+r.text("area.lng")+r.text("area.radius") != "" {
+			r.fail("area.polygon",
+				"an area must be either a polygon or a circle. Clear either the corners, or the centre and radius")
+		}
+		return &alarmrule.Area{Polygon: polygon}
+	}
+	for _, name := range []string{"area.lat", "area.lng"} {
+		if r.text(name) == "" {
+			r.fail(name, "enter the centre of the circle in degrees, or the corners of a polygon")
 		}
 	}
-	return members
+	centre := alarmrule.Point{Lat: r.number("area.lat"), Lng: r.number("area.lng")}
+	return &alarmrule.Area{Point: &centre, Radius: r.number("area.radius")}
 }
 
 func (r *ruleFormReader) corners(text string) (corners []alarmrule.Point) {
@@ -239,50 +288,45 @@ func (r *ruleFormReader) corners(text string) (corners []alarmrule.Point) {
 
 // formToRule is the inverse of ruleToForm. It rejects only unparsable or contradictory input, and leaves all other
 // validation to the API.
-func formToRule(form url.Values) (map[string]any, error) {
+func formToRule(form url.Values) (alarmrule.Definition, error) {
 	r := ruleFormReader{form: form}
-	rule := r.members("", "name", "filter", "path", "field", "measure", "per", "counter", "rollover", "maxGap", "hysteresis",
-		"clearAfter", "hold", "observe", "flood")
-	if text := form.Get("text"); strings.TrimSpace(text) != "" {
-		rule["text"] = strings.ReplaceAll(text, "\r\n", "\n")
+	rule := alarmrule.Definition{
+		Name: r.text("name"), Filter: r.text("filter"), Path: r.path(), Field: r.text("field"),
+		Measure: alarmrule.Measure(r.text("measure")), Per: r.duration("per"),
+		Counter: r.text("counter") != "", Rollover: r.number("rollover"),
+		MaxGap: r.duration("maxGap"), Hysteresis: r.number("hysteresis"), ClearAfter: r.duration("clearAfter"),
+		Hold:    r.text("hold") != "",
+		Observe: alarmrule.Observe{Off: r.text("observed") == "", Attributes: r.text("observe")},
 	}
-	if form.Get("observed") == "" {
-		if rule["observe"] != nil {
-			r.fail("observe", "notification attributes have no effect unless “Observe the resource” is selected")
-		}
-		rule["observe"] = false
+	if rule.Per == 0 && r.text("per") != "" { // the API would take it for the default
+		r.fail("per", "must be at least 1s")
 	}
-	if form.Get("measure") == string(alarmrule.OfDistance) {
-		area := r.members("area.", "lat", "lng", "radius", "polygon")
-		rule["area"] = area
-		if area["polygon"] != nil && len(area) > 1 {
-			r.fail("area.polygon",
-				"an area must be either a polygon or a circle. Clear either the corners, or the centre and radius")
-		}
+	if r.text("flood") != "" {
+		rule.Flood = new(r.count("flood", 0))
 	}
-	var levels []any
+	if r.text("text") != "" {
+		rule.Text = strings.ReplaceAll(form.Get("text"), "\r\n", "\n")
+	}
+	if rule.Observe.Off && rule.Observe.Attributes != "" {
+		r.fail("observe", "notification attributes have no effect unless “Observe the resource” is selected")
+	}
+	if rule.Measure == alarmrule.OfDistance {
+		rule.Area = r.area()
+	}
 	for i := range packLevels(form) {
-		level := r.members(levelPrefix(i), "severity", "above", "below", "for", "times")
-		for _, side := range []string{"above", "below"} {
-			if own := r.members(levelPrefix(i)+side+".", "field"); len(own) > 0 {
-				if level[side] != nil {
-					own["default"] = level[side]
-				}
-				level[side] = own
-			}
-		}
-		levels = append(levels, level)
+		level := levelPrefix(i)
+		rule.Levels = append(rule.Levels, alarmrule.Level{
+			Severity: r.text(level + "severity"), Above: r.limit(level + "above"), Below: r.limit(level + "below"),
+			For: r.duration(level + "for"), Times: r.count(level+"times", 1),
+		})
 	}
-	rule["levels"] = levels
 	return rule, r.err
 }
 
 // postedRule returns the request body for the posted rule, whose filter includes the chosen group.
-func postedRule(v *web.Visit) (map[string]any, error) {
+func postedRule(v *web.Visit) (alarmrule.Definition, error) {
 	rule, err := formToRule(v.PostForm)
 	filter, groupErr := fleetview.JoinGroup(v, "group", v.FormText("filter"))
-	if filter != "" {
-		rule["filter"] = filter
-	}
+	rule.Filter = cmp.Or(filter, rule.Filter)
 	return rule, cmp.Or(groupErr, err)
 }

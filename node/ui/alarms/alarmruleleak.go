@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"dormouse/codec/omameter"
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
@@ -50,11 +51,14 @@ func adaptLeakPreset(v *web.Visit, form url.Values) fleetview.LinkedNote {
 // meterFlowInstance reports whether the tenant has the meter decoder. instance is the first instance of object
 // 10266 in the decoder's output, or else 1, which the reference firmware uses.
 func meterFlowInstance(v *web.Visit) (instance string, found bool) {
-	var decoder struct {
-		Output struct{ Fields map[string]json.RawMessage }
-	}
+	var decoder api.Decoder
 	found = v.Get(api.DecodersPath+"/"+omameter.Name, nil, &decoder) == nil
-	for _, field := range slices.Sorted(maps.Keys(decoder.Output.Fields)) {
+	var output, fields platform.Members
+	if decoder.Output != nil { // the API has validated the definition
+		_ = json.Unmarshal(*decoder.Output, &output)
+		_ = json.Unmarshal(output["fields"], &fields)
+	}
+	for _, field := range slices.Sorted(maps.Keys(fields)) {
 		if match := flowField.FindStringSubmatch(field); match != nil {
 			return match[1], found
 		}

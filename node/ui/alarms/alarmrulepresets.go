@@ -70,13 +70,13 @@ func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetvie
 	difference := "The mapping has no limit that can be copied into a rule. " +
 		"A rule compares numbers, and treats Yes as 1 and No as 0."
 	for _, r := range t.Resources {
-		if r.ID != int(path.Resource()) || r.Mapping == nil || r.Mapping.Alarm == nil {
+		if r.ID != path.Resource() || r.Mapping == nil || r.Mapping.Alarm == nil {
 			continue
 		}
 		parts := strings.Split(path.String(), "/") // a mapping applies to all instances
 		if path.Len() == 4 {
 			parts[4] = "*"
-		} else if t.MultipleInstances {
+		} else if t.Multiple {
 			parts[2] = "*"
 		}
 		form.Set("path", strings.Join(parts, "/"))
@@ -93,7 +93,7 @@ func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetvie
 			difference = "The mapping also raises its alarm when the value is exactly " + above + below +
 				". A rule raises an alarm only when the value is beyond its limit."
 		}
-		link := web.Choice{Name: "Open the mapping", Value: web.MappingURL(t.ObjectID, t.Version, r.ID)}
+		link := web.Choice{Name: "Open the mapping", Value: web.MappingURL(int(t.Object), t.Version, int(r.ID))}
 		notes = []fleetview.LinkedNote{
 			{
 				Text:  "The mapping continues to raise its own alarm until you turn that alarm off in the mapping.",

@@ -61,8 +61,7 @@ func previewRule(v *web.Visit) (*rulePreview, error) {
 		})
 	}
 	if measure == alarmrule.OfValue && p.Series != "" {
-		filter, _ := body["filter"].(string)
-		p.addChart(v, filter, path)
+		p.addChart(v, body.Filter, path)
 	}
 	return p, nil
 }

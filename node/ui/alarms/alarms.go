@@ -201,7 +201,7 @@ func mappingLink(v *web.Visit, path string, d *deviceview.Device) (address, labe
 		return web.Root + "types", "Upload the device type for object " + object
 	}
 	id, _ := strconv.Atoi(resource) // the page selects another resource if this ID does not exist
-	return web.MappingURL(t.ObjectID, t.Version, id), "Edit the mapping in the device type"
+	return web.MappingURL(int(t.Object), t.Version, id), "Edit the mapping in the device type"
 }
 
 // typeOfObject loads the device type of an object, in the object version that the device registered.

@@ -308,7 +308,7 @@ func checkStart(v *web.Visit, p *rollout.Plan) error {
 // digestOfDraft returns a hash of the plan and the exclusions of a stored campaign, to detect changes
 // after the preview.
 func digestOfDraft(c *rollout.Campaign) string {
-	return web.DigestOf(map[string]any{"plan": c.Plan, "exclusions": c.Exclusions})
+	return web.DigestOf([]any{c.Plan, c.Exclusions})
 }
 
 var startDraft = web.ChangeAction(func(v *web.Visit) (web.APIChange, error) {

@@ -153,20 +153,20 @@ func (d *campaignDraft) body() (map[string]any, error) {
 		body["operationPrototype"] = softwarePrototype(d.typed)
 	}
 	if d.stored == nil || body["targets"] != nil {
-		body["targets"] = d.targets()
+		body["targets"], err = d.targets()
 	}
 	if d.stored != nil && d.stored.Profile != nil && body["profile"] != nil &&
 		d.typed.Get("profile.name") == d.stored.Profile.Name {
 		// Keep the revision. Otherwise the campaign would switch to the profile's current values.
 		setPlanField(body, "profile.revision", d.stored.Profile.Revision)
 	}
-	return body, nil
+	return body, err
 }
 
 // targets returns the value of the plan's field "targets".
-func (d *campaignDraft) targets() any {
+func (d *campaignDraft) targets() (rollout.Targets, error) {
 	if len(d.ticked) > 0 {
-		return map[string]any{"deviceIds": d.ticked}
+		return campaignview.DeviceTargets(d.ticked)
 	}
 	t := rollout.Targets{Filter: web.NormalizeText(d.typed.Get("targets.filter"))}
 	if d.groupFilter != "" && t.Filter == platform.AllDevices {
@@ -183,7 +183,7 @@ func (d *campaignDraft) targets() any {
 	if t.Dynamic && d.stored != nil {
 		t.Every = d.stored.Targets.Every
 	}
-	return t
+	return t, nil
 }
 
 // postedPlan returns the state of a posted form, and the body of the API request for it.

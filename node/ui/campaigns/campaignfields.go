@@ -283,9 +283,7 @@ func parseCampaignField(name, text string, zone *time.Location) (any, error) {
 		chosen, _ := url.ParseQuery(text) // the API rejects a malformed value
 		return rollout.Firmware{Name: chosen.Get("name"), Version: chosen.Get("version"), URL: chosen.Get("url")}, nil
 	case name == "operationPrototype":
-		return map[string]any{
-			"c8y_Command": map[string]string{"text": strings.Join(web.CommandLines(text), "\n")},
-		}, nil
+		return platform.NewOperationJSON{Command: platform.Command{Text: strings.Join(web.CommandLines(text), "\n")}}, nil
 	case field.Kind == web.SwitchValue, name == "profile.keep" && text == "true":
 		return true, nil
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"dormouse/actors/campaign"
+	"dormouse/codec/platform"
 	"dormouse/internal/domain/profile"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
@@ -18,8 +19,8 @@ import (
 // since the preview. The error message begins with outcome, which tells the user what was or was not
 // done.
 func checkFingerprint(v *web.Visit, body map[string]any, outcome string) error {
-	prototype, _ := body["operationPrototype"].(map[string]any)
-	if web.DigestOf(body) != v.FormText("previewed") || prototype["c8y_Command"] != nil || web.WantsCommand(v) {
+	prototype, hasPrototype := body["operationPrototype"].(platform.NewOperationJSON)
+	if web.DigestOf(body) != v.FormText("previewed") || prototype.Command.Text != "" || web.WantsCommand(v) {
 		return nil
 	}
 	var preview rollout.Preview
@@ -30,7 +31,7 @@ func checkFingerprint(v *web.Visit, body map[string]any, outcome string) error {
 	what := "firmware package"
 	if preview.Plan.Profile != nil {
 		what = "profile"
-	} else if prototype != nil {
+	} else if hasPrototype {
 		what = "software package"
 	}
 	return &web.Error{

@@ -37,10 +37,11 @@ func setSoftwareTexts(texts url.Values, p *rollout.Plan) {
 }
 
 // softwarePrototype returns the operation that the fields of the Software tab describe.
-func softwarePrototype(typed url.Values) map[string]any {
+func softwarePrototype(typed url.Values) platform.NewOperationJSON {
 	chosen, _ := url.ParseQuery(typed.Get("software.version")) // the API rejects a malformed value
-	return map[string]any{platform.SoftwareUpdateFragment: []platform.SoftwareItem{{
+	items := []platform.SoftwareItem{{
 		Name: chosen.Get("name"), Version: chosen.Get("version"), URL: chosen.Get("url"),
 		Type: typed.Get("software.type"), Action: platform.InstallSoftware,
-	}}}
+	}}
+	return platform.NewOperationJSON{Members: platform.Members{platform.SoftwareUpdateFragment: platform.Encode(items)}}
 }

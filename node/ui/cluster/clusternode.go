@@ -131,7 +131,7 @@ func confirmNodeAction(
 			return web.View{}, err
 		}
 		q := question(c, n.Name)
-		capital := strings.ToUpper(verb[:1]) + verb[1:]
+		capital := words.Capitalize(verb)
 		q.Question = capital + " node " + n.Name + "?"
 		q.Button = capital + " the node"
 		q.Back = web.Link{Name: "Node " + n.Name, Address: nodeAddress(n.Name)}

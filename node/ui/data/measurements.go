@@ -238,15 +238,15 @@ func (p *measurementsPage) markSleep(v *web.Visit) time.Time {
 	}
 	since := asleepSince(r, p.Span)
 	if !since.IsZero() {
-		p.NextCheckIn = new(v.Clock.Moment(r.Next))
+		p.NextCheckIn = new(v.Clock.Moment(r.Next.Time))
 	}
 	return since
 }
 
 // asleepSince returns the start of the gap at the end of a chart in which a sleeping device could
 // not report. It returns the zero time if there is no gap, or if the gap is too narrow to see.
-func asleepSince(r *deviceview.Rhythm, s web.TimeRange) time.Time {
-	since := timing.Max(r.LastContact, s.From)
+func asleepSince(r *platform.Rhythm, s web.TimeRange) time.Time {
+	since := timing.Max(r.LastContact.Time, s.From)
 	if r.State != "asleep" || !s.Open || s.To.Sub(since) < s.To.Sub(s.From)/50 {
 		return time.Time{}
 	}

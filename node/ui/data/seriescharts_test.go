@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/internal/domain/devicetype"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/objectview"
@@ -16,7 +17,7 @@ import (
 func TestGroupSeries(t *testing.T) {
 	origins := &deviceview.SeriesSources{Known: map[string]deviceview.SeriesSource{}}
 	origins.Add(objectview.ObjectType{Object: 3303, Name: "Temperature", Instances: []string{"/3303/0"},
-		Resources: []objectview.TypeResource{{ID: 5700, Mapping: &api.ResourceMapping{Measurement: &api.MappedSeries{Series: "t.v"}}}}})
+		Resources: []objectview.TypeResource{{ResourceJSON: devicetype.ResourceJSON{ID: 5700}, Mapping: &api.ResourceMapping{Measurement: &api.MappedSeries{Series: "t.v"}}}}})
 	names := []string{"t.v_10", "x.a", "t.v", "t.v_1", "t.v_2", "t.v_3", "t.v_4", "x.b"}
 	origins.Sort(names)
 	table := &seriesTable{names: names, rows: []seriesLine{{at: noon.Now}}}

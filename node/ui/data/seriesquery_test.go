@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/node/ui/parts/deviceview"
+	"dormouse/codec/platform"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -18,7 +18,7 @@ func TestHush(t *testing.T) {
 		silent time.Duration
 		want   time.Duration // before the present; 0: no hush
 	}{{"asleep", 2 * time.Hour, 2 * time.Hour}, {"asleep", time.Minute, 0}, {"awake", 2 * time.Hour, 0}, {"late", 2 * time.Hour, 0}, {"asleep", 20 * time.Hour, noon.Now.Sub(s.From)}} {
-		got := asleepSince(&deviceview.Rhythm{State: c.state, LastContact: noon.Now.Add(-c.silent)}, s)
+		got := asleepSince(&platform.Rhythm{State: c.state, LastContact: platform.Stamp(noon.Now.Add(-c.silent))}, s)
 		if c.want == 0 && !got.IsZero() || c.want != 0 && !got.Equal(noon.Now.Add(-c.want)) {
 			t.Errorf("%s for %v: %v", c.state, c.silent, got)
 		}

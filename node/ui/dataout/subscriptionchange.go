@@ -63,33 +63,39 @@ func (d *subscriptionDraft) target() (map[string]any, error) {
 	return target, nil
 }
 
+// subscriptionBody is the request that changes a subscription or, with a name, creates one.
+type subscriptionBody struct {
+	Name string `json:"name,omitempty"`
+	client.SubscriptionChange
+}
+
 // body builds the body that creates or changes the subscription.
-func (d *subscriptionDraft) body() (body map[string]any, err error) {
-	body = map[string]any{"kinds": d.typed["kinds"]}
+func (d *subscriptionDraft) body() (body subscriptionBody, err error) {
+	body.Kinds = d.typed["kinds"]
 	if d.stored == nil {
-		body["name"] = d.name()
+		body.Name = d.name()
 	}
-	body["target"], err = d.target()
+	body.Target, err = d.target()
 	if err != nil {
-		return nil, err
+		return body, err
 	}
 	filter := web.NormalizeText(d.typed.Get("filter"))
 	if filter != web.NormalizeText(d.storedFields().Get("filter")) {
-		body["filter"] = filter
+		body.Filter = &filter
 	}
 	if d.isMail() {
-		body["kinds"] = []string{"alarms"}
+		body.Kinds = []string{"alarms"}
 		return body, nil
 	}
-	if len(d.typed["kinds"]) == 0 {
-		return nil, fieldError("kinds", "choose at least one kind of data")
+	if len(body.Kinds) == 0 {
+		return body, fieldError("kinds", "choose at least one kind of data")
 	}
 	if text := web.NormalizeText(d.typed.Get("rateLimit")); text != d.storedFields().Get("rateLimit") {
-		field := subscriptionFields["rateLimit"]
-		body["rateLimit"], err = parseField(&field, cmp.Or(text, "0"))
+		limit, err := parseWholeNumber(cmp.Or(text, "0"))
 		if err != nil {
-			return nil, fieldError("rateLimit", err)
+			return body, fieldError("rateLimit", err)
 		}
+		body.RateLimit = &limit
 	}
 	return body, nil
 }
@@ -117,7 +123,7 @@ func checkNewName(v *web.Visit, name string) error {
 }
 
 // postedDraft returns the posted subscription form, and the request body that would save it.
-func postedDraft(v *web.Visit) (d *subscriptionDraft, body map[string]any, err error) {
+func postedDraft(v *web.Visit) (d *subscriptionDraft, body subscriptionBody, err error) {
 	d, err = readSubscriptionDraft(v)
 	if err == nil && d.stored == nil {
 		err = checkNewName(v, d.name())
@@ -133,7 +139,7 @@ func trySubscription(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return "", testTarget(v, d.name(), body["target"].(map[string]any))
+	return "", testTarget(v, d.name(), body.Target)
 }
 
 // saveSubscription adds or changes a subscription. If the node has generated a secret, the secret is shown
@@ -152,7 +158,7 @@ func saveSubscription(v *web.Visit) (string, error) {
 		next += "?saved"
 	}
 	if web.WantsCommand(v) {
-		hideSecrets(body["target"].(map[string]any))
+		hideSecrets(body.Target)
 		v.Command = web.CurlCommand(v, method, path, body)
 		return "", web.ErrShowFormAgain
 	}

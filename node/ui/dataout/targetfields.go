@@ -254,12 +254,7 @@ var kindOptions = []web.InputOption{
 func parseField(f *web.FieldSpec, text string) (any, error) {
 	switch f.Kind {
 	case web.NumberValue:
-		n, err := strconv.ParseUint(strings.Join(strings.Fields(text), ""), 10, 31)
-		if err != nil {
-			return nil, fmt.Errorf(
-				"“%s” is not valid: it must be a whole number of at most two billion", human.Clip(text, 40))
-		}
-		return n, nil
+		return parseWholeNumber(text)
 	case web.SwitchValue:
 		return text != "false", nil
 	case web.ListValue:
@@ -269,6 +264,14 @@ func parseField(f *web.FieldSpec, text string) (any, error) {
 		return parseHeaders(text)
 	}
 	return text, nil
+}
+
+func parseWholeNumber(text string) (int, error) {
+	n, err := strconv.ParseUint(strings.Join(strings.Fields(text), ""), 10, 31)
+	if err != nil {
+		return 0, fmt.Errorf("“%s” is not valid: it must be a whole number of at most two billion", human.Clip(text, 40))
+	}
+	return int(n), nil
 }
 
 func parseHeaders(text string) (map[string]string, error) {

@@ -255,8 +255,8 @@ func rowsThatLeftThePage(v *web.Visit, live *web.Stream, current []fleetview.Dev
 			continue // the device is deleted or its node is down: the browser keeps the old row
 		}
 		d := api.FoundDevice{
-			ID: id, State: r.State, Since: r.Since, AwakeUntil: r.AwakeUntil, Next: r.Next, LastContact: r.LastContact,
-			Waiting: r.Waiting,
+			ID: id, State: r.State, Since: r.Since.Time, AwakeUntil: r.AwakeUntil.Time, Next: r.Next.Time, LastContact: r.LastContact.Time,
+			Waiting: int64(r.Waiting),
 		}
 		for _, h := range r.Hours {
 			if h.Heard {

@@ -12,7 +12,6 @@ import (
 	"dormouse/node/client"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
-	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -70,21 +69,21 @@ func loadEndDeviceRow(v *web.Visit, d *deviceview.Device, withValue bool) (endDe
 		return row, err
 	}
 	row.State = fleetview.NewStateCell(&api.FoundDevice{
-		State: r.State, Since: r.Since, AwakeUntil: r.AwakeUntil, Next: r.Next, LastContact: r.LastContact,
+		State: r.State, Since: r.Since.Time, AwakeUntil: r.AwakeUntil.Time, Next: r.Next.Time, LastContact: r.LastContact.Time,
 	}, v.Clock)
 	if row.Prefix == "" {
 		row.State = fleetview.StateCell{
 			State: deviceview.LeftState,
-			Says:  []web.Phrase{{Before: "last heard ", At: v.Clock.Moment(r.LastContact), As: web.AsTime}},
+			Says:  []web.Phrase{{Before: "last heard ", At: v.Clock.Moment(r.LastContact.Time), As: web.AsTime}},
 		}
 	}
-	var found platform.Page[objectview.LastValue]
+	var found platform.Page[platform.LastValueJSON]
 	if withValue {
 		err = v.Get(platform.ValuesPath(d.ID), nil, &found)
 	}
 	if newest, exists := newestReading(found.Items); exists {
 		row.Value = newValueCell(&api.FoundValue{
-			Type: newest.Type, Value: newest.Value, Likely: cmp.Or(newest.Text, newest.Bytes), Time: newest.Time,
+			Type: newest.Type, Value: newest.Value, Likely: cmp.Or(newest.Text, *cmp.Or(newest.Bytes, new(""))), Time: newest.Time.Time,
 		}, v.Clock)
 		row.Value.Note = newest.Path
 	}
@@ -99,8 +98,8 @@ const (
 
 // newestReading returns the value that represents a device in a list: its newest value that is not
 // a timestamp. Of values that arrived together, it prefers a Sensor Value.
-func newestReading(values []objectview.LastValue) (newest objectview.LastValue, exists bool) {
-	hasResource := func(v objectview.LastValue, resource uint16) bool {
+func newestReading(values []platform.LastValueJSON) (newest platform.LastValueJSON, exists bool) {
+	hasResource := func(v platform.LastValueJSON, resource uint16) bool {
 		p, err := lwm2m.ParsePath(v.Path)
 		return err == nil && p.Len() >= 3 && p.Resource() == resource
 	}
@@ -109,9 +108,9 @@ func newestReading(values []objectview.LastValue) (newest objectview.LastValue, 
 		if v.Type == "Time" || devicetype.IsTimestamp(p) || hasResource(v, fractionalTimestampResource) {
 			continue
 		}
-		replacesEqual := v.Time.Equal(newest.Time) && hasResource(v, sensorValueResource) &&
+		replacesEqual := v.Time.Equal(newest.Time.Time) && hasResource(v, sensorValueResource) &&
 			!hasResource(newest, sensorValueResource)
-		if !exists || v.Time.After(newest.Time) || replacesEqual {
+		if !exists || v.Time.After(newest.Time.Time) || replacesEqual {
 			newest = v
 			exists = true
 		}

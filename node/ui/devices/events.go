@@ -3,7 +3,6 @@ package devices
 import (
 	"encoding/json"
 	"slices"
-	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/internal/util/human"
@@ -32,19 +31,6 @@ type eventRow struct {
 // eventFile is the attachment of an event.
 type eventFile struct{ Name, Size, Address string }
 
-// event is an event as the API returns it.
-type event struct {
-	ID, Type, Text     string
-	ResourcePath       string
-	Time, CreationTime time.Time
-	DeviceTime         json.RawMessage // any client may write it, so it need not be a time
-	File               *struct {
-		Name   string
-		Length int64
-	} `json:"c8y_IsBinary"`
-	Position *deviceview.Position `json:"c8y_Position"`
-}
-
 // lifecycleEvents holds the labels of the events that the server itself creates.
 var lifecycleEvents = []web.Choice{
 	{Value: "c8y_LWM2MDeviceRegistration", Name: "Registered"},
@@ -72,7 +58,7 @@ func showEvents(v *web.Visit, top *deviceview.Header) (web.View, error) {
 	p := &eventsPage{Top: top, Type: params.Get("type")}
 	since := v.LoadTime()
 	q := web.NonEmptyQuery("source", top.Device.ID, "pageSize", "50", "type", p.Type, "cursor", params.Get("after"))
-	list, next, err := web.GetListPage[event](v, platform.EventsPath, platform.EventsList, q)
+	list, next, err := web.GetListPage[platform.EventJSON](v, platform.EventsPath, platform.EventsList, q)
 	if err != nil {
 		return web.View{}, err
 	}
@@ -80,7 +66,7 @@ func showEvents(v *web.Visit, top *deviceview.Header) (web.View, error) {
 		p.Next = "?" + web.NonEmptyQuery("after", next, "type", p.Type).Encode()
 	}
 	for _, e := range list {
-		if e.CreationTime.After(since) {
+		if e.Created.After(since) {
 			p.New++
 			continue
 		}
@@ -91,15 +77,17 @@ func showEvents(v *web.Visit, top *deviceview.Header) (web.View, error) {
 }
 
 // newEventRow formats an event. The server's own events get their label in place of the type.
-func newEventRow(e *event, c words.Clock) eventRow {
-	r := eventRow{At: c.Moment(e.Time), What: words.WithResource(e.Text, e.ResourcePath), Type: words.TypeName(e.Type)}
+func newEventRow(e *platform.EventJSON, c words.Clock) eventRow {
+	var resource string
+	_ = json.Unmarshal(e.Members["resourcePath"], &resource) // most events have none
+	r := eventRow{At: c.Moment(e.Time), What: words.WithResource(e.Text, resource), Type: words.TypeName(e.Type)}
 	if label := lifecycleLabel(e.Type); label != "" {
 		r.What = label
 		r.More = e.Text
 		r.Type = ""
 	}
-	if e.Position.Known() {
-		r.More = e.Position.Text()
+	if position := positionOf(e); position.Known() {
+		r.More = position.Text()
 	}
 	if f := e.File; f != nil {
 		name := f.Name
@@ -113,7 +101,7 @@ func newEventRow(e *event, c words.Clock) eventRow {
 
 // eventTypes returns the options of the filter: the server's own event types, the chosen one, and
 // those in the list.
-func eventTypes(list []event, chosen string) []web.Choice {
+func eventTypes(list []platform.EventJSON, chosen string) []web.Choice {
 	types := slices.Clone(lifecycleEvents)
 	add := func(kind string) {
 		if kind != "" && !slices.ContainsFunc(types, func(t web.Choice) bool { return t.Value == kind }) {

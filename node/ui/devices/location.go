@@ -141,7 +141,7 @@ func (p *locationPage) loadTrack(v *web.Visit) error {
 		query.Set("dateFrom", from.UTC().Format(time.RFC3339Nano))
 		query.Set("dateTo", span.To.UTC().Format(time.RFC3339Nano))
 	}
-	events, _, err := web.GetListPage[event](v, platform.EventsPath, platform.EventsList, query)
+	events, _, err := web.GetListPage[platform.EventJSON](v, platform.EventsPath, platform.EventsList, query)
 	if err != nil {
 		return err
 	}
@@ -170,24 +170,30 @@ func (p *locationPage) loadTrack(v *web.Visit) error {
 
 // trackOf sorts location events by the time of their position fix, newest first, and returns their rows. Events
 // with the same time keep their order.
-func trackOf(events []event, c words.Clock) (rows []placeRow) {
+func trackOf(events []platform.EventJSON, c words.Clock) (rows []placeRow) {
 	for i := range events {
-		events[i].Time = events[i].takenAt()
+		events[i].Time = takenAt(&events[i])
 	}
-	slices.SortStableFunc(events, func(a, b event) int { return b.Time.Compare(a.Time) })
+	slices.SortStableFunc(events, func(a, b platform.EventJSON) int { return b.Time.Compare(a.Time) })
 	for _, e := range events {
-		if e.Position.Known() {
-			rows = append(rows, newPlaceRow(e.Position, e.Time, c))
+		if position := positionOf(&e); position.Known() {
+			rows = append(rows, newPlaceRow(position, e.Time, c))
 		}
 	}
 	return rows
 }
 
+// positionOf returns the position that an event carries, or nil.
+func positionOf(e *platform.EventJSON) (p *deviceview.Position) {
+	_ = json.Unmarshal(e.Members["c8y_Position"], &p) // fails only if the event has no such fragment
+	return p
+}
+
 // takenAt returns the timestamp that the device gave the event if reading.Trusted accepts it, and otherwise the
 // event's own time.
-func (e *event) takenAt() time.Time {
+func takenAt(e *platform.EventJSON) time.Time {
 	var own time.Time
-	if json.Unmarshal(e.DeviceTime, &own) != nil || !reading.Trusted(own, e.Time) {
+	if json.Unmarshal(e.Members["deviceTime"], &own) != nil || !reading.Trusted(own, e.Time) {
 		return e.Time
 	}
 	return own

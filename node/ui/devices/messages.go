@@ -122,6 +122,6 @@ func (p *messagesPage) loadDetail(v *web.Visit, id string) error {
 }
 
 func recordMessages(v *web.Visit) (string, error) {
-	body := map[string]bool{"recording": v.PostFormValue("on") == "true"}
+	body := platform.RecordingChange{On: v.PostFormValue("on") == "true"}
 	return "", v.Do(http.MethodPut, platform.DeviceAddress(url.PathEscape(v.PathValue("id")), "messages"), body, nil)
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"dormouse/internal/domain/devicetype"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/objectview"
@@ -42,7 +43,7 @@ func findPages(v *web.Visit, typed string) (hits []web.Link) {
 		offer(c.Name+", campaign "+strconv.FormatInt(c.ID, 10), campaignview.Address(c.ID), "")
 	}
 	// If the user may not read device types, the search leaves them out.
-	types, _, _ := web.GetListPage[objectview.ListedType](v, api.ProtocolsPath, "deviceProtocols",
+	types, _, _ := web.GetListPage[devicetype.SummaryJSON](v, api.ProtocolsPath, "deviceProtocols",
 		url.Values{"pageSize": {"2000"}})
 	for _, t := range objectview.TypeRows(types, v.Clock) {
 		offer(t.Name+", type "+strconv.Itoa(t.Object), t.Address, "")

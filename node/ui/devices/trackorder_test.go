@@ -6,12 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/node/ui/web/words"
 )
 
 // A tracker sends its newest fix, and then the stored ones. Times that cannot be believed count as the arrival.
 func TestTrackFollowsTheTimes(t *testing.T) {
-	var events []event
+	var events []platform.EventJSON
 	if err := json.Unmarshal([]byte(`[
 		{"time":"2026-01-31T12:00:06Z","deviceTime":"1980-01-06T00:00:00Z","c8y_Position":{"lat":7,"lng":1}},
 		{"time":"2026-01-31T12:00:05Z","deviceTime":"2026-01-31T11:30:00Z","c8y_Position":{"lat":3,"lng":1}},

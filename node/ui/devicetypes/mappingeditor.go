@@ -44,9 +44,9 @@ func newMappingEditor(v *web.Visit, t *objectview.DeviceType, r *objectview.Type
 		m = *r.Mapping
 	}
 	editor := &mappingEditor{
-		ID:        r.ID,
+		ID:        int(r.ID),
 		Name:      r.Name,
-		Path:      "/" + strconv.Itoa(t.ObjectID) + "/x/" + strconv.Itoa(r.ID),
+		Path:      "/" + strconv.Itoa(int(t.Object)) + "/x/" + strconv.Itoa(int(r.ID)),
 		Means:     r.Description,
 		CanChange: v.Can(access.ProtocolWrite),
 		Reads:     r.Operations != "E",
@@ -56,7 +56,7 @@ func newMappingEditor(v *web.Visit, t *objectview.DeviceType, r *objectview.Type
 		Saved:     v.URL.Query().Has("saved"),
 		Origin:    describeMappingOrigin(t, r),
 	}
-	if v.Method == http.MethodPost && v.PostFormValue("r") == strconv.Itoa(r.ID) {
+	if v.Method == http.MethodPost && v.PostFormValue("r") == strconv.Itoa(int(r.ID)) {
 		editor.Fields = v.PostForm
 		editor.Saved = false
 	}
@@ -83,8 +83,8 @@ func newMappingEditor(v *web.Visit, t *objectview.DeviceType, r *objectview.Type
 	if err != nil {
 		return nil, err
 	}
-	editor.Command = v.CliCommand(mappingCommand(t, r.ID, &typed))
-	editor.Trial, err = previewMapping(v, t, r.ID, &typed, editor.Fields)
+	editor.Command = v.CliCommand(mappingCommand(t, int(r.ID), &typed))
+	editor.Trial, err = previewMapping(v, t, int(r.ID), &typed, editor.Fields)
 	return editor, err
 }
 
@@ -117,14 +117,14 @@ func describeMappingOrigin(t *objectview.DeviceType, r *objectview.TypeResource)
 
 // suggestedFields returns the default form values for the parts that a mapping does not have yet.
 func suggestedFields(t *objectview.DeviceType, r *objectview.TypeResource) url.Values {
-	object, resource := devicetypes.SuggestNames(uint16(t.ObjectID), t.Name, uint16(r.ID), r.Name)
+	object, resource := devicetypes.SuggestNames(t.Object, t.Name, r.ID, r.Name)
 	alarmType := object + resource
 	instance := ""
-	if t.MultipleInstances {
+	if t.Multiple {
 		alarmType = alarmType + "_" + devicetype.Placeholder
 		instance = devicetype.Placeholder
 	}
-	label := devicetypes.ResourceLabel(t.Name, instance, uint16(r.ID), r.Name)
+	label := devicetypes.ResourceLabel(t.Name, instance, r.ID, r.Name)
 	event := strings.TrimSpace(label + " is " + devicetype.ValuePlaceholder + " " + objectview.FormatUnit(r.Units))
 	f := url.Values{
 		"m.type":     {object},
@@ -142,7 +142,7 @@ func suggestedFields(t *objectview.DeviceType, r *objectview.TypeResource) url.V
 	hasUnits := slices.ContainsFunc(t.Resources, func(r objectview.TypeResource) bool {
 		return r.ID == devicetype.SensorUnits
 	})
-	if hasUnits && devicetypes.HasSensorUnits(uint16(r.ID)) && f.Get("m.unit") == "" {
+	if hasUnits && devicetypes.HasSensorUnits(r.ID) && f.Get("m.unit") == "" {
 		f.Set("m.deviceUnit", "on")
 	}
 	return f
@@ -206,6 +206,6 @@ func mappingCommand(t *objectview.DeviceType, resource int, m *api.ResourceMappi
 	if err != nil {
 		return ""
 	}
-	return "types set " + strconv.Itoa(t.ObjectID) + " " + strconv.Itoa(resource) + " " + web.SingleQuoted(string(b)) +
+	return "types set " + strconv.Itoa(int(t.Object)) + " " + strconv.Itoa(resource) + " " + web.SingleQuoted(string(b)) +
 		" --version " + t.Version
 }

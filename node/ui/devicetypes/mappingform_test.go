@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/rule"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/objectview"
@@ -57,8 +58,8 @@ func TestRuleWords(t *testing.T) {
 }
 
 func TestSuggestedFields(t *testing.T) {
-	thermometer := &objectview.DeviceType{ListedType: objectview.ListedType{Name: "Temperature"}, MultipleInstances: true,
-		Resources: []objectview.TypeResource{{ID: 5700, Name: "Sensor Value", Units: `Defined by "Units" resource.`}, {ID: 5701}}}
+	thermometer := &objectview.DeviceType{StoredJSON: devicetype.StoredJSON{DefinitionJSON: devicetype.DefinitionJSON{Name: "Temperature", Multiple: true}},
+		Resources: []objectview.TypeResource{{ResourceJSON: devicetype.ResourceJSON{ID: 5700, Name: "Sensor Value", Units: `Defined by "Units" resource.`}}, {ResourceJSON: devicetype.ResourceJSON{ID: 5701}}}}
 	value := &thermometer.Resources[0]
 	f := suggestedFields(thermometer, value)
 	if f.Get("m.unit") != "" || !f.Has("m.deviceUnit") || f.Get("a.text") != "Temperature {instance} is {value} (limit: {limit})" {

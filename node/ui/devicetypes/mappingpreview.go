@@ -50,7 +50,7 @@ func previewMapping(
 	}
 	names := map[string]string{}
 	if !preview.Hidden {
-		devices, err := devicesWithObject(v, t.ObjectID, fields["on"])
+		devices, err := devicesWithObject(v, int(t.Object), fields["on"])
 		if err != nil {
 			return preview, err
 		}

@@ -32,9 +32,9 @@ func observeAlone(v *web.Visit) (string, error) {
 		return "", err
 	}
 	r := findWastefulMapping(v, t)
-	if r == nil || strconv.Itoa(r.ID) != v.PostFormValue("r") {
+	if r == nil || strconv.Itoa(int(r.ID)) != v.PostFormValue("r") {
 		return v.URL.Path, nil // somebody has changed the type meanwhile
 	}
 	r.Mapping.Alone = true
-	return v.URL.Path + "?saved&r=" + strconv.Itoa(r.ID), v.Do(http.MethodPut, mappingPath(v), r.Mapping, nil)
+	return v.URL.Path + "?saved&r=" + strconv.Itoa(int(r.ID)), v.Do(http.MethodPut, mappingPath(v), r.Mapping, nil)
 }

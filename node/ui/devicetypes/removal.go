@@ -22,7 +22,7 @@ func confirmMappingRemoval(v *web.Visit) (web.View, error) {
 		Back: web.Link{Name: t.Name, Address: mappingAddress(v)},
 	}
 	for _, r := range t.Resources {
-		if strconv.Itoa(r.ID) == id && r.MappingOrigin == "OWN" {
+		if strconv.Itoa(int(r.ID)) == id && r.MappingOrigin == "OWN" {
 			c = web.Confirmation{
 				Question: "Remove the mapping of " + r.Name + "?", Button: "Remove the mapping", Back: c.Back,
 				Effect: "New values will not become measurements, events or alarms, unless an inherited mapping applies. " +

@@ -58,14 +58,14 @@ func showType(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	here := web.DeviceTypeURL(t.ObjectID, t.Version)
+	here := web.DeviceTypeURL(int(t.Object), t.Version)
 	p := typePage{
 		Name:      t.Name,
 		About:     describeType(t, v.Clock),
-		BuiltIn:   objectview.BuiltInMappings[t.ObjectID],
+		BuiltIn:   objectview.BuiltInMappings[int(t.Object)],
 		Here:      here,
 		CanRemove: t.Origin == "OWN" && v.Can(access.ProtocolWrite),
-		Command:   v.CliCommand("types remove " + strconv.Itoa(t.ObjectID) + " --version " + t.Version),
+		Command:   v.CliCommand("types remove " + strconv.Itoa(int(t.Object)) + " --version " + t.Version),
 	}
 	p.Recorded = deviceview.RecordedNote(v)
 	p.Wasteful = findWastefulMapping(v, t)
@@ -75,13 +75,13 @@ func showType(v *web.Visit) (web.View, error) {
 	for i := range t.Resources {
 		r := &t.Resources[i]
 		row := resourceRow{
-			ID:        r.ID,
+			ID:        int(r.ID),
 			Name:      r.Name,
 			Means:     r.Description,
 			Type:      describeResourceType(r),
 			Allows:    describeOperations(r.Operations),
 			Here:      i == at,
-			Address:   here + "?r=" + strconv.Itoa(r.ID),
+			Address:   here + "?r=" + strconv.Itoa(int(r.ID)),
 			Inherited: r.Mapping != nil && r.MappingOrigin != "OWN" && t.Origin == "OWN",
 		}
 		if m := r.Mapping; m != nil {
@@ -109,7 +109,7 @@ func chosenResource(list []objectview.TypeResource, id string) int {
 	if len(list) == 0 {
 		return -1
 	}
-	if i := slices.IndexFunc(list, func(r objectview.TypeResource) bool { return strconv.Itoa(r.ID) == id }); i >= 0 {
+	if i := slices.IndexFunc(list, func(r objectview.TypeResource) bool { return strconv.Itoa(int(r.ID)) == id }); i >= 0 {
 		return i
 	}
 	if i := slices.IndexFunc(list, func(r objectview.TypeResource) bool { return r.Mapping != nil }); i >= 0 {
@@ -120,12 +120,12 @@ func chosenResource(list []objectview.TypeResource, id string) int {
 
 // describeType names a type's object and version, and says where its definition comes from.
 func describeType(t *objectview.DeviceType, c words.Clock) string {
-	s := "Object " + strconv.Itoa(t.ObjectID) + ", version " + t.Version + ". "
+	s := "Object " + strconv.Itoa(int(t.Object)) + ", version " + t.Version + ". "
 	switch t.Origin {
 	case "OWN":
-		s += "Added " + c.At(t.CreationTime)
-		if !t.LastUpdated.Equal(t.CreationTime) {
-			s += ", changed " + c.At(t.LastUpdated)
+		s += "Added " + c.At(t.Created.Time)
+		if !t.Updated.Equal(t.Created.Time) {
+			s += ", changed " + c.At(t.Updated.Time)
 		}
 		return s + "."
 	case "MANAGEMENT":
@@ -137,7 +137,7 @@ func describeType(t *objectview.DeviceType, c words.Clock) string {
 
 func describeResourceType(r *objectview.TypeResource) string {
 	kind := r.Type
-	if r.MultipleInstances && kind != "" {
+	if r.Multiple && kind != "" {
 		kind = "Multiple " + kind
 	}
 	return strings.Trim(kind+", "+devicetypes.SuggestUnit(r.Units), ", ")

@@ -4,6 +4,7 @@ import (
 	"net/url"
 	"strconv"
 
+	"dormouse/internal/domain/devicetype"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
@@ -28,7 +29,7 @@ type typesPage struct {
 // showTypes lists one page of device types. After an upload it adds the preview of the file.
 func showTypes(v *web.Visit) (web.View, error) {
 	query := web.NonEmptyQuery("pageSize", strconv.Itoa(typesPerPage), "cursor", v.URL.Query().Get("after"))
-	list, cursor, err := web.GetListPage[objectview.ListedType](v, api.ProtocolsPath, "deviceProtocols", query)
+	list, cursor, err := web.GetListPage[devicetype.SummaryJSON](v, api.ProtocolsPath, "deviceProtocols", query)
 	if err != nil {
 		return web.View{}, err
 	}

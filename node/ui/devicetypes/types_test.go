@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"testing"
 
+	"dormouse/internal/domain/devicetype"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
@@ -22,7 +23,7 @@ func TestFormOf(t *testing.T) {
 		if err := json.Unmarshal([]byte(text), &m); err != nil {
 			t.Fatal(err)
 		}
-		again := formToMapping(mappingToForm(&m, suggestedFields(&objectview.DeviceType{Resources: []objectview.TypeResource{{ID: 5701}}}, &objectview.TypeResource{ID: 5700})))
+		again := formToMapping(mappingToForm(&m, suggestedFields(&objectview.DeviceType{Resources: []objectview.TypeResource{{ResourceJSON: devicetype.ResourceJSON{ID: 5701}}}}, &objectview.TypeResource{ResourceJSON: devicetype.ResourceJSON{ID: 5700}})))
 		if got, err := json.Marshal(again); err != nil || string(got) != text {
 			t.Errorf("\n got %s %v\nwant %s", got, err, text)
 		}
@@ -30,9 +31,12 @@ func TestFormOf(t *testing.T) {
 }
 
 func TestTypesInWords(t *testing.T) {
-	rows := objectview.TypeRows([]objectview.ListedType{
-		{ObjectID: 3, Version: "1.0", Name: "Device", Origin: "BUILT_IN", ResourceCount: 23}, {ObjectID: 3, Version: "1.1", Name: "Device", Origin: "BUILT_IN", ResourceCount: 23},
-		{ObjectID: 3303, Version: "1.0", Name: "Temperature", Origin: "OWN", ResourceCount: 4, MappedCount: 1}, {ObjectID: 3303, Version: "1.0", Name: "Old", Origin: "BUILT_IN"},
+	stored := func(object uint16, version, name, origin string) devicetype.StoredJSON {
+		return devicetype.StoredJSON{DefinitionJSON: devicetype.DefinitionJSON{Object: object, Version: version, Name: name}, Origin: origin}
+	}
+	rows := objectview.TypeRows([]devicetype.SummaryJSON{
+		{StoredJSON: stored(3, "1.0", "Device", "BUILT_IN"), ResourceCount: 23}, {StoredJSON: stored(3, "1.1", "Device", "BUILT_IN"), ResourceCount: 23},
+		{StoredJSON: stored(3303, "1.0", "Temperature", "OWN"), ResourceCount: 4, MappedCount: 1}, {StoredJSON: stored(3303, "1.0", "Old", "BUILT_IN")},
 	}, words.Clock{})
 	if len(rows) != 2 || rows[0].Version != "1.1" || !reflect.DeepEqual(rows[0].Older, []web.Link{{Name: "1.0", Address: "/ui/types/3/1.0"}}) || rows[1].Used != "1 of 4" {
 		t.Errorf("%+v", rows)

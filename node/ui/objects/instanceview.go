@@ -1,13 +1,17 @@
 package objects
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/util/timing"
+	"dormouse/node/api"
 	"dormouse/node/client"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/objectview"
@@ -48,18 +52,18 @@ type resourceView struct {
 	Says                  string                   // the notification attributes as text
 	AutoObserve           *operationview.RowStatus // status of the automatic observation, or nil
 	Form                  *objectForm
-	definition            objectview.ResourceDefinition
+	definition            devicetype.ResourceJSON
 }
 
 // instanceData holds the data from which an instanceView is built.
 type instanceData struct {
 	device       *deviceview.Device
-	object       *objectview.DeviceObject
+	object       *devicetype.ListedJSON
 	at           lwm2m.Path
-	values       []objectview.LastValue
+	values       []platform.LastValueJSON
 	operations   []operationview.Operation
 	attributes   map[string]string
-	autoObserved []objectview.AutoObserved
+	autoObserved []api.AutoObserved
 	clock        words.Clock
 }
 
@@ -70,10 +74,10 @@ func newInstanceView(f *instanceData) *instanceView {
 		Name:       objectview.ObjectName(f.object),
 		Path:       f.at.String(),
 		About:      f.object.Description,
-		Number:     f.object.ObjectID,
+		Number:     int(f.object.Object),
 		Instance:   f.at.IsInstance(),
 		Known:      f.object.Name != "",
-		Multiple:   f.object.MultipleInstances,
+		Multiple:   f.object.Multiple != nil && *f.object.Multiple,
 		Conditions: f.attributes[f.at.String()],
 		Outcome:    operationview.RowStatusAt(f.operations, f.at, f.clock),
 	}
@@ -87,7 +91,7 @@ func newInstanceView(f *instanceData) *instanceView {
 	o.Composites = f.compositeObservations()
 	newest := time.Time{}
 	for _, v := range f.values {
-		newest = timing.Max(newest, v.Time)
+		newest = timing.Max(newest, v.Time.Time)
 	}
 	if !newest.IsZero() {
 		o.Says = web.Phrase{
@@ -109,24 +113,24 @@ func newInstanceView(f *instanceData) *instanceView {
 
 // resources returns the resources of the object's definition, and any others that the device has
 // sent values for.
-func (f *instanceData) resources() []objectview.ResourceDefinition {
+func (f *instanceData) resources() []devicetype.ResourceJSON {
 	list := slices.Clone(f.object.Resources)
 	for _, v := range f.values {
 		p, err := lwm2m.ParsePath(v.Path)
 		if err != nil || p.Len() < 3 {
 			continue
 		}
-		id := int(p.Resource())
-		if !slices.ContainsFunc(list, func(r objectview.ResourceDefinition) bool { return r.ID == id }) {
-			list = append(list, objectview.ResourceDefinition{
-				ID:                id,
-				Name:              "Resource " + strconv.Itoa(id),
-				Operations:        "RW",
-				MultipleInstances: p.IsResourceInstance(),
+		id := p.Resource()
+		if !slices.ContainsFunc(list, func(r devicetype.ResourceJSON) bool { return r.ID == id }) {
+			list = append(list, devicetype.ResourceJSON{
+				ID:         id,
+				Name:       "Resource " + strconv.Itoa(int(id)),
+				Operations: "RW",
+				Multiple:   p.IsResourceInstance(),
 			})
 		}
 	}
-	slices.SortFunc(list, func(a, b objectview.ResourceDefinition) int { return a.ID - b.ID })
+	slices.SortFunc(list, func(a, b devicetype.ResourceJSON) int { return cmp.Compare(a.ID, b.ID) })
 	return list
 }
 
@@ -135,16 +139,16 @@ func (f *instanceData) resources() []objectview.ResourceDefinition {
 const staleValueAge = time.Minute
 
 // newRow builds the row of a resource, with its values, buttons, observation and last operation.
-func (f *instanceData) newRow(r *objectview.ResourceDefinition, newest time.Time) resourceView {
-	path := f.at.Child(uint16(r.ID))
+func (f *instanceData) newRow(r *devicetype.ResourceJSON, newest time.Time) resourceView {
+	path := f.at.Child(r.ID)
 	row := resourceView{
-		ID: strconv.Itoa(r.ID), Name: r.Name, Path: path.String(), About: r.Description, definition: *r,
+		ID: strconv.Itoa(int(r.ID)), Name: r.Name, Path: path.String(), About: r.Description, definition: *r,
 		Read: r.Allows("R"), Write: r.Allows("W"), Run: r.Allows("E"), Observe: r.Allows("R"),
 		Outcome: operationview.RowStatusAt(f.operations, path, f.clock), Conditions: f.attributes[path.String()],
 	}
 	row.Says = describeAttributes(row.Conditions)
 	row.AutoObserve = objectview.AutoObserveStatus(f.autoObserved, path, f.clock)
-	autoObserveFailed := slices.ContainsFunc(f.autoObserved, func(a objectview.AutoObserved) bool {
+	autoObserveFailed := slices.ContainsFunc(f.autoObserved, func(a api.AutoObserved) bool {
 		return a.Failed() && a.Path == row.Path
 	})
 	if o := f.observationOf(path); o != nil && !autoObserveFailed {
@@ -163,8 +167,8 @@ func (f *instanceData) newRow(r *objectview.ResourceDefinition, newest time.Time
 		}
 		row.Values = append(row.Values, shown)
 		row.Outdated = row.Outdated || v.Outdated
-		if newest.Sub(v.Time) > staleValueAge {
-			row.Age = f.clock.Moment(v.Time)
+		if newest.Sub(v.Time.Time) > staleValueAge {
+			row.Age = f.clock.Moment(v.Time.Time)
 		}
 	}
 	return row

@@ -14,6 +14,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/objectview"
@@ -243,13 +244,13 @@ func createInstance(v *web.Visit) (string, error) {
 	if number := v.PostFormValue("id"); number != "" {
 		values["id"] = jsonValue("Integer", number)
 	}
-	var resources []objectview.ResourceDefinition
-	isChosen := func(o objectview.DeviceObject) bool { return o.ObjectID == object }
+	var resources []devicetype.ResourceJSON
+	isChosen := func(o devicetype.ListedJSON) bool { return int(o.Object) == object }
 	if i := slices.IndexFunc(found.Objects, isChosen); i >= 0 {
 		resources = found.Objects[i].Resources
 	}
 	for _, r := range resources {
-		typed := v.PostFormValue("r." + strconv.Itoa(r.ID))
+		typed := v.PostFormValue("r." + strconv.Itoa(int(r.ID)))
 		if typed == "" {
 			continue
 		}
@@ -257,7 +258,7 @@ func createInstance(v *web.Visit) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		values[strconv.Itoa(r.ID)] = jsonValue(r.Type, text)
+		values[strconv.Itoa(int(r.ID))] = jsonValue(r.Type, text)
 	}
 	line := "create /" + strconv.Itoa(object)
 	if len(values) > 0 {

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/objectview"
@@ -44,7 +46,7 @@ type formInput struct {
 }
 
 // openForm attaches the form that the URL names to its resource or to the instance.
-func (o *instanceView) openForm(v *web.Visit, object *objectview.DeviceObject, values []objectview.LastValue) {
+func (o *instanceView) openForm(v *web.Visit, object *devicetype.ListedJSON, values []platform.LastValueJSON) {
 	q := v.URL.Query()
 	rows := [][]resourceView{o.Rows, o.More}
 	for _, list := range rows {
@@ -104,7 +106,7 @@ func (f *objectForm) restoreInput(v *web.Visit) {
 }
 
 // newValueInput returns an input field that suits the resource's data type and range.
-func newValueInput(r *objectview.ResourceDefinition, name, label, value string, c words.Clock) formInput {
+func newValueInput(r *devicetype.ResourceJSON, name, label, value string, c words.Clock) formInput {
 	f := formInput{Name: name, Label: label, Value: value, Kind: "text", Size: 24}
 	switch r.Type {
 	case "Integer", "Unsigned Integer", "Unsigned", "Float":
@@ -136,7 +138,7 @@ func newValueInput(r *objectview.ResourceDefinition, name, label, value string, 
 
 // writeForm builds the form that writes a resource, filled in with its last value. A multiple
 // resource gets a field for each instance, and an empty one to add another.
-func writeForm(row *resourceView, values []objectview.LastValue, c words.Clock) *objectForm {
+func writeForm(row *resourceView, values []platform.LastValueJSON, c words.Clock) *objectForm {
 	r := &row.definition
 	f := &objectForm{
 		Do:           "write",
@@ -164,7 +166,7 @@ func writeForm(row *resourceView, values []objectview.LastValue, c words.Clock) 
 			current = words.ResourceText(v.Value)
 		}
 	}
-	if r.MultipleInstances {
+	if r.Multiple {
 		next := strconv.Itoa(highest + 1)
 		f.Fields = append(f.Fields, newValueInput(r, "value."+next, row.Name+" "+next, "", c))
 		f.Hint += " Enter one value per field. Clear a field to remove its value."
@@ -220,8 +222,8 @@ func notificationForm(name, path, conditions string, observed bool) *objectForm 
 
 // createForm builds the form for a new object instance, with a field for each writable single
 // resource that is not opaque.
-func createForm(object *objectview.DeviceObject) *objectForm {
-	path := "/" + strconv.Itoa(object.ObjectID)
+func createForm(object *devicetype.ListedJSON) *objectForm {
+	path := "/" + strconv.Itoa(int(object.Object))
 	f := &objectForm{
 		Do: "create", Title: "Create an instance of " + objectview.ObjectName(object), Path: path, Button: "Create",
 		Hint: "The device chooses the instance ID and any values that you leave empty.",
@@ -230,8 +232,8 @@ func createForm(object *objectview.DeviceObject) *objectForm {
 		Name: "id", Label: "Number", Kind: "number", Min: "0", Max: "65534", Step: "1", Size: 8,
 	})
 	for _, r := range object.Resources {
-		if r.Allows("W") && !r.MultipleInstances && r.Type != "Opaque" {
-			field := newValueInput(&r, "r."+strconv.Itoa(r.ID), r.Name, "", words.Clock{})
+		if r.Allows("W") && !r.Multiple && r.Type != "Opaque" {
+			field := newValueInput(&r, "r."+strconv.Itoa(int(r.ID)), r.Name, "", words.Clock{})
 			if r.Type == "Boolean" {
 				field.Options = slices.Insert(field.Options, 0, web.Link{})
 			}

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/scope"
 	"dormouse/node/ui/parts/deviceview"
@@ -66,7 +68,7 @@ func showObjects(v *web.Visit, top *deviceview.Header) (web.View, error) {
 	}
 	p.Tree = objectTree(found.Objects, top.Device.ID, at)
 	p.Unobserved = objectview.GroupObserveFailures(found.AutoObserved, top.Device.ID, v.Clock)
-	isChosen := func(o objectview.DeviceObject) bool { return o.ObjectID == int(at.Object()) }
+	isChosen := func(o devicetype.ListedJSON) bool { return o.Object == at.Object() }
 	if here := slices.IndexFunc(found.Objects, isChosen); here >= 0 && !at.IsRoot() {
 		values, err := objectview.LoadValuesBelow(v, top.Device.ID, at)
 		if err != nil {
@@ -82,7 +84,7 @@ func showObjects(v *web.Visit, top *deviceview.Header) (web.View, error) {
 			autoObserved: found.AutoObserved,
 			clock:        v.Clock,
 		})
-		p.Recorded = slices.ContainsFunc(found.AutoObserved, func(a objectview.AutoObserved) bool {
+		p.Recorded = slices.ContainsFunc(found.AutoObserved, func(a api.AutoObserved) bool {
 			return strings.HasPrefix(a.Path, at.Prefix(1).String()+"/")
 		})
 		// Objects 0 to 2 configure servers, so they cannot be recorded.
@@ -164,10 +166,10 @@ func chosenInstance(v *web.Visit, d *deviceview.Device) (at lwm2m.Path, err erro
 	return at, nil
 }
 
-func objectTree(objects []objectview.DeviceObject, device string, at lwm2m.Path) (tree []objectview.TreeItem) {
+func objectTree(objects []devicetype.ListedJSON, device string, at lwm2m.Path) (tree []objectview.TreeItem) {
 	for _, o := range objects {
 		name := objectview.ObjectName(&o)
-		object := lwm2m.NewPath(uint16(o.ObjectID))
+		object := lwm2m.NewPath(o.Object)
 		if len(o.Instances) == 0 {
 			tree = append(tree, objectview.TreeItem{
 				Name:    name,

@@ -6,7 +6,8 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/codec/lwm2m"
-	"dormouse/node/ui/parts/objectview"
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/devicetype"
 )
 
 func TestEveryCommandHasExamplesThatParse(t *testing.T) {
@@ -25,14 +26,14 @@ func TestEveryCommandHasExamplesThatParse(t *testing.T) {
 
 func TestShellCompletion(t *testing.T) {
 	c := shellCompleter{
-		objects: []objectview.DeviceObject{
-			{ObjectID: 3, Name: "Device", Instances: []int{0}, Resources: []objectview.ResourceDefinition{
+		objects: []devicetype.ListedJSON{
+			{Object: 3, Name: "Device", Instances: []uint16{0}, Resources: []devicetype.ResourceJSON{
 				{ID: 4, Name: "Reboot", Operations: "E"}, {ID: 9, Name: "Battery Level", Operations: "R"}, {ID: 14, Name: "UTC Offset", Operations: "RW"},
 			}},
-			{ObjectID: 3424, Name: "Water meter", Instances: []int{0}, Resources: []objectview.ResourceDefinition{{ID: 7, Name: "Valve", Operations: "RW", Type: "Boolean"}}},
+			{Object: 3424, Name: "Water meter", Instances: []uint16{0}, Resources: []devicetype.ResourceJSON{{ID: 7, Name: "Valve", Operations: "RW", Type: "Boolean"}}},
 		},
-		lastValues: func(lwm2m.Path) []objectview.LastValue {
-			return []objectview.LastValue{{Path: "/3/0/14", Value: []byte(`"+02:00"`)}}
+		lastValues: func(lwm2m.Path) []platform.LastValueJSON {
+			return []platform.LastValueJSON{{Path: "/3/0/14", Value: []byte(`"+02:00"`)}}
 		},
 	}
 	for line, want := range map[string]string{

@@ -10,6 +10,8 @@ import (
 	"dormouse/actors/command"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/node/api"
 	"dormouse/node/core/scope"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/objectview"
@@ -32,11 +34,11 @@ func sendCompletions(v *web.Visit, w http.ResponseWriter) error {
 	defer cancel()
 	id := url.PathEscape(v.PathValue("id"))
 	line := v.URL.Query().Get("line")
-	var found objectview.DeviceObjects
+	var found api.DeviceObjectsJSON
 	if err := v.Get(platform.DeviceAddress(id, "objects"), url.Values{"withResources": {"true"}}, &found); err != nil {
 		return err
 	}
-	c := shellCompleter{found.Objects, func(at lwm2m.Path) []objectview.LastValue {
+	c := shellCompleter{found.Objects, func(at lwm2m.Path) []platform.LastValueJSON {
 		values, _ := objectview.LoadValuesBelow(v, id, at) // an error only loses a suggestion
 		return values
 	}}
@@ -54,8 +56,8 @@ func sendCompletions(v *web.Visit, w http.ResponseWriter) error {
 
 // shellCompleter completes commands, then paths by number or by name, then values.
 type shellCompleter struct {
-	objects    []objectview.DeviceObject
-	lastValues func(lwm2m.Path) []objectview.LastValue
+	objects    []devicetype.ListedJSON
+	lastValues func(lwm2m.Path) []platform.LastValueJSON
 }
 
 // complete returns the completions of the last word of a line. The command and the word's position
@@ -133,7 +135,7 @@ func (c shellCompleter) pathCompletions(verb, word string) []completion {
 	}
 	for i := range c.objects {
 		o := &c.objects[i]
-		object := lwm2m.NewPath(uint16(o.ObjectID))
+		object := lwm2m.NewPath(o.Object)
 		name := objectview.ObjectName(o)
 		if verb == "create" || len(o.Instances) == 0 && !resourcesOnly {
 			offer(&instances, object, name, name)
@@ -160,14 +162,14 @@ func (c shellCompleter) valueCompletions(path string) (list []completion) {
 	if err != nil || at.Len() < 3 {
 		return nil
 	}
-	boolean := func(r objectview.ResourceDefinition) bool { return r.ID == int(at.Resource()) && r.Type == "Boolean" }
+	boolean := func(r devicetype.ResourceJSON) bool { return r.ID == at.Resource() && r.Type == "Boolean" }
 	for _, o := range c.objects {
-		if o.ObjectID == int(at.Object()) && slices.ContainsFunc(o.Resources, boolean) {
+		if o.Object == at.Object() && slices.ContainsFunc(o.Resources, boolean) {
 			return []completion{{Text: "true"}, {Text: "false"}}
 		}
 	}
 	for _, last := range c.lastValues(at) {
-		if last.Path == at.String() && last.Bytes == "" && !last.Outdated && len(last.Value) <= words.MaxTextLength {
+		if last.Path == at.String() && last.Bytes == nil && !last.Outdated && len(last.Value) <= words.MaxTextLength {
 			list = append(list, completion{string(last.Value), "last known value"})
 		}
 	}

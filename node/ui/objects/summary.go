@@ -13,7 +13,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/client"
 	"dormouse/node/ui/parts/deviceview"
-	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -98,7 +97,7 @@ func (s *deviceSummary) addReadings(v *web.Visit, d *deviceview.Device) error {
 	if err != nil {
 		return err
 	}
-	var last platform.Page[objectview.LastValue]
+	var last platform.Page[platform.LastValueJSON]
 	if err := v.Get(platform.ValuesPath(d.ID), nil, &last); err != nil && !web.IsNotFound(err) {
 		return err
 	}
@@ -109,9 +108,9 @@ func (s *deviceSummary) addReadings(v *web.Visit, d *deviceview.Device) error {
 			continue
 		}
 		if value.Path == batteryPath && 0 <= number && number <= 100 {
-			battery = []reading{{"Battery", words.Decimal(number), "%", v.Clock.Moment(value.Time)}}
+			battery = []reading{{"Battery", words.Decimal(number), "%", v.Clock.Moment(value.Time.Time)}}
 		} else if name, unit := sources.UnrecordedReading(value.Path, last.Items); name != "" {
-			unrecorded = append(unrecorded, reading{name, words.Decimal(number), unit, v.Clock.Moment(value.Time)})
+			unrecorded = append(unrecorded, reading{name, words.Decimal(number), unit, v.Clock.Moment(value.Time.Time)})
 		}
 	}
 	err = s.addMeasurements(v, d.ID, sources, battery != nil)

@@ -1,7 +1,6 @@
 package operations
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"net/http"
@@ -58,7 +57,7 @@ func (h *harmfulRequests) asError(selected int) error {
 	if len(sums) == 0 {
 		return nil
 	}
-	body, _ := json.Marshal(map[string]any{"unconfirmed": sums}) // texts and numbers cannot fail
+	body := platform.Encode(platform.Fault{Unconfirmed: sums})
 	return &web.Error{Status: http.StatusConflict, Message: sums[0].Message, Body: string(body)}
 }
 

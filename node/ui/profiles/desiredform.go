@@ -44,13 +44,13 @@ type desiredForm struct {
 // desiredPlan is the change that a valid desiredForm requests.
 type desiredPlan struct {
 	profile profile.Profile
-	stored  bool           // the profile exists with these values
-	body    map[string]any // the plan of the campaign
+	stored  bool         // the profile exists with these values
+	body    rollout.Plan // the plan of the campaign
 }
 
 // digest returns a hash of the campaign plan and the values, to detect changes after the preview.
 func (p *desiredPlan) digest() string {
-	return web.DigestOf(map[string]any{"plan": p.body, "values": p.profile.Values})
+	return web.DigestOf([]any{p.body, p.profile.Values})
 }
 
 // readDesiredForm reads the posted form, or fills a new one from the URL.
@@ -205,19 +205,18 @@ func (f *desiredForm) plan(v *web.Visit) (p desiredPlan, err error) {
 	if err != nil {
 		return p, web.InvalidInput("These settings cannot be used as a desired state: %v.", err)
 	}
-	profile := rollout.Profile{Name: p.profile.Name, Keep: rollout.KeepRepaired}
+	p.body = rollout.DefaultPlan()
+	p.body.Profile = &rollout.Profile{Name: p.profile.Name, Keep: rollout.KeepRepaired}
 	if f.reportOnly {
-		profile.Keep = rollout.KeepReported
+		p.body.Profile.Keep = rollout.KeepReported
 	}
-	targets := map[string]any{"filter": f.Selection.Filter}
+	p.body.Canary.Devices = new(0)
+	p.body.Waves = []rollout.Wave{{Percent: 100}}
+	p.body.Targets.Filter = f.Selection.Filter
 	if f.Ticked {
-		targets = map[string]any{"deviceIds": f.Selection.IDs}
+		p.body.Targets, err = campaignview.DeviceTargets(f.Selection.IDs)
 	}
-	p.body = map[string]any{
-		"profile": profile, "targets": targets, "canary": map[string]int{"devices": 0},
-		"waves": []rollout.Wave{{Percent: 100}},
-	}
-	return p, nil
+	return p, err
 }
 
 // nameProfile chooses the name of the profile. A name is usable if no profile has it, or if the profile

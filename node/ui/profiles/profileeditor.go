@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/profile"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
@@ -131,7 +132,7 @@ func (e *profileEditor) set(p lwm2m.Path, dataType, text string) *profileRow {
 	}
 	if r := e.definitions.Resource(p.Object(), lwm2m.Version{}, p.Resource()); r != nil {
 		row.Name = r.Name
-		row.Hint = objectview.DescribeDataType(&objectview.ResourceDefinition{
+		row.Hint = objectview.DescribeDataType(&devicetype.ResourceJSON{
 			Type: r.Type.String(), Range: r.Range, Units: r.Units,
 		})
 		row.Range = r.Range

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/url"
 	"path/filepath"
-	"strings"
 
 	"dormouse/codec/platform"
 	"dormouse/node/api"
@@ -19,7 +18,7 @@ type importPage struct {
 	Format   string
 	Encoding string // "" for Unicode
 	Update   bool
-	Preview  *importPreview // nil unless the user has checked a readable file
+	Preview  *api.FileCheck // nil unless the user has checked a readable file
 	Wrong    string         // why the file cannot be read at all
 }
 
@@ -36,31 +35,6 @@ func (importPage) Encodings() []encodingChoice {
 	}
 }
 
-// importPreview is the API's dry run of the first lines of a file.
-type importPreview struct {
-	Columns  []string
-	Unknown  []string `json:"unknownColumns"`
-	Warnings []string
-	Lines    int
-	Faults   []failedLine
-}
-
-// failedLine is a line of an import file that the API rejected.
-type failedLine struct {
-	Line       int
-	EndpointID string
-	Column     string
-	Reason     string
-}
-
-// Says returns the reason with a capital first letter.
-func (f failedLine) Says() string {
-	if f.Reason == "" {
-		return ""
-	}
-	return strings.ToUpper(f.Reason[:1]) + f.Reason[1:]
-}
-
 func showImport(v *web.Visit) (web.View, error) {
 	if !v.Can(access.DeviceAdmin) {
 		return web.View{}, &web.Error{
@@ -69,7 +43,7 @@ func showImport(v *web.Visit) (web.View, error) {
 	}
 	p := importPage{Format: v.PostFormValue("format"), Encoding: v.PostFormValue("encoding"), Update: v.PostFormValue("update") != ""}
 	if v.PostFormValue("do") == "check" && v.FormError == nil {
-		p.Preview = &importPreview{}
+		p.Preview = &api.FileCheck{}
 		if err := sendImportFile(v, "dryRun=true&", p.Preview); err != nil {
 			p.Preview = nil
 			p.Wrong = web.AsError(err).Message

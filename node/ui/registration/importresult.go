@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"dormouse/internal/util/human"
+	"dormouse/node/api"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -21,14 +22,14 @@ type importResultPage struct {
 	Below     string
 	When      words.Moment
 	Bar       []web.BarSegment
-	Reasons   []failureGroup // why lines failed, the most frequent first
-	Lines     []failedLine   // the first failed lines
-	More      string         // such as "The first 100 of 250", or "" if all failed lines are shown
-	Unknown   string         // columns that the import ignored
-	Warnings  []string       // warnings about cells that the import ignored
-	Differing string         // how many existing devices differ from their lines in the file, "" for none
-	Results   string         // link to the file with the outcome of each line
-	Failure   string         // why the whole import failed
+	Reasons   []failureGroup  // why lines failed, the most frequent first
+	Lines     []api.FileFault // the first failed lines
+	More      string          // such as "The first 100 of 250", or "" if all failed lines are shown
+	Unknown   string          // columns that the import ignored
+	Warnings  []string        // warnings about cells that the import ignored
+	Differing string          // how many existing devices differ from their lines in the file, "" for none
+	Results   string          // link to the file with the outcome of each line
+	Failure   string          // why the whole import failed
 
 	IsWorkbook bool // the browser cannot copy the failed lines out of the file
 }
@@ -56,7 +57,7 @@ func showImportResult(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	var progress *importProgress
-	var failed []failedLine
+	var failed []api.FileFault
 	_ = json.Unmarshal(op.Members["dormouse_BulkRegistration"], &progress) // it stays nil for other operations
 	_ = json.Unmarshal(op.Members["dormouse_Results"], &failed)            // absent if no line failed
 	if progress == nil {
@@ -69,7 +70,7 @@ func showImportResult(v *web.Visit) (web.View, error) {
 // newImportResultPage describes the progress or the result of an import. The argument failed holds only
 // the first failed lines of the file.
 func newImportResultPage(
-	op *operationview.Operation, done *importProgress, failed []failedLine, c words.Clock,
+	op *operationview.Operation, done *importProgress, failed []api.FileFault, c words.Clock,
 ) importResultPage {
 	p := importResultPage{
 		When: c.Moment(op.Created), Results: done.Results, Ended: op.Ended(),
@@ -158,12 +159,12 @@ func importBar(created, duplicate, wrong, progress int64) (bar []web.BarSegment)
 
 // groupFailures counts the failed lines by column and reason, the commonest first. It returns nil
 // if no two lines share a reason.
-func groupFailures(faults []failedLine) (list []failureGroup) {
+func groupFailures(faults []api.FileFault) (list []failureGroup) {
 	type key struct{ column, says string }
 	var order []key
 	count := map[key]int64{}
 	for _, f := range faults {
-		k := key{f.Column, f.Says()}
+		k := key{f.Column, words.Capitalize(f.Reason)}
 		count[k]++
 		if count[k] == 1 {
 			order = append(order, k)

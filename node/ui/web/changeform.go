@@ -103,9 +103,6 @@ type APIChange struct {
 	OnAnswer func(answer []byte) (string, error)
 }
 
-// Password marks a field of a request body as secret, so that the curl command hides it.
-type Password string
-
 // ChangeAction returns the action of a ChangeForm. The action builds the API request, and either
 // sends it or shows it as a curl command.
 func ChangeAction(build func(*Visit) (APIChange, error)) FormAction {
@@ -164,9 +161,8 @@ func (c *APIChange) Curl(v *Visit) string {
 	}
 	var body map[string]json.RawMessage
 	_ = json.Unmarshal([]byte(words.EncodeJSON(c.Body)), &body) // every request is a JSON object
-	untyped, _ := c.Body.(map[string]any)
 	for name := range body {
-		if _, secret := untyped[name].(Password); secret || slices.Contains(c.Secrets, name) {
+		if slices.Contains(c.Secrets, name) {
 			body[name] = json.RawMessage(`"..."`) // too short for a password, so the API rejects the command until it is edited
 		}
 	}

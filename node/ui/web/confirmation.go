@@ -74,7 +74,7 @@ func CheckTypedCount(v *Visit) error {
 
 // DigestOf returns a hash of a request body, such as a campaign's plan. A form compares the hashes to detect that the
 // user has changed the input since the preview.
-func DigestOf(body map[string]any) string {
+func DigestOf(body any) string {
 	sum := sha256.Sum256([]byte(words.EncodeJSON(body)))
 	return fmt.Sprintf("%x", sum[:8])
 }

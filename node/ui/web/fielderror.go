@@ -1,7 +1,6 @@
 package web
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 
@@ -32,6 +31,5 @@ func fieldErrorsBody(list []platform.FieldError) string {
 	if len(list) == 0 {
 		return ""
 	}
-	body, _ := json.Marshal(map[string]any{"fieldErrors": list}) // strings always encode
-	return string(body)
+	return string(platform.Encode(platform.Fault{FieldErrors: list}))
 }

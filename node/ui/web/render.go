@@ -22,7 +22,7 @@ var layoutTemplates embed.FS
 // ParseTemplates parses the layout and the files "*.html" of each directory into one set, in which
 // templates call each other by the names that they define. It panics if a file cannot be parsed.
 func ParseTemplates(dirs ...fs.FS) *template.Template {
-	set := template.New("").Funcs(template.FuncMap{"icon": icon, "asset": AssetAddress, "program": Program})
+	set := template.New("").Funcs(template.FuncMap{"icon": icon, "asset": AssetAddress, "program": Program, "capitalize": words.Capitalize})
 	for _, dir := range append([]fs.FS{layoutTemplates}, dirs...) {
 		template.Must(set.ParseFS(dir, "*.html"))
 	}

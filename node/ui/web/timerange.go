@@ -166,7 +166,7 @@ func (s TimeRange) AxisLabel(t time.Time, c words.Clock) string {
 	if s.To.Sub(s.From) <= 7*24*time.Hour && !strings.Contains(text, ":") {
 		text += ", " + c.TimeOfDay(t)
 	}
-	return strings.ToUpper(text[:1]) + text[1:]
+	return words.Capitalize(text)
 }
 
 // FitRange is the value of the parameter "range" for a chart that begins with its first value.

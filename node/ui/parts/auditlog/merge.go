@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/web/words"
 )
@@ -57,7 +58,7 @@ func mergePackageUpload(r campaignview.Repository, records []Record, lines []Lin
 	if !consume("object.created", r.VersionType) || hasFile && records[1].Source.ID != records[2].Source.ID {
 		return line, 0
 	}
-	var added struct{ Version string }
+	var added platform.FirmwareUpdate
 	// If the entry lacks the fragment, the line does not name the version.
 	_ = json.Unmarshal([]byte(records[n-1].Value(r.PackageType)), &added)
 	line = lines[0]

@@ -210,7 +210,7 @@ func (d *DesiredState) WriteWarning(path string) string {
 // AddReceivedTimes adds to each row the time at which its value was last received. The server does not poll
 // devices, so the status "Same" is only known to have been true at that time.
 func (d *DesiredState) AddReceivedTimes(v *web.Visit, device string) error {
-	byInstance := map[lwm2m.Path][]objectview.LastValue{}
+	byInstance := map[lwm2m.Path][]platform.LastValueJSON{}
 	for i, row := range d.Rows {
 		path, err := lwm2m.ParsePath(row.Path)
 		if err != nil {
@@ -224,10 +224,10 @@ func (d *DesiredState) AddReceivedTimes(v *web.Visit, device string) error {
 			}
 			byInstance[path.Parent()] = values
 		}
-		if at := slices.IndexFunc(values, func(l objectview.LastValue) bool {
+		if at := slices.IndexFunc(values, func(l platform.LastValueJSON) bool {
 			return strings.HasPrefix(l.Path+"/", row.Path+"/")
 		}); at >= 0 && row.Seen != "" {
-			d.Rows[i].Received = v.Clock.Moment(values[at].Time)
+			d.Rows[i].Received = v.Clock.Moment(values[at].Time.Time)
 		}
 	}
 	return nil

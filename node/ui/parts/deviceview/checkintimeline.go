@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/node/ui/web/words"
 )
 
@@ -26,7 +27,7 @@ const (
 )
 
 // newCheckInTimeline draws the timeline of a device. It returns nil if the device has never sent a message.
-func newCheckInTimeline(r *Rhythm, c words.Clock) *checkInTimeline {
+func newCheckInTimeline(r *platform.Rhythm, c words.Clock) *checkInTimeline {
 	if len(r.Hours) == 0 {
 		return nil
 	}
@@ -42,12 +43,12 @@ func newCheckInTimeline(r *Rhythm, c words.Clock) *checkInTimeline {
 			continue
 		}
 		hoursHeard++
-		from := max(x(h.From), 0) + 2
+		from := max(x(h.From.Time), 0) + 2
 		to := min(x(h.From.Add(time.Hour)), x(c.Now)) - 2
 		fmt.Fprintf(&heard, "M%.1f 3H%.1fV22H%.1fz", from, max(to, from+3), from)
 	}
 	if step := timelineStep(r.Usual); !r.Next.IsZero() && step > 0 && r.State != "lost" {
-		for t, n := r.Next, 0; t.Before(c.Now.Add(timelineFuture)) && n < maxExpectedCheckIns; t, n = t.Add(step), n+1 {
+		for t, n := r.Next.Time, 0; t.Before(c.Now.Add(timelineFuture)) && n < maxExpectedCheckIns; t, n = t.Add(step), n+1 {
 			path := &ahead
 			if t.Before(c.Now) {
 				if r.State != "late" { // only a late device has missed a check-in

@@ -38,14 +38,14 @@ var disconnectionHeadlines = map[platform.Disconnection]string{
 
 // showDisconnection replaces the text for the state "asleep" if the device may well be awake, but the server has no
 // connection or address at which to reach it.
-func (s *deviceStatus) showDisconnection(r *Rhythm, c words.Clock) {
+func (s *deviceStatus) showDisconnection(r *platform.Rhythm, c words.Clock) {
 	if r.State != "asleep" || r.Connection == nil || disconnectionHeadlines[r.Connection.Disconnected] == "" {
 		return
 	}
-	after := "." + describeWaitingCount(r.Waiting)
+	after := "." + describeWaitingCount(int64(r.Waiting))
 	s.Says = web.Phrase{Before: disconnectionHeadlines[r.Connection.Disconnected]}
-	s.Below = web.Phrase{Before: "Last heard ", At: c.Moment(r.LastContact), As: web.AsSince, After: after}
+	s.Below = web.Phrase{Before: "Last heard ", At: c.Moment(r.LastContact.Time), As: web.AsSince, After: after}
 	if r.Next.After(c.Now) {
-		s.Below = web.Phrase{Before: "Next check-in about ", At: c.Moment(r.Next), As: web.AsTime, After: after}
+		s.Below = web.Phrase{Before: "Next check-in about ", At: c.Moment(r.Next.Time), As: web.AsTime, After: after}
 	}
 }

@@ -30,7 +30,7 @@ func TestStatusSaysHowTheDeviceConnects(t *testing.T) {
 		}, "Keeping the connection open", "resumption"},
 	} {
 		var page strings.Builder
-		status := newDeviceStatus(&Rhythm{State: "asleep", LastContact: clock.Now, Connection: c.connection}, clock)
+		status := newDeviceStatus(&platform.Rhythm{State: "asleep", LastContact: platform.Stamp(clock.Now), Connection: c.connection}, clock)
 		err := webtest.RenderPart(&page, "device-status", status)
 		if text := page.String(); err != nil || !strings.Contains(text, c.want) || strings.Contains(text, c.unwanted) {
 			t.Errorf("%s, %v\nwant %q, and not %q", text, err, c.want, c.unwanted)

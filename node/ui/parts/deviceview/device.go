@@ -76,7 +76,7 @@ func LoadHeader(v *web.Visit, tab string) (*Header, error) {
 	}
 	top := &Header{
 		Device: d, Address: web.DeviceURL(d.ID, ""), About: describeDevice(d), Status: newDeviceStatus(r, v.Clock),
-		Suspended: d.Registration.Suspended, Next: r.Next,
+		Suspended: d.Registration.Suspended, Next: r.Next.Time,
 		CanName: v.Can(access.InventoryWrite), CanAdmin: v.Can(access.DeviceAdmin),
 		CanOperate: v.CanInScope(access.OperationCreate),
 	}
@@ -93,7 +93,7 @@ func LoadHeader(v *web.Visit, tab string) (*Header, error) {
 			return nil, err
 		}
 	case r.State != "awake" && r.State != "suspended":
-		top.Status.Refused = rejectedAttemptSince(v, d, r.LastContact)
+		top.Status.Refused = rejectedAttemptSince(v, d, r.LastContact.Time)
 	}
 	top.Status.showRejection(r, top.Certificate, v.Clock)
 	if err := top.showAsEndDevice(v, tab, r); err != nil {

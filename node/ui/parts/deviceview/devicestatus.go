@@ -12,19 +12,6 @@ import (
 	"dormouse/node/ui/web/words"
 )
 
-// Rhythm is a device's state and check-in times as the API returns them.
-type Rhythm struct {
-	State                                string
-	Since, LastContact, AwakeUntil, Next time.Time
-	Usual                                int64 // usual time between check-ins, in seconds
-	Hours                                []struct {
-		From  time.Time
-		Heard bool
-	}
-	Waiting    int64
-	Connection *platform.Connection
-}
-
 // deviceStatus describes the state of a device, with the timeline of its check-ins.
 type deviceStatus struct {
 	Rhythm   string // the state's name in the API
@@ -39,26 +26,26 @@ type deviceStatus struct {
 }
 
 // LoadRhythm reads the state and check-in times of a device.
-func LoadRhythm(v *web.Visit, device string) (*Rhythm, error) {
-	r := &Rhythm{}
+func LoadRhythm(v *web.Visit, device string) (*platform.Rhythm, error) {
+	r := &platform.Rhythm{}
 	return r, v.Get(platform.DeviceAddress(device, "rhythm"), nil, r)
 }
 
 // newDeviceStatus describes a device's state in a headline and a line of details.
-func newDeviceStatus(r *Rhythm, c words.Clock) deviceStatus {
+func newDeviceStatus(r *platform.Rhythm, c words.Clock) deviceStatus {
 	s := deviceStatus{Rhythm: r.State, State: web.DeviceLooks[r.State], Timeline: newCheckInTimeline(r, c)}
-	waits := describeWaitingCount(r.Waiting)
-	heard := c.Moment(r.LastContact)
+	waits := describeWaitingCount(int64(r.Waiting))
+	heard := c.Moment(r.LastContact.Time)
 	switch r.State {
 	case "awake":
-		s.Says = web.Phrase{Before: "Awake for another ", At: c.Moment(r.AwakeUntil), As: web.AsLeft}
+		s.Says = web.Phrase{Before: "Awake for another ", At: c.Moment(r.AwakeUntil.Time), As: web.AsLeft}
 		s.Below = web.Phrase{Before: "Last heard ", At: heard, As: web.AsSince, After: "." + waits}
 	case "alwaysOn":
 		s.Says = web.Phrase{Before: "Always on. Last heard ", At: heard, As: web.AsSince}
 		s.Below = web.Phrase{After: strings.TrimSpace(waits)}
 	case "asleep":
-		s.Says = web.Phrase{Before: "Asleep, next check-in about ", At: c.Moment(r.Next), As: web.AsTime}
-		s.Below = web.Phrase{Before: "", At: c.Moment(r.Next), As: web.AsSince, After: "." + waits}
+		s.Says = web.Phrase{Before: "Asleep, next check-in about ", At: c.Moment(r.Next.Time), As: web.AsTime}
+		s.Below = web.Phrase{Before: "", At: c.Moment(r.Next.Time), As: web.AsSince, After: "." + waits}
 		if r.Next.IsZero() {
 			s.Says = web.Phrase{Before: "Asleep. Its next check-in is not known"}
 			s.Below = web.Phrase{
@@ -67,13 +54,13 @@ func newDeviceStatus(r *Rhythm, c words.Clock) deviceStatus {
 			}
 		}
 	case "late":
-		s.Says = web.Phrase{Before: "Late since ", At: c.Moment(r.Since), As: web.AsTime}
+		s.Says = web.Phrase{Before: "Late since ", At: c.Moment(r.Since.Time), As: web.AsTime}
 		if r.Usual > 0 {
 			s.Says.After = ". Usually checks in every " + human.Duration(time.Duration(r.Usual)*time.Second)
 		}
 		s.Below = web.Phrase{Before: "Last heard ", At: heard, As: web.AsSince, After: "." + waits}
 	case "lost":
-		s.Says = web.Phrase{Before: "Lost since ", At: c.Moment(r.Since), As: web.AsTime}
+		s.Says = web.Phrase{Before: "Lost since ", At: c.Moment(r.Since.Time), As: web.AsTime}
 		s.Below = web.Phrase{Before: "Last heard ", At: heard, As: web.AsSince, After: "." + waits}
 	case "neverSeen":
 		s.Says = web.Phrase{Before: "Waiting for its first check-in"}
@@ -84,7 +71,7 @@ func newDeviceStatus(r *Rhythm, c words.Clock) deviceStatus {
 			s.Below = web.Phrase{Before: "Last heard ", At: heard, As: web.AsSince, After: "." + waits}
 		}
 	case "signedOff":
-		s.Says = web.Phrase{Before: "Signed off (deregistered) by the device, ", At: c.Moment(r.Since), As: web.AsTime}
+		s.Says = web.Phrase{Before: "Signed off (deregistered) by the device, ", At: c.Moment(r.Since.Time), As: web.AsTime}
 		s.Below = web.Phrase{Before: "The device becomes active again as soon as it registers.", After: waits}
 	}
 	s.Connection = newConnectionView(r.Connection)
@@ -96,7 +83,7 @@ func newDeviceStatus(r *Rhythm, c words.Clock) deviceStatus {
 // "Rejected" if the device cannot connect. That is the case if the certificate of its session has expired, is
 // revoked or is no longer trusted, or if the device is asleep and its last connection attempt was rejected.
 // certificate may be nil.
-func (s *deviceStatus) showRejection(r *Rhythm, certificate *sessionCertificate, c words.Clock) {
+func (s *deviceStatus) showRejection(r *platform.Rhythm, certificate *sessionCertificate, c words.Clock) {
 	switch {
 	case !web.IsInTime(r.State):
 		return
@@ -111,8 +98,8 @@ func (s *deviceStatus) showRejection(r *Rhythm, certificate *sessionCertificate,
 	}
 	s.State = web.RefusedLook
 	s.Below = web.Phrase{
-		Before: "Last heard ", At: c.Moment(r.LastContact), As: web.AsSince,
-		After: "." + describeWaitingCount(r.Waiting),
+		Before: "Last heard ", At: c.Moment(r.LastContact.Time), As: web.AsSince,
+		After: "." + describeWaitingCount(int64(r.Waiting)),
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web/words"
@@ -15,7 +16,7 @@ func TestRefusedDeviceIsNotShownAsAsleep(t *testing.T) {
 		{"asleep", "", "Asleep"}, {"asleep", "revoked", "Rejected"}, {"asleep", "wrong_key", "Rejected"},
 		{"alwaysOn", "revoked", "Rejected"}, {"alwaysOn", "wrong_key", "Always on"}, {"lost", "revoked", "Lost"},
 	} {
-		r := &Rhythm{State: c.state}
+		r := &platform.Rhythm{State: c.state}
 		page := newDeviceStatus(r, clock)
 		session := &sessionCertificate{Fingerprint: "ca", NotAfter: clock.Now}
 		if c.cause == "revoked" {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/node/ui/web"
 )
 
@@ -17,7 +18,7 @@ var LeftState = web.Look{
 // showAsEndDevice adapts the header if the device is an end device behind a gateway. It adds a link to the
 // gateway, and changes the status if the device has left the gateway or the gateway is not checking in as
 // expected. It returns a 404 error if the requested tab exists only for the gateway.
-func (top *Header) showAsEndDevice(v *web.Visit, tab string, r *Rhythm) error {
+func (top *Header) showAsEndDevice(v *web.Visit, tab string, r *platform.Rhythm) error {
 	d := top.Device
 	if d.EndDevice == nil {
 		return nil
@@ -40,8 +41,8 @@ func (top *Header) showAsEndDevice(v *web.Visit, tab string, r *Rhythm) error {
 		top.Status.Says = web.Phrase{Before: why}
 		top.Next = time.Time{}
 		top.Status.Below = web.Phrase{
-			Before: "Last heard ", At: v.Clock.Moment(r.LastContact), As: web.AsSince,
-			After: "." + describeWaitingCount(r.Waiting),
+			Before: "Last heard ", At: v.Clock.Moment(r.LastContact.Time), As: web.AsSince,
+			After: "." + describeWaitingCount(int64(r.Waiting)),
 		}
 	}
 	if d.EndDevice.Prefix == "" {

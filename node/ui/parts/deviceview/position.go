@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"strconv"
 
+	"dormouse/codec/platform"
 	"dormouse/node/service/geo"
 )
 
@@ -15,9 +16,10 @@ type Position struct {
 
 // UnmarshalJSON implements json.Unmarshaler. It accepts the same coordinates as the map page does.
 func (p *Position) UnmarshalJSON(b []byte) error {
-	var raw struct{ Alt json.Number }
-	_ = json.Unmarshal(b, &raw) // an altitude that is not a number stays empty
-	*p = Position{geo.ParsePosition(b), raw.Alt}
+	*p = Position{Point: geo.ParsePosition(b)}
+	var fragment platform.Members
+	_ = json.Unmarshal(b, &fragment)
+	_ = json.Unmarshal(fragment["alt"], &p.Alt) // an altitude that is not a number stays empty
 	return nil
 }
 

@@ -9,6 +9,8 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/omameter"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/parts/objectview"
@@ -125,8 +127,8 @@ func RecordOfDevice(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	i := slices.IndexFunc(found.Objects, func(o objectview.DeviceObject) bool {
-		return strconv.Itoa(o.ObjectID) == v.PostFormValue("object")
+	i := slices.IndexFunc(found.Objects, func(o devicetype.ListedJSON) bool {
+		return strconv.Itoa(int(o.Object)) == v.PostFormValue("object")
 	})
 	if i < 0 {
 		return "", web.InvalidInput("The device has no object %s.", v.PostFormValue("object"))
@@ -191,18 +193,18 @@ func (s *SeriesSources) WithoutValues(series []string) (types []objectview.Objec
 // SplitAwaited returns the names of the objects whose measurements may still arrive, and the resources that
 // are mapped to measurements but could not be observed.
 func SplitAwaited(
-	types []objectview.ObjectType, observed []objectview.AutoObserved,
-) (names []string, failed []objectview.AutoObserved) {
+	types []objectview.ObjectType, observed []api.AutoObserved,
+) (names []string, failed []api.AutoObserved) {
 	for _, t := range types {
-		measured := slices.DeleteFunc(slices.Clone(observed), func(a objectview.AutoObserved) bool {
+		measured := slices.DeleteFunc(slices.Clone(observed), func(a api.AutoObserved) bool {
 			p, err := lwm2m.ParsePath(a.Path)
 			return err != nil || int(p.Object()) != t.Object ||
 				!slices.ContainsFunc(t.Resources, func(r objectview.TypeResource) bool {
-					return r.ID == int(p.Resource()) && (r.IsMeasured() || t.IsRecorded(r))
+					return r.ID == p.Resource() && (r.IsMeasured() || t.IsRecorded(r))
 				})
 		})
 		refused := slices.DeleteFunc(slices.Clone(measured),
-			func(a objectview.AutoObserved) bool { return !a.Failed() })
+			func(a api.AutoObserved) bool { return !a.Failed() })
 		if len(measured) == 0 || len(refused) < len(measured) {
 			names = append(names, t.Name)
 		}

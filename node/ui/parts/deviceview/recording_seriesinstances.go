@@ -18,13 +18,13 @@ func (s *SeriesSources) sourceOfInstance(series string) (SeriesSource, bool) {
 			if !r.IsMeasured() {
 				continue
 			}
-			instance, resourceInstance, is := parseInstanceSeries(series, r.Mapping.Measurement.Series, t.Object, r.ID)
+			instance, resourceInstance, is := parseInstanceSeries(series, r.Mapping.Measurement.Series, t.Object, int(r.ID))
 			if !is {
 				continue
 			}
 			source := SeriesSource{
-				t.Title(&r) + " " + instance, "/" + strconv.Itoa(t.Object) + "/" + instance + "/" + strconv.Itoa(r.ID),
-				resourceOrder(t.Object, r.ID),
+				t.Title(&r) + " " + instance, "/" + strconv.Itoa(t.Object) + "/" + instance + "/" + strconv.Itoa(int(r.ID)),
+				resourceOrder(t.Object, int(r.ID)),
 			}
 			if resourceInstance != "" {
 				source.Name = source.Name + "/" + resourceInstance
@@ -80,9 +80,9 @@ func (s *SeriesSources) ExcludeNamedInstances(series []string) {
 				continue
 			}
 			t.Instances = slices.DeleteFunc(slices.Clone(all), func(path string) bool {
-				return hasOwnSeries[path+"/"+strconv.Itoa(r.ID)]
+				return hasOwnSeries[path+"/"+strconv.Itoa(int(r.ID))]
 			})
-			if source := s.Known[r.Mapping.Measurement.Series]; source.Order == resourceOrder(t.Object, r.ID) &&
+			if source := s.Known[r.Mapping.Measurement.Series]; source.Order == resourceOrder(t.Object, int(r.ID)) &&
 				len(t.Instances) > 0 {
 				source.Path = t.Path(&r)
 				s.Known[r.Mapping.Measurement.Series] = source

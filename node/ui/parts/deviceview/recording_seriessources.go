@@ -66,7 +66,7 @@ func (s *SeriesSources) Add(t objectview.ObjectType) {
 			continue
 		}
 		if _, other := s.Known[r.Mapping.Measurement.Series]; !other {
-			s.Known[r.Mapping.Measurement.Series] = SeriesSource{t.Title(&r), t.Path(&r), resourceOrder(t.Object, r.ID)}
+			s.Known[r.Mapping.Measurement.Series] = SeriesSource{t.Title(&r), t.Path(&r), resourceOrder(t.Object, int(r.ID))}
 		}
 	}
 }
@@ -99,7 +99,7 @@ func (s *SeriesSources) SourceOf(series string) SeriesSource {
 func (s *SeriesSources) TitleOf(source SeriesSource) string {
 	for _, t := range s.types {
 		for _, r := range t.Resources {
-			if r.IsMeasured() && resourceOrder(t.Object, r.ID) == source.Order {
+			if r.IsMeasured() && resourceOrder(t.Object, int(r.ID)) == source.Order {
 				return t.Title(&r)
 			}
 		}
@@ -152,7 +152,7 @@ func (s *SeriesSources) MappingCandidates(v *web.Visit, device string) (list []M
 				candidate.Value = ""
 			}
 			if v.Can(access.ProtocolWrite) {
-				candidate.Address = web.MappingURL(t.Object, t.Version, r.ID)
+				candidate.Address = web.MappingURL(t.Object, t.Version, int(r.ID))
 			}
 			list = append(list, candidate)
 		}

@@ -3,17 +3,18 @@ package deviceview
 import (
 	"testing"
 
+	"dormouse/internal/domain/devicetype"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/objectview"
 )
 
 func TestRefusedValuesAreNotAwaited(t *testing.T) {
 	types := []objectview.ObjectType{{Object: 3303, Name: "Temperature", Resources: []objectview.TypeResource{
-		{ID: 5700, Mapping: &api.ResourceMapping{Measurement: &api.MappedSeries{Series: "t.v"}}},
-		{ID: 5750},
+		{ResourceJSON: devicetype.ResourceJSON{ID: 5700}, Mapping: &api.ResourceMapping{Measurement: &api.MappedSeries{Series: "t.v"}}},
+		{ResourceJSON: devicetype.ResourceJSON{ID: 5750}},
 	}}}
 	for second, awaited := range map[string]int{"PENDING": 1, "REFUSED": 0, "NO_ROOM": 0} {
-		names, failed := SplitAwaited(types, []objectview.AutoObserved{
+		names, failed := SplitAwaited(types, []api.AutoObserved{
 			{Path: "/3303/0/5700", State: "REFUSED"}, {Path: "/3303/1/5700", State: second},
 			{Path: "/3303/0/5750"}, {Path: "/3304/0/5700"},
 		})
@@ -37,9 +38,9 @@ func TestOrigins(t *testing.T) {
 	for i, name := range []string{"LwM2M Server", "Temperature", "Water meter", "Pump"} {
 		all[i].Name = name
 		all[i].Resources = []objectview.TypeResource{
-			{ID: 5700, Name: "Sensor Value", Mapping: mapped(name + ".a")},
-			{ID: 1, Name: "Volume", Mapping: mapped(name + ".b")},
-			{ID: 5601, Name: "Min Measured Value", Mapping: mapped(name + ".c")},
+			{ResourceJSON: devicetype.ResourceJSON{ID: 5700, Name: "Sensor Value"}, Mapping: mapped(name + ".a")},
+			{ResourceJSON: devicetype.ResourceJSON{ID: 1, Name: "Volume"}, Mapping: mapped(name + ".b")},
+			{ResourceJSON: devicetype.ResourceJSON{ID: 5601, Name: "Min Measured Value"}, Mapping: mapped(name + ".c")},
 		}
 		o.Add(all[i])
 	}
@@ -54,7 +55,7 @@ func TestOrigins(t *testing.T) {
 		}
 	}
 	o.Add(objectview.ObjectType{Object: 33001, Name: "Valve", Resources: []objectview.TypeResource{
-		{ID: 2, Name: "Flow", Mapping: mapped("valve{instance}.flow")},
+		{ResourceJSON: devicetype.ResourceJSON{ID: 2, Name: "Flow"}, Mapping: mapped("valve{instance}.flow")},
 	}})
 	o.ExcludeNamedInstances([]string{"Temperature.a", "Temperature.a_1"})
 	for series, want := range map[string]SeriesSource{

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web/words"
 )
@@ -15,7 +16,7 @@ const sensorUnits = "/5701"
 // UnrecordedReading returns the name and the unit of the resource at path, if that is the main reading of an
 // application object that has no measurement mapping. Otherwise the name is "". The argument values holds the
 // device's last known values.
-func (s *SeriesSources) UnrecordedReading(path string, values []objectview.LastValue) (name, unit string) {
+func (s *SeriesSources) UnrecordedReading(path string, values []platform.LastValueJSON) (name, unit string) {
 	p, err := lwm2m.ParsePath(path)
 	i := slices.IndexFunc(s.types, func(t objectview.ObjectType) bool { return t.Object == int(p.Object()) })
 	if err != nil || i < 0 || p.Object() < FirstApplicationObject {
@@ -24,7 +25,7 @@ func (s *SeriesSources) UnrecordedReading(path string, values []objectview.LastV
 	t := &s.types[i]
 	r := mainReading(t)
 	instance := p.Prefix(2).String()
-	if r == nil || path != instance+"/"+strconv.Itoa(r.ID) {
+	if r == nil || path != instance+"/"+strconv.Itoa(int(r.ID)) {
 		return "", ""
 	}
 	name = t.Title(r)
@@ -32,7 +33,7 @@ func (s *SeriesSources) UnrecordedReading(path string, values []objectview.LastV
 	if len(t.Instances) > 1 {
 		name += " " + instance
 	}
-	if i := slices.IndexFunc(values, func(v objectview.LastValue) bool { return v.Path == instance+sensorUnits }); i >= 0 {
+	if i := slices.IndexFunc(values, func(v platform.LastValueJSON) bool { return v.Path == instance+sensorUnits }); i >= 0 {
 		unit = words.ResourceText(values[i].Value)
 	}
 	return name, objectview.FormatUnit(unit)

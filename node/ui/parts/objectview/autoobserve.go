@@ -5,24 +5,17 @@ import (
 	"time"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/node/api"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
 
-// AutoObserved is the API's status of a resource that its device type marks with autoObserve.
-type AutoObserved struct {
-	Path, State, Text string
-	NextTry           time.Time
-}
-
-// Failed reports whether the server tried to observe the resource and could not.
-func (a *AutoObserved) Failed() bool { return a.State == "REFUSED" || a.State == "NO_ROOM" }
-
-func (a *AutoObserved) describe(c words.Clock) web.Phrase {
-	if a.NextTry.After(c.Now) {
+func describeAutoObserved(a *api.AutoObserved, c words.Clock) web.Phrase {
+	nextTry, _ := time.Parse(time.RFC3339, a.NextTry) // zero if no attempt is planned
+	if nextTry.After(c.Now) {
 		return web.Phrase{
-			Before: a.Text + " The next attempt will not be made before ", At: c.Moment(a.NextTry), As: web.AsTime,
+			Before: a.Text + " The next attempt will not be made before ", At: c.Moment(nextTry), As: web.AsTime,
 			After: ".",
 		}
 	}
@@ -31,13 +24,13 @@ func (a *AutoObserved) describe(c words.Clock) web.Phrase {
 
 // AutoObserveStatus returns the status line of an automatically observed resource, or nil if the path is not
 // observed automatically.
-func AutoObserveStatus(all []AutoObserved, p lwm2m.Path, c words.Clock) *operationview.RowStatus {
+func AutoObserveStatus(all []api.AutoObserved, p lwm2m.Path, c words.Clock) *operationview.RowStatus {
 	path := p.String()
-	i := slices.IndexFunc(all, func(a AutoObserved) bool { return a.Path == path })
+	i := slices.IndexFunc(all, func(a api.AutoObserved) bool { return a.Path == path })
 	if i < 0 {
 		return nil
 	}
-	line := &operationview.RowStatus{Icon: "watch", Says: all[i].describe(c)}
+	line := &operationview.RowStatus{Icon: "watch", Says: describeAutoObserved(&all[i], c)}
 	if all[i].Failed() || all[i].State == "QUIET" {
 		line.Icon = "s-late"
 		line.Kind = "late"
@@ -56,7 +49,7 @@ type ObserveFailure struct {
 const maxObserveFailurePaths = 12
 
 // GroupObserveFailures groups the resources that could not be observed by their cause.
-func GroupObserveFailures(all []AutoObserved, device string, c words.Clock) (list []ObserveFailure) {
+func GroupObserveFailures(all []api.AutoObserved, device string, c words.Clock) (list []ObserveFailure) {
 	indexByCause := map[string]int{}
 	for i := range all {
 		a := &all[i]
@@ -66,7 +59,7 @@ func GroupObserveFailures(all []AutoObserved, device string, c words.Clock) (lis
 		}
 		if _, known := indexByCause[a.Text]; !known {
 			indexByCause[a.Text] = len(list)
-			list = append(list, ObserveFailure{Says: a.describe(c)})
+			list = append(list, ObserveFailure{Says: describeAutoObserved(a, c)})
 		}
 		group := &list[indexByCause[a.Text]]
 		if len(group.Paths) < maxObserveFailurePaths {

@@ -1,8 +1,7 @@
 // Package objectview loads and formats LwM2M objects for the pages of several areas.
 //
-// [DeviceObjects] has the objects of one device with their definitions, [LastValue] is a last known value, and
-// [AutoObserveStatus] describes the automatic observations. [DeviceType] describes device
-// types and their mappings as the API returns them.
+// [LoadObjects] reads the objects of one device with their definitions, [NewValueView] formats a last known value, and
+// [AutoObserveStatus] describes the automatic observations. [DeviceType] is a device type with its mappings.
 package objectview
 
 import "embed"

@@ -29,7 +29,7 @@ func (r *TypeResource) IsMeasured() bool {
 func (t *ObjectType) IsRecorded(r TypeResource) bool {
 	latest, isMeter := omameter.Latest(uint16(t.Object))
 	if isMeter {
-		return r.ID == int(latest) && r.Mapping != nil && len(r.Mapping.Actions) > 0
+		return r.ID == latest && r.Mapping != nil && len(r.Mapping.Actions) > 0
 	}
 	return r.IsMeasured()
 }
@@ -87,7 +87,7 @@ func (t *ObjectType) Title(r *TypeResource) string {
 // Path returns the paths of a resource in the object's instances, as text. If there are three or more
 // instances, it gives the first path and the number of the others.
 func (t *ObjectType) Path(r *TypeResource) string {
-	resource := "/" + strconv.Itoa(r.ID)
+	resource := "/" + strconv.Itoa(int(r.ID))
 	switch len(t.Instances) {
 	case 0:
 		return "/" + strconv.Itoa(t.Object) + "/0" + resource

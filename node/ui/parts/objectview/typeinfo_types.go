@@ -2,33 +2,28 @@ package objectview
 
 import (
 	"strconv"
-	"time"
 
+	"dormouse/internal/domain/devicetype"
 	"dormouse/node/api"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
 
-// DeviceType is a device protocol as the API returns it.
+// DeviceType is a devicetype.ProtocolJSON with the mappings of its resources decoded.
 type DeviceType struct {
-	ListedType
-	MultipleInstances bool
-	CreationTime      time.Time
-	Resources         []TypeResource
+	devicetype.StoredJSON
+	Resources []TypeResource `json:"resources"`
 }
 
-// TypeResource is a resource of a device type, with its mapping if it has one.
+// TypeResource is a resource of a device type, with its decoded mapping if it has one.
 type TypeResource struct {
-	ID                                         int
-	Name, Operations, Type, Units              string
-	Description, MappingOrigin, MappingVersion string
-	MultipleInstances                          bool
-	Mapping                                    *api.ResourceMapping
+	devicetype.ResourceJSON
+	Mapping *api.ResourceMapping `json:"mapping,omitempty"`
 }
 
 // Path returns the API path of a resource of the type, or of the type itself for a negative ID.
 func (t *DeviceType) Path(resource int) string {
-	path := api.ProtocolsPath + "/" + strconv.Itoa(t.ObjectID)
+	path := api.ProtocolsPath + "/" + strconv.Itoa(int(t.Object))
 	if resource >= 0 {
 		path += "/resources/" + strconv.Itoa(resource)
 	}
@@ -55,40 +50,32 @@ type TypeRow struct {
 	Changed                words.Moment
 }
 
-// ListedType is a device protocol as the API lists it.
-type ListedType struct {
-	ObjectID                   int
-	Version, Name, Origin      string
-	ResourceCount, MappedCount int
-	LastUpdated                time.Time
-}
-
 // TypeRows builds one row for all versions of an object that have the same origin and name. It
 // skips a built-in definition that an uploaded one hides.
-func TypeRows(list []ListedType, c words.Clock) (rows []TypeRow) {
+func TypeRows(list []devicetype.SummaryJSON, c words.Clock) (rows []TypeRow) {
 	seen := map[string]bool{}
 	for _, t := range list {
-		address := web.DeviceTypeURL(t.ObjectID, t.Version)
+		address := web.DeviceTypeURL(int(t.Object), t.Version)
 		if seen[address] {
 			continue
 		}
 		seen[address] = true
 		var older []web.Link
-		if n := len(rows); n > 0 && rows[n-1].Object == t.ObjectID && rows[n-1].Origin == originLabel(t.Origin) &&
+		if n := len(rows); n > 0 && rows[n-1].Object == int(t.Object) && rows[n-1].Origin == originLabel(t.Origin) &&
 			rows[n-1].Name == t.Name {
 			last := rows[n-1]
 			older = append(last.Older, web.Link{Name: last.Version, Address: last.Address})
 			rows = rows[:n-1]
 		}
 		used := words.Number(int64(t.MappedCount)) + " of " + words.Number(int64(t.ResourceCount))
-		if t.MappedCount == 0 && BuiltInMappings[t.ObjectID] != "" {
+		if t.MappedCount == 0 && BuiltInMappings[int(t.Object)] != "" {
 			used = "automatic"
 		}
 		rows = append(rows, TypeRow{
 			Older: older, Used: used,
-			Name: t.Name, Address: address, Version: t.Version, Object: t.ObjectID, Origin: originLabel(t.Origin),
+			Name: t.Name, Address: address, Version: t.Version, Object: int(t.Object), Origin: originLabel(t.Origin),
 			Idle:    t.MappedCount == 0,
-			Changed: c.Moment(t.LastUpdated),
+			Changed: c.Moment(t.Updated.Time),
 		})
 	}
 	return rows

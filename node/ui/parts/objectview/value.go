@@ -1,24 +1,15 @@
 package objectview
 
 import (
-	"encoding/json"
 	"strings"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/util/human"
 	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
-
-// LastValue is the last value that a device sent for a path, as the API returns it.
-type LastValue struct {
-	Path, Type  string
-	Value       json.RawMessage
-	Bytes, Text string // set for a value of unknown type
-	Time        time.Time
-	Outdated    bool
-}
 
 // ValueView is a value as a row shows it.
 type ValueView struct {
@@ -36,7 +27,7 @@ const maxHexDigits = 32
 
 // NewValueView formats a value by its data type, and shortens a long one. Numbers keep all their
 // digits.
-func NewValueView(v *LastValue, unit, device string, c words.Clock) ValueView {
+func NewValueView(v *platform.LastValueJSON, unit, device string, c words.Clock) ValueView {
 	text := words.ResourceText(v.Value)
 	s := ValueView{Text: text, Unit: FormatUnit(unit)}
 	switch v.Type {

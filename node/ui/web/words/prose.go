@@ -36,9 +36,14 @@ func FailureSentence(s string) string {
 	if s == "" {
 		return "The operation failed, and no reason was reported."
 	}
-	_, first := utf8.DecodeRuneInString(s)
-	return strings.ToUpper(s[:first]) + strings.TrimSuffix(s[first:], ".") + "."
+	return Capitalize(strings.TrimSuffix(s, ".")) + "."
 }
 
 // MaxTextLength limits the characters of a text in a row.
 const MaxTextLength = 160
+
+// Capitalize returns a text with its first letter in upper case.
+func Capitalize(text string) string {
+	_, first := utf8.DecodeRuneInString(text)
+	return strings.ToUpper(text[:first]) + text[first:]
+}

@@ -52,13 +52,13 @@ func ResourceText(raw json.RawMessage) string {
 	if json.Unmarshal(raw, &text) == nil {
 		return text
 	}
-	var stamped struct{ Value, Bytes json.RawMessage }
+	var stamped map[string]json.RawMessage
 	if json.Unmarshal(raw, &stamped) == nil {
-		if stamped.Value != nil {
-			return ResourceText(stamped.Value)
+		if stamped["value"] != nil {
+			return ResourceText(stamped["value"])
 		}
-		if stamped.Bytes != nil {
-			return ResourceText(stamped.Bytes)
+		if stamped["bytes"] != nil {
+			return ResourceText(stamped["bytes"])
 		}
 	}
 	if s := string(raw); s != "{}" && s != "null" {
