@@ -6,6 +6,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/pki"
 )
@@ -37,7 +38,7 @@ var (
 		"endingDevices": "The first " + strconv.Itoa(pki.MaxListed) + " devices counted in endingCount, sorted by expiry time.",
 		"missingShards": "The number of shards that did not respond. If it is not 0, some devices are missing from the counts.",
 	})
-	sessionCertificateSchema = schemaOf[pki.Session]("SessionCertificate", notes{
+	sessionCertificateSchema = schemaOf[api.SessionCertificate]("SessionCertificate", notes{
 		"kind": "How the device authenticated. The value none means that the device has no session, or a session with a pre-shared key.",
 		"notAfter": "The earliest expiry time among the device's certificate, the intermediate " +
 			"CAs that the device sent, and the trusted CAs above them.",

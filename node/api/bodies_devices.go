@@ -151,6 +151,15 @@ type ShownCredentials struct {
 	Rotation *KeyRotation `json:"rotation,omitempty"` // nil if the device's keys have never changed
 }
 
+// SessionCertificate describes the credential with which a device authenticated its current DTLS session.
+type SessionCertificate struct {
+	Kind        string    `json:"kind"` // none, rawPublicKey or certificate
+	NotAfter    time.Time `json:"notAfter,omitzero"`
+	EndsSoon    bool      `json:"endsSoon,omitempty"`
+	CA          string    `json:"caName,omitempty"`
+	Fingerprint string    `json:"caFingerprint,omitempty"`
+}
+
 // RotatedDevice says whether the key of one selected device was rotated.
 type RotatedDevice struct {
 	ID      string `json:"id"`

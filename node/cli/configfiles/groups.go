@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
+	"dormouse/node/api"
 	"dormouse/node/service/groups"
 	"dormouse/node/view/groupedit"
 )
@@ -276,16 +277,19 @@ func saveGroups(s *session, changes []*change) error {
 
 func createGroup(s *session, at place) (ids.Object, error) {
 	path := groups.TablePath
-	body := object{"path": at.name}
+	inventoryBody := func(groupType string) platform.ObjectChangeJSON {
+		return platform.ObjectChangeJSON{Name: &at.name, Type: &groupType, Members: platform.Members{"c8y_IsDeviceGroup": []byte("{}")}}
+	}
+	var body any = api.NewDeviceGroup{Path: at.name}
 	switch hasSlash := strings.Contains(at.name, "/"); { // only the inventory's routes accept a slash in a name
 	case hasSlash && at.parent == 0:
 		path = platform.ObjectsPath
-		body = object{"name": at.name, "type": groups.TopType, "c8y_IsDeviceGroup": object{}}
+		body = inventoryBody(groups.TopType)
 	case hasSlash:
 		path = objectPath(at.parent) + "/childAssets"
-		body = object{"name": at.name, "type": groups.SubgroupType, "c8y_IsDeviceGroup": object{}}
+		body = inventoryBody(groups.SubgroupType)
 	case at.parent != 0:
-		body["parent"] = at.parent.String()
+		body = api.NewDeviceGroup{Path: at.name, Parent: at.parent.String()}
 	}
 	var made groups.Location
 	if err := s.Client.Do(s.ctx, http.MethodPost, path, body, &made); err != nil {

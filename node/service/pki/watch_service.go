@@ -16,7 +16,7 @@ func UsagePath(tenant string) string {
 	return platform.TenantsPath + "/" + url.PathEscape(tenant) + "/certificate-usage"
 }
 
-// SessionPath returns the API path of the Session description for the device with the given ID.
+// SessionPath returns the API path of the api.SessionCertificate of the device with the given ID.
 func SessionPath(id string) string { return platform.ObjectsPath + "/" + id + "/sessionCertificate" }
 
 // WatchOptions configure a Watch. All fields are required.

@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
 )
@@ -147,25 +148,16 @@ func (s *Watch) readRecord(class wire.Class, device ids.Object) (value []byte, f
 	return value, found, err
 }
 
-// These are the values of Session.Kind.
+// These are the values of api.SessionCertificate.Kind.
 const (
 	NoKeyPair     = "none"
 	ByRawKey      = "rawPublicKey"
 	ByCertificate = "certificate"
 )
 
-// Session describes the credential with which a device authenticated its current DTLS session.
-type Session struct {
-	Kind        string    `json:"kind"`
-	NotAfter    time.Time `json:"notAfter,omitzero"`
-	EndsSoon    bool      `json:"endsSoon,omitempty"`
-	CA          string    `json:"caName,omitempty"`
-	Fingerprint string    `json:"caFingerprint,omitempty"`
-}
-
 // Session describes the credential of a device's current DTLS session. The caller must already have
 // checked that the device belongs to the tenant.
-func (s *Watch) Session(tenant string, device ids.Object) (Session, error) {
+func (s *Watch) Session(tenant string, device ids.Object) (api.SessionCertificate, error) {
 	value, found, err := s.readRecord(wire.ClassContact, device)
 	var p Proof
 	if found && err == nil {
@@ -174,14 +166,14 @@ func (s *Watch) Session(tenant string, device ids.Object) (Session, error) {
 		p, found, err = ReadProof(s.o.State, env.Shards.Of(id), env.Seal, wire.EndpointKey(id), value)
 	}
 	if err != nil || !found {
-		return Session{Kind: NoKeyPair}, err
+		return api.SessionCertificate{Kind: NoKeyPair}, err
 	} else if p.Kind == RawKey {
-		return Session{Kind: ByRawKey}, nil
+		return api.SessionCertificate{Kind: ByRawKey}, nil
 	}
 	all, err := s.o.Trust.List(tenant)
 	now := time.Now()
 	p.NotAfter = s.o.Trust.EndOf(&p, now)
-	session := Session{Kind: ByCertificate, NotAfter: p.NotAfter, EndsSoon: s.endsSoon(&p, now)}
+	session := api.SessionCertificate{Kind: ByCertificate, NotAfter: p.NotAfter, EndsSoon: s.endsSoon(&p, now)}
 	if of, inUse := s.o.Trust.TenantOf(&p); inUse && of == tenant {
 		ca := effectiveCertificates(all, now)[caKey(p.CA)]
 		session.CA = ca.Name

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/deviceview"
@@ -23,7 +24,7 @@ func TestGroupSeries(t *testing.T) {
 	table := &seriesTable{names: names, rows: []seriesLine{{at: noon.Now}}}
 	for _, name := range names {
 		unit := map[bool]string{false: "Cel", true: "K"}[name == "t.v_2"]
-		table.Series = append(table.Series, struct{ Type, Name, Unit string }{Unit: unit})
+		table.Series = append(table.Series, platform.SeriesName{Unit: unit})
 		table.rows[0].cells = append(table.rows[0].cells, &seriesCell{Min: new(1.0), Max: new(1.0)})
 	}
 	var got []string

@@ -19,7 +19,7 @@ import (
 // seriesTable is the API's response to a series query, with its rows sorted by time.
 type seriesTable struct {
 	Values    map[string][]*seriesCell
-	Series    []struct{ Type, Name, Unit string }
+	Series    []platform.SeriesName
 	Truncated bool
 
 	names    []string // "fragment.series" for each column

@@ -42,13 +42,13 @@ func showEndDevices(v *web.Visit, top *deviceview.Header) (_ web.View, err error
 		return web.View{}, err
 	}
 	path, query := client.EndDevicesRequest(top.Device.ID)
-	list, pager, err := web.LoadPagedList[struct{ ManagedObject client.Device }](v, path, query, platform.ReferencesList)
+	list, pager, err := web.LoadPagedList[platform.ReferenceTo[client.Device]](v, path, query, platform.ReferencesList)
 	if err != nil {
 		return web.View{}, err
 	}
 	p.Pager = pager
 	for _, reference := range list {
-		row, err := loadEndDeviceRow(v, &deviceview.Device{Device: reference.ManagedObject}, p.WithValues)
+		row, err := loadEndDeviceRow(v, &deviceview.Device{Device: reference.Object}, p.WithValues)
 		if err == nil {
 			p.Rows = append(p.Rows, row)
 		} else if !web.IsNotFound(err) { // skip an end device that was deleted in the meantime

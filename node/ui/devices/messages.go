@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/codec/trace"
@@ -76,10 +77,12 @@ func (p *messagesPage) addRows(v *web.Visit) error {
 	if err != nil {
 		return err
 	}
-	p.Recording = log.Recording
-	p.Since = v.Clock.Moment(log.Since)
-	p.Until = v.Clock.Moment(log.Until)
-	if !log.Since.IsZero() && v.Can(access.MessageExport) {
+	p.Recording = log.On
+	since, _ := time.Parse(time.RFC3339, log.Since) // zero if the API has omitted the time
+	until, _ := time.Parse(time.RFC3339, log.Until)
+	p.Since = v.Clock.Moment(since)
+	p.Until = v.Clock.Moment(until)
+	if !since.IsZero() && v.Can(access.MessageExport) {
 		p.Export = platform.DeviceAddress(p.Top.Device.ID, "messages.pcapng")
 	}
 	p.Rows = slices.DeleteFunc(deviceview.MessageRows(log.Messages, p.FirstContact.Attempts, v.Clock),

@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"dormouse/codec/model"
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/node/api"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -30,18 +32,11 @@ type uploadPreview struct {
 type filePreview struct {
 	Name, Packed string
 	Sentence     string
-	Faults       []noteRow // if there are any, the file is left out
-	Remarks      []noteRow
+	Faults       []platform.Remark // if there are any, the file is left out
+	Remarks      []platform.Remark
 	Objects      []objectPreview
 
 	created, changed int
-}
-
-// noteRow is an error or a remark about a place in a definition file.
-type noteRow struct {
-	Line             int
-	Object, Resource string
-	Text             string
 }
 
 // objectPreview shows what an upload would do to one object.
@@ -52,16 +47,6 @@ type objectPreview struct {
 	Changes     []string
 	More        int // number of changes that are not listed
 }
-
-// plannedObject is one object in the API's response to an upload or its dry run.
-type plannedObject struct {
-	ObjectID                           int
-	Version, Name, Result, OtherObject string
-	Changes                            []plannedChange
-	UnusedMappings                     []int
-}
-
-type plannedChange struct{ Resource, Member, Old, New string }
 
 // postedFiles returns the files in the hidden fields of the form, with only their names and bytes.
 func postedFiles(v *web.Visit) (files []filePreview) {
@@ -75,8 +60,8 @@ func postedFiles(v *web.Visit) (files []filePreview) {
 
 // uploadResponse is the API's response to an upload or a dry run, whether it was accepted or rejected.
 type uploadResponse struct {
-	DeviceProtocols []plannedObject
-	Remarks, Faults []noteRow
+	api.UploadedProtocolsJSON
+	Faults []platform.Remark `json:"faults"` // see platform.Fault
 }
 
 // sendFile posts a definition file to the API.
@@ -91,7 +76,7 @@ func sendFile(v *web.Visit, f *filePreview, query string) (answer uploadResponse
 // createTypes stores each previewed file with a separate request. If the files define exactly one object in
 // total, it redirects to the page of that device type.
 func createTypes(v *web.Visit) (string, error) {
-	var stored []plannedObject
+	var stored []devicetype.UploadJSON
 	var refusal *web.Error
 	var refused []string
 	files := postedFiles(v)
@@ -101,7 +86,7 @@ func createTypes(v *web.Visit) (string, error) {
 			refusal = web.AsError(err)
 			refused = append(refused, f.Name+": "+refusal.Message)
 		}
-		stored = append(stored, answer.DeviceProtocols...)
+		stored = append(stored, answer.Protocols...)
 	}
 	switch others := len(files) - len(refused); {
 	case refusal != nil && others > 0:
@@ -110,7 +95,7 @@ func createTypes(v *web.Visit) (string, error) {
 	case refusal != nil:
 		return "", &web.Error{Status: refusal.Status, Message: strings.Join(refused, " ")}
 	case len(stored) == 1:
-		return web.DeviceTypeURL(stored[0].ObjectID, stored[0].Version), nil
+		return web.DeviceTypeURL(int(stored[0].Object), stored[0].Version), nil
 	}
 	return web.Root + "types", nil
 }
@@ -131,13 +116,13 @@ func previewUpload(v *web.Visit) (*uploadPreview, error) {
 				return nil, err
 			}
 			if json.Unmarshal([]byte(refusal.Body), &answer) != nil || len(answer.Faults) == 0 {
-				answer.Faults = []noteRow{{Text: refusal.Message}}
+				answer.Faults = []platform.Remark{{Text: refusal.Message}}
 			}
 		}
-		for _, o := range answer.DeviceProtocols {
-			if other := definedIn[web.DeviceTypeURL(o.ObjectID, o.Version)]; other != "" {
-				answer.Faults = append(answer.Faults, noteRow{
-					Object: strconv.Itoa(o.ObjectID), Text: other + " also defines version " + o.Version + ".",
+		for _, o := range answer.Protocols {
+			if other := definedIn[web.DeviceTypeURL(int(o.Object), o.Version)]; other != "" {
+				answer.Faults = append(answer.Faults, platform.Remark{
+					Object: strconv.Itoa(int(o.Object)), Text: other + " also defines version " + o.Version + ".",
 				})
 			}
 		}
@@ -146,8 +131,8 @@ func previewUpload(v *web.Visit) (*uploadPreview, error) {
 			faulty = append(faulty, f.Name)
 			continue
 		}
-		for i, o := range answer.DeviceProtocols {
-			definedIn[web.DeviceTypeURL(o.ObjectID, o.Version)] = f.Name
+		for i, o := range answer.Protocols {
+			definedIn[web.DeviceTypeURL(int(o.Object), o.Version)] = f.Name
 			preview.Other = preview.Other || f.Objects[i].Other != ""
 		}
 		created += f.created
@@ -171,7 +156,7 @@ func (f *filePreview) describe(answer *uploadResponse) {
 		f.Sentence = words.Count(int64(len(f.Faults)), "error") + " in " + f.Name + ", so the file cannot be stored"
 		return
 	}
-	for _, o := range answer.DeviceProtocols {
+	for _, o := range answer.Protocols {
 		f.Objects = append(f.Objects, newObjectPreview(&o))
 		switch o.Result {
 		case "CREATED":
@@ -208,9 +193,9 @@ const maxShownChanges = 30
 
 // newObjectPreview describes the changes to one object, and warns of mappings that would lose their
 // resource.
-func newObjectPreview(p *plannedObject) objectPreview {
+func newObjectPreview(p *devicetype.UploadJSON) objectPreview {
 	o := objectPreview{
-		Name: p.Name, About: "Object " + strconv.Itoa(p.ObjectID) + ", version " + p.Version, Other: p.OtherObject,
+		Name: p.Name, About: "Object " + strconv.Itoa(int(p.Object)) + ", version " + p.Version, Other: p.Other,
 		Result: map[string]string{
 			"CREATED": "New", "CHANGED": "Changes", "UNCHANGED": "Already known, unchanged",
 		}[p.Result],
@@ -222,7 +207,7 @@ func newObjectPreview(p *plannedObject) objectPreview {
 		}
 		o.Changes = append(o.Changes, describeChange(c))
 	}
-	if n := len(p.UnusedMappings); n > 0 {
+	if n := len(p.Unused); n > 0 {
 		o.Changes = append(o.Changes, "The mappings of "+words.Count(int64(n), "resource")+
 			" missing from the file are kept, but have no effect until a definition includes those resources again")
 	}
@@ -230,7 +215,7 @@ func newObjectPreview(p *plannedObject) objectPreview {
 }
 
 // describeChange describes one difference between the stored and the uploaded definition.
-func describeChange(c plannedChange) string {
+func describeChange(c devicetype.Change) string {
 	subject := cmp.Or(c.Resource, "The object")
 	switch {
 	case c.Member == "" && c.Old == "":

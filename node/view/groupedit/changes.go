@@ -20,7 +20,7 @@ import (
 // Request is one request to the API.
 type Request struct {
 	Method, Path string
-	Body         map[string]any // nil if the request has no body
+	Body         any            // nil if the request has no body
 	undo         *Request       // reverses the request; may be nil
 	plan         api.ConfigPlan // what the request does to the tree and its members
 }
@@ -53,12 +53,12 @@ func combine(requests []Request) (combined []Request) {
 		}
 		r := requests[0]
 		if n > 1 {
-			var references []map[string]any
+			var children platform.NewChildren
 			for _, one := range requests[:n] {
-				references = append(references, referenceTo(one.plan.Links[0].Member.String()))
+				children.References = append(children.References, referenceTo(one.plan.Links[0].Member.String()))
 			}
 			r.Path = objectPath(r.plan.Links[0].Group.String()) + "/childAssets"
-			r.Body = map[string]any{platform.ReferencesList: references}
+			r.Body = children
 		}
 		combined = append(combined, r)
 		requests = requests[n:]
@@ -71,8 +71,8 @@ func (r Request) canCombineWith(other Request) bool {
 	return isPlainLink(r) && isPlainLink(other) && r.Method == other.Method && r.plan.Links[0].Group == other.plan.Links[0].Group
 }
 
-func referenceTo(member string) map[string]any {
-	return map[string]any{"managedObject": map[string]string{"id": member}}
+func referenceTo(member string) platform.ReferenceTo[platform.Source] {
+	return platform.ReferenceTo[platform.Source]{Object: platform.Source{ID: member}}
 }
 
 func (r Request) send(ctx context.Context, c *client.Client) error {
@@ -105,8 +105,8 @@ func Unassign(group, member string) Request {
 	return Request{Method: http.MethodDelete, Path: objectPath(group) + "/childAssets/" + member, plan: linkPlan(group, member, true)}
 }
 
-func setField(group, name, value string) Request {
-	return Request{Method: http.MethodPut, Path: objectPath(group), Body: map[string]any{name: value}}
+func setType(group, groupType string) Request {
+	return Request{Method: http.MethodPut, Path: objectPath(group), Body: platform.ObjectChangeJSON{Type: &groupType}}
 }
 
 // CheckName returns an error if a text cannot be the name of a group, because no path could contain it.
@@ -139,7 +139,8 @@ func (t Tree) Rename(group groups.Location, name string) ([]Request, error) {
 			return nil, err
 		}
 	}
-	return []Request{setField(group.ID, "name", provision.GroupName(name))}, nil
+	change := platform.ObjectChangeJSON{Name: new(provision.GroupName(name))}
+	return []Request{{Method: http.MethodPut, Path: objectPath(group.ID), Body: change}}, nil
 }
 
 // Move returns the requests that make the given parent the only group directly above a group. The zero parent
@@ -161,8 +162,8 @@ func (t Tree) Move(group, parent groups.Location) (requests []Request, err error
 		return nil, rejection(http.StatusUnprocessableEntity, "The group “%s” cannot be moved there, because a path "+
 			"would then have more than %d names.", group.Path, groups.MaxPathNames)
 	}
-	retype := setField(group.ID, "type", typeBelow(parent.ID))
-	retype.undo = new(setField(group.ID, "type", typeBelow(cmp.Or(t.Parents(group.ID)...))))
+	retype := setType(group.ID, typeBelow(parent.ID))
+	retype.undo = new(setType(group.ID, typeBelow(cmp.Or(t.Parents(group.ID)...))))
 	if parent.ID != "" {
 		assign := Assign(parent.ID, group.ID)
 		if !slices.Contains(t.Parents(group.ID), parent.ID) {
@@ -197,8 +198,8 @@ func (t Tree) Remove(group groups.Location) (requests []Request, err error) {
 					"would move to the top level, where a group with that name already exists. Rename or move the "+
 					"subgroup first.", group.Path, row.Name)
 			}
-			promote := setField(row.ID, "type", groups.TopType)
-			promote.undo = new(setField(row.ID, "type", groups.SubgroupType))
+			promote := setType(row.ID, groups.TopType)
+			promote.undo = new(setType(row.ID, groups.SubgroupType))
 			requests = append(requests, promote)
 		}
 	}

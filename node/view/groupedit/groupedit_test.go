@@ -48,25 +48,25 @@ func TestChanges(t *testing.T) {
 		}
 		var steps []string
 		for _, r := range requests {
-			step := fmt.Sprint(r.Method, " ", strings.TrimPrefix(r.Path, platform.ObjectsPath+"/"), " ", r.Body)
-			steps = append(steps, strings.TrimSuffix(step, " map[]"))
+			step := fmt.Sprint(r.Method, " ", strings.TrimPrefix(r.Path, platform.ObjectsPath+"/"), " ", string(platform.Encode(r.Body)))
+			steps = append(steps, strings.TrimSuffix(step, " null"))
 		}
 		return strings.Join(steps, "; ") + "."
 	}
 	for _, c := range []struct{ name, got, want string }{
-		{"rename", describe(sample.Rename(group("2"), " Docks ")), "PUT 2 map[name:Docks]."},
+		{"rename", describe(sample.Rename(group("2"), " Docks ")), `PUT 2 {"name":"Docks"}.`},
 		{"rename like a sibling", describe(sample.Rename(group("3"), "Harbour")), "“South/Harbour” already exists"},
 		{"rename with a slash", describe(sample.Rename(group("2"), "a/b")), "contain a slash"},
 		{"move", describe(sample.Move(group("3"), group("1"))),
-			"POST 1/childAssets map[managedObject:map[id:3]]; PUT 3 map[type:c8y_DeviceSubgroup]; " +
+			`POST 1/childAssets {"managedObject":{"id":"3"}}; PUT 3 {"type":"c8y_DeviceSubgroup"}; ` +
 				"DELETE 2/childAssets/3; DELETE 5/childAssets/3."},
-		{"move to the present parent", describe(sample.Move(group("2"), group("1"))), "PUT 2 map[type:c8y_DeviceSubgroup]."},
+		{"move to the present parent", describe(sample.Move(group("2"), group("1"))), `PUT 2 {"type":"c8y_DeviceSubgroup"}.`},
 		{"move to the top", describe(sample.Move(group("2"), groups.Location{})),
-			"PUT 2 map[type:c8y_DeviceGroup]; DELETE 1/childAssets/2."},
+			`PUT 2 {"type":"c8y_DeviceGroup"}; DELETE 1/childAssets/2.`},
 		{"move into itself", describe(sample.Move(group("1"), group("1"))), "cannot be moved into itself"},
 		{"move below itself", describe(sample.Move(group("5"), group("4"))), "cannot be moved into itself"},
 		{"move beside a namesake", describe(sample.Move(group("2"), group("5"))), "“South/Harbour” already exists"},
-		{"remove", describe(sample.Remove(group("5"))), "PUT 6 map[type:c8y_DeviceGroup]; DELETE 5?cascade=false."},
+		{"remove", describe(sample.Remove(group("5"))), `PUT 6 {"type":"c8y_DeviceGroup"}; DELETE 5?cascade=false.`},
 		{"remove above a namesake of a topmost group", describe(sample.Remove(group("1"))), "its subgroup “South” would"},
 	} {
 		if !strings.Contains(c.got, c.want) {

@@ -23,17 +23,12 @@ func FindEndpoints(ctx context.Context, c *client.Client, names []string) map[st
 		for _, name := range chunk {
 			search.IDs = append(search.IDs, platform.ExternalIDName{Type: platform.Serial, ID: name})
 		}
-		var response struct {
-			ExternalIDs []struct {
-				ExternalID    string
-				ManagedObject struct{ ID string }
-			}
-		}
+		var response platform.ExternalIDList
 		if err := c.Do(ctx, http.MethodPost, platform.IdentitySearchPath, search, &response); err != nil {
 			break
 		}
-		for _, e := range response.ExternalIDs {
-			found[e.ExternalID] = e.ManagedObject.ID
+		for _, e := range response.IDs {
+			found[e.ID] = e.Object.ID
 		}
 	}
 	return found
@@ -47,12 +42,6 @@ type Membership struct {
 
 // ReadMemberships finds out how the devices with the given IDs belong to a group. The result is keyed by ID.
 func (t Tree) ReadMemberships(ctx context.Context, c *client.Client, group string, devices []string) (map[string]Membership, error) {
-	type object struct {
-		ID           string
-		AssetParents struct {
-			References []struct{ ManagedObject struct{ ID string } }
-		}
-	}
 	below := t.WithSubgroups(group)
 	paths := map[string]string{}
 	for _, row := range slices.Backward(t) { // the first path of a group is preferred
@@ -61,13 +50,13 @@ func (t Tree) ReadMemberships(ctx context.Context, c *client.Client, group strin
 	memberships := map[string]Membership{}
 	for chunk := range slices.Chunk(devices, platform.MaxReferences) {
 		query := url.Values{"ids": {strings.Join(chunk, ",")}, "withChildren": {"false"}, "withGroups": {"true"}}
-		for device, err := range client.List[object](ctx, c, platform.ObjectsPath, platform.ManagedObjects, query) {
+		for device, err := range client.List[platform.ManagedObjectJSON](ctx, c, platform.ObjectsPath, platform.ManagedObjects, query) {
 			if err != nil {
 				return nil, err
 			}
 			var m Membership
 			for _, reference := range device.AssetParents.References {
-				switch parent := reference.ManagedObject.ID; {
+				switch parent := reference.Object.ID; {
 				case parent == group:
 					m.Direct = true
 				case below[parent] && (m.Subgroup == "" || paths[parent] < m.Subgroup):

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -37,14 +38,7 @@ func NewCertificateEnd(clock words.Clock, end time.Time, soon bool) CertificateE
 
 // sessionCertificate describes the certificate of a device's DTLS session, for one line of the device's page.
 type sessionCertificate struct {
-	// These fields come from the API. Importing their type from package pki would make every
-	// page of a device depend on the endpoint.
-	Kind        string    `json:"kind"`
-	NotAfter    time.Time `json:"notAfter"`
-	EndsSoon    bool      `json:"endsSoon"`
-	CA          string    `json:"caName"`
-	Fingerprint string    `json:"caFingerprint"`
-
+	api.SessionCertificate
 	End     CertificateEnd
 	Address string // URL of the page of the certificate's CA, or "" if the user may not open that page
 }
@@ -56,7 +50,7 @@ func loadSessionCertificate(v *web.Visit, d *Device) *sessionCertificate {
 	if mode := d.Registration.SecurityMode; mode != "X509" && mode != "EST" || v.IsLimited() {
 		return nil
 	}
-	if err := v.Get(platform.ObjectsPath+"/"+d.ID+"/sessionCertificate", nil, &s); err != nil || s.Kind != "certificate" {
+	if err := v.Get(platform.ObjectsPath+"/"+d.ID+"/sessionCertificate", nil, &s.SessionCertificate); err != nil || s.Kind != "certificate" {
 		return nil
 	}
 	s.End = NewCertificateEnd(v.Clock, s.NotAfter, s.EndsSoon)

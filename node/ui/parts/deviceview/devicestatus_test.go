@@ -18,7 +18,7 @@ func TestRefusedDeviceIsNotShownAsAsleep(t *testing.T) {
 	} {
 		r := &platform.Rhythm{State: c.state}
 		page := newDeviceStatus(r, clock)
-		session := &sessionCertificate{Fingerprint: "ca", NotAfter: clock.Now}
+		session := &sessionCertificate{SessionCertificate: api.SessionCertificate{Fingerprint: "ca", NotAfter: clock.Now}}
 		if c.cause == "revoked" {
 			session.Fingerprint = ""
 		} else if c.cause != "" {

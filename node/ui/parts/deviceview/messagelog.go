@@ -197,16 +197,9 @@ func spacedHex(digits string) string {
 	return strings.TrimSpace(b.String())
 }
 
-// messageLog is a page of the message log as the API returns it.
-type messageLog struct {
-	Recording    bool
-	Since, Until time.Time
-	Messages     []trace.Explained
-}
-
 // LoadMessages reads up to limit exchanges that are older than the exchange with the ID before. If before is 0, it
 // reads the newest exchanges. The ID of an exchange is its time in Unix microseconds.
-func LoadMessages(v *web.Visit, device string, before int64, limit int) (log messageLog, err error) {
+func LoadMessages(v *web.Visit, device string, before int64, limit int) (log api.MessagePage, err error) {
 	q := url.Values{"pageSize": {strconv.Itoa(limit)}, "after": {strconv.FormatInt(before, 10)}}
 	err = v.Get(platform.DeviceAddress(device, "messages"), q, &log)
 	return log, err
