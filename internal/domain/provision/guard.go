@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"dormouse/codec/jsontext"
 )
@@ -33,10 +34,16 @@ func Guard(text string) string {
 		text = escape.ReplaceAllString(text, `\u005cu$1`)
 	}
 	text = jsontext.EscapeControls(text)
-	if !strings.ContainsAny(text, formulaSigns) {
+	if !mayHaveFormula(text) {
 		return text
 	}
 	return formula.ReplaceAllString(text, "${2}'${1}${3}")
+}
+
+// mayHaveFormula rules out most texts that the pattern formula does not match, such as dates, at a fraction of its cost.
+func mayHaveFormula(text string) bool {
+	first, _ := utf8.DecodeRuneInString(strings.TrimLeft(text, `'" `))
+	return strings.ContainsRune(formulaSigns, first) || strings.ContainsAny(text, ",;\n") && strings.ContainsAny(text, formulaSigns)
 }
 
 // Unguard reverses Guard: it removes the inserted apostrophes and decodes the \uXXXX escapes in cell.
