@@ -11,10 +11,11 @@ import (
 // data and does not allocate, so its byte slices point into the record.
 type Glimpse struct {
 	Created      time.Time
-	Name, Tenant []byte // an empty Tenant is the management tenant
-	Fragments    []byte // as in Settings: one JSON object, or nil for none
-	Interval     int64  // as in Settings
-	Replacement  []byte // the stored form of Registration.Replacement, or nil for none
+	Changed      time.Time // as in Settings
+	Name, Tenant []byte    // an empty Tenant is the management tenant
+	Fragments    []byte    // as in Settings: one JSON object, or nil for none
+	Interval     int64     // as in Settings
+	Replacement  []byte    // the stored form of Registration.Replacement, or nil for none
 }
 
 // Parse fills g from the encoded registration record b, skipping the sections that g does not need. It returns
@@ -40,6 +41,8 @@ func (g *Glimpse) Parse(b []byte) error {
 			}
 		case tagFragments:
 			g.Fragments = body.Rest()
+		case tagChanged:
+			g.Changed = body.Time()
 		case tagReplacement:
 			g.Replacement = body.Rest()
 		case tagSettings:

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"net/http"
@@ -113,7 +114,14 @@ func pageOf[T any](r *http.Request, name, media string, g paging, list api.List[
 		Name: name, Self: base + r.URL.RequestURI(), CurrentPage: g.number, PageSize: g.size,
 		Totals: true, WithPages: g.withPages, WithElements: g.withElements, TotalElements: list.Total,
 	}
-	if c.Items, err = renderItems(list, func(one *T) []byte { return item(nil, one, base) }); err != nil {
+	var scratch []byte
+	size := 0
+	c.Items, err = renderItems(list, func(one *T) []byte {
+		scratch = item(scratch[:0], one, base)
+		size += len(scratch) + len(",")
+		return bytes.Clone(scratch)
+	})
+	if err != nil {
 		return answer{refusal: err}, nil
 	}
 	if list.Cursor != "" {
@@ -122,7 +130,9 @@ func pageOf[T any](r *http.Request, name, media string, g paging, list api.List[
 	if g.number > 1 {
 		c.Prev = linkTo(r, g.number-1, g.size, "")
 	}
-	return answer{status: http.StatusOK, media: media, body: platform.AppendCollection(nil, &c)}, nil
+	const otherFields = 256 // bytes, apart from the links
+	body := make([]byte, 0, size+len(c.Self)+len(c.Next)+len(c.Prev)+otherFields)
+	return answer{status: http.StatusOK, media: media, body: platform.AppendCollection(body, &c)}, nil
 }
 
 // linkTo is the request's own address with another page.

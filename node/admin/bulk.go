@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 )
@@ -28,7 +29,7 @@ func (noBulk) Upload(context.Context, api.BulkFile, io.Reader) (ids.Operation, e
 	return 0, errNoBulk
 }
 func (noBulk) Results(context.Context, ids.Operation, bool, io.Writer) error { return errNoBulk }
-func (noBulk) Export(context.Context, bool, io.Writer) error                 { return errNoBulk }
+func (noBulk) Export(context.Context, bool, []ids.Object, io.Writer) error   { return errNoBulk }
 func (noBulk) Retire(context.Context) error                                  { return nil }
 func (noBulk) Connector() ids.Object                                         { return 0 }
 
@@ -39,7 +40,8 @@ func (s *site) bulkRoutes() []route {
 		{id: "getConnector", method: "GET", path: api.ConnectorPath, serve: need(access.InventoryRead, s.getConnector), scope: denied,
 			summary: "Show the ID of the tenant's connector device", answer: shared("ObjectLink")},
 		{id: "exportDevices", method: "GET", path: api.BulkPath, serve: needRaw(access.InventoryRead, http.HandlerFunc(s.exportDevices)), scope: denied,
-			summary: "Export all devices as a CSV file that can be imported again; a platform-admin can include the devices' keys", query: "keys", text: mediaCSV,
+			summary: "Export all devices, or those with the given IDs, as a CSV file that can be imported again; a platform-admin can include the devices' keys",
+			query:   "keys ids", text: mediaCSV,
 			limit: noTimeout},
 		{id: "importDevices", method: "POST", path: api.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices), scope: denied,
 			summary: "Import devices from a file of at most 10 MB; the returned operation shows the progress. With " +
@@ -181,17 +183,23 @@ func (s *site) bulkResults(w http.ResponseWriter, r *http.Request) {
 // exportDevices gives keys to who may do everything, and leaves a trace of that.
 func (s *site) exportDevices(w http.ResponseWriter, r *http.Request) {
 	q, by := parseQuery(r.URL.RawQuery), callerOf(r)
-	keys, err := q.bool("keys"), q.err
+	keys := q.bool("keys")
+	only := q.objectIDs("ids")
+	what := "keys of all devices"
+	if only != nil {
+		what = "keys of " + human.Count(int64(len(only)), "device")
+	}
+	err := q.err
 	if err == nil && keys {
 		if err = by.Must(access.PlatformAdmin); err == nil {
-			err = s.access.Record(r.Context(), by, access.Record{Activity: "devices.exported", What: "keys of all devices"})
+			err = s.access.Record(r.Context(), by, access.Record{Activity: "devices.exported", What: what})
 		}
 	}
 	if err != nil {
 		s.refuse(w, r, "lwm2m", err)
 		return
 	}
-	s.stream(w, r, "devices.csv", func(to io.Writer) error { return s.bulk(by.Tenant).Export(r.Context(), keys, to) })
+	s.stream(w, r, "devices.csv", func(to io.Writer) error { return s.bulk(by.Tenant).Export(r.Context(), keys, only, to) })
 }
 
 // stream sends a file of devices while it is being written. A failure before the first byte produces an error

@@ -46,6 +46,7 @@ func (s *site) measurementRoutes() []route {
 			summary:  "Show the values of several series side by side, for at most 5000 timestamps or aggregated; also available as CSV or Excel",
 			query:    "source dateFrom dateTo series aggregationType aggregationInterval aggregationFunction timeZone revert format", answer: shared("SeriesTable"),
 			text: mediaCSV + " " + mediaExcel, tables: true},
+		s.measurementExportRoute(),
 		{id: "getMeasurement", method: "GET", path: platform.MeasurementsPath + "/{id}", serve: need(access.DataRead, s.getMeasurement), scope: filtered,
 			summary: "Show a measurement", answer: shared("Measurement")},
 		{id: "deleteMeasurement", method: "DELETE", path: platform.MeasurementsPath + "/{id}", serve: need(access.DataWrite, s.deleteMeasurement), scope: denied,
@@ -65,6 +66,22 @@ func (p *parameters) source(name string) ids.Object {
 		p.fault("%s=%s is not a valid managed object ID", name, text)
 	}
 	return id
+}
+
+// objectIDs parses the named query parameter as a list of managed object IDs. It returns nil if the parameter is absent,
+// and records an error if the list is empty or has an invalid ID.
+func (p *parameters) objectIDs(name string) (list []ids.Object) {
+	for _, text := range p.list(name) {
+		id, err := ids.ParseObject(text)
+		if err != nil || id == 0 {
+			p.fault("%s=%.40s is not a valid managed object ID", name, text)
+		}
+		list = append(list, id)
+	}
+	if list == nil && p.values.Has(name) {
+		p.fault("the query parameter %q must list at least one ID", name)
+	}
+	return list
 }
 
 // measurementFilter parses the query parameters that select measurements.

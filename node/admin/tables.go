@@ -1,16 +1,12 @@
 package admin
 
 import (
-	"bytes"
-	"errors"
+	"io"
 	"mime"
 	"net/http"
 	"strconv"
 	"strings"
-	"time"
 
-	"dormouse/codec/platform"
-	"dormouse/node/api"
 	"dormouse/node/core/table"
 )
 
@@ -81,42 +77,9 @@ func (p *parameters) format(r *http.Request) string {
 	return form
 }
 
-// maxTableMeasurements is the maximum number of measurements in a CSV or Excel response if the request
-// has no pageSize.
-const maxTableMeasurements = 50000
-
-// measurementTable returns a CSV or Excel response with one row for each value of the matching measurements.
-// If the argument whole is true, it ignores the page size, and either includes all measurements or rejects the
-// request. Otherwise the Link header (RFC 8288) points to the next page, if there is one.
-func (s *site) measurementTable(r *http.Request, form string, f api.MeasurementFilter, g paging, zone *time.Location, whole bool) (answer, error) {
-	most := int(g.size)
-	if whole {
-		most = maxTableMeasurements
-		g.size = platform.MaxPageSize
-	}
-	var body bytes.Buffer
-	t := newTableWriter(r, form, &body)
-	next, err := s.fillTable(r, t, f, g, zone, most)
-	if err = errors.Join(err, t.Close()); err != nil {
-		return answer{}, err
-	}
-	if whole && next != "" {
-		return answer{}, api.Refuse(api.ErrUnprocessable, "More than %d measurements match, which is the limit for one file. "+
-			"Select a shorter time range, run \"dormouse measurements export\", or add pageSize and follow the Link header.", most)
-	}
-	a := answer{status: http.StatusOK, form: form, body: body.Bytes()}
-	if form == mediaCSV {
-		a.form += "; charset=utf-8"
-	}
-	if next != "" {
-		a.next = linkTo(r, g.number+1, g.size, next)
-	}
-	return a, nil
-}
-
 // newTableWriter returns a table writer that writes to body, in Excel format if form is mediaExcel and
 // otherwise as CSV.
-func newTableWriter(r *http.Request, form string, body *bytes.Buffer) table.Writer {
+func newTableWriter(r *http.Request, form string, body io.Writer) table.Writer {
 	switch {
 	case form == mediaExcel:
 		return tableFor(callerOf(r), table.Excel(body, "measurements"))
@@ -124,60 +87,4 @@ func newTableWriter(r *http.Request, form string, body *bytes.Buffer) table.Writ
 		return table.Download(body)
 	}
 	return table.CSV(body)
-}
-
-// fillTable writes a header and the matching measurements to the table t. The argument most limits the number
-// of measurements. It returns the paging cursor for the remaining measurements, or "" if none remain.
-func (s *site) fillTable(r *http.Request, t table.Writer, f api.MeasurementFilter, g paging, zone *time.Location, most int) (next string, err error) {
-	header := []table.Cell{table.Text("time"), table.Text("source"), table.Text("device_name"), table.Text("fragment.series"), table.Text("value"), table.Text("unit")}
-	if err := t.Row(header...); err != nil {
-		return "", err
-	}
-	p := g.page()
-	p.Total = false
-	var written, bytes, largest int
-	for {
-		p.Size = min(int(g.size), most-written)
-		list, err := s.telemetry(r).Measurements(r.Context(), f, p)
-		if err != nil {
-			return "", err
-		}
-		for i := range list.Items {
-			size := rowsSize(&list.Items[i])
-			bytes += size
-			largest = max(largest, size)
-			if bytes > maxTableBytes {
-				return "", refusePage(maxTableBytes, min(written+i, platform.MaxPageSize), largest)
-			}
-			if err := measurementRows(t, &list.Items[i], zone); err != nil {
-				return "", err
-			}
-		}
-		written += len(list.Items)
-		if list.Cursor == "" || written >= most {
-			return list.Cursor, nil
-		}
-		p.Cursor = list.Cursor
-	}
-}
-
-// rowsSize estimates the size, in bytes, of the table rows for one measurement.
-func rowsSize(m *platform.Measurement) (bytes int) {
-	const fixedCells = 56 // approximate size of the time, source and value cells
-	for _, one := range m.Series {
-		bytes += fixedCells + len(m.Name) + len(one.Fragment) + len(one.Name) + len(one.Unit)
-	}
-	return bytes
-}
-
-func measurementRows(t table.Writer, m *platform.Measurement, zone *time.Location) error {
-	at := m.Time.In(zone).Format("2006-01-02T15:04:05.000Z07:00")
-	for k, one := range m.Series {
-		err := t.Row(table.Text(at), table.Text(m.Source.String()), table.Text(m.Name),
-			table.Text(one.Fragment+"."+one.Name), table.Number(m.Values[k].String()), table.Text(one.Unit))
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }

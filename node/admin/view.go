@@ -78,7 +78,7 @@ func (s *site) nameReferences(r *http.Request, v filter.View, objects []platform
 	if len(unnamed) == 0 {
 		return nil
 	}
-	wanted := filter.Selection{IDs: slices.Sorted(maps.Keys(unnamed))}
+	wanted := filter.Selection{IDs: slices.Sorted(maps.Keys(unnamed)), NamesOnly: true}
 	for page := (api.Page{Size: len(unnamed), MaxBytes: maxPageBytes}); ; {
 		found, err := s.in(r).Objects(r.Context(), wanted, page)
 		for _, other := range found.Items {

@@ -22,8 +22,8 @@ type Bulk interface {
 	// column "code".
 	Results(ctx context.Context, id ids.Operation, withCodes bool, w io.Writer) error
 	// Export writes the tenant's devices to w in the file format that Upload accepts. The file includes
-	// the devices' keys if keys is true.
-	Export(ctx context.Context, keys bool, w io.Writer) error
+	// the devices' keys if keys is true. If only is not nil, the file has only the devices with these IDs.
+	Export(ctx context.Context, keys bool, only []ids.Object, w io.Writer) error
 	// Retire prepares the removal of the tenant by deleting all of its data in the shards, including
 	// the connector device.
 	Retire(ctx context.Context) error

@@ -15,6 +15,9 @@ import (
 type Telemetry interface {
 	// Measurements lists the matching measurements, oldest first unless f.Revert is set.
 	Measurements(ctx context.Context, f MeasurementFilter, p Page) (List[platform.Measurement], error)
+	// EachMeasurement calls visit for all matching measurements in the same order, and stops at the first error. Its
+	// memory does not depend on their number, and it gives way to devices.
+	EachMeasurement(ctx context.Context, f MeasurementFilter, visit func(*StoredMeasurement) error) error
 	Measurement(ctx context.Context, id string) (platform.Measurement, error)
 	// CreateMeasurements stores measurements and returns them with their IDs. It stores nothing if a
 	// source is unknown or a time is not accepted. After another error, each source has either all
@@ -143,6 +146,18 @@ type MeasurementFilter struct {
 func (f MeasurementFilter) Empty() bool {
 	f.Revert = false
 	return f == MeasurementFilter{}
+}
+
+// MeasurementExportPath is the route that streams all matching measurements.
+const MeasurementExportPath = platform.MeasurementsPath + "/export"
+
+// StoredMeasurement is a measurement as Telemetry.EachMeasurement passes it. It is valid only during the call, except
+// for SourceName and Shape, which never change.
+type StoredMeasurement struct {
+	series.Key // the source and the time
+	SourceName string
+	Shape      *series.Shape // the type, and the name and unit of each value
+	Row        series.Row    // has one value for each series of Shape
 }
 
 // SeriesQuery selects the measurement series of one source for Telemetry.Series, and specifies how to

@@ -67,8 +67,8 @@ func (b bulk) Results(ctx context.Context, id ids.Operation, withCodes bool, w i
 }
 
 // Export implements api.Bulk.
-func (b bulk) Export(ctx context.Context, keys bool, w io.Writer) error {
-	return b.a.fleet.In(b.tenant).Export(ctx, keys, w)
+func (b bulk) Export(ctx context.Context, keys bool, only []ids.Object, w io.Writer) error {
+	return b.a.fleet.In(b.tenant).Export(ctx, keys, only, w)
 }
 
 // Retire implements api.Bulk.

@@ -73,6 +73,7 @@ var scopeFixtures = map[string][]string{
 	"listSupportedMeasurements": {"/inventory/managedObjects/{device}/supportedMeasurements"},
 	"listSupportedSeries":       {"/inventory/managedObjects/{device}/supportedSeries"},
 	"listMeasurements":          {"/measurement/measurements?source={device}", "/measurement/measurements?source={device}&format=csv"},
+	"exportMeasurements":        {"/measurement/measurements/export?source={device}", "/measurement/measurements/export?sources={device}&format=jsonl"},
 	"getSeries":                 {"/measurement/measurements/series?source={device}&RANGE"},
 	"getMeasurement":            {"/measurement/measurements/{measurement}"},
 	"listEvents": {

@@ -25,7 +25,7 @@ func (a *askCommand) askGroup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	devices, err := a.groupMembers(group, false)
+	devices, err := a.groupMembers(group)
 	switch {
 	case err != nil:
 		return err
@@ -119,7 +119,8 @@ func (a *askCommand) printMemberOutcome(q *deviceOperation) error {
 	return nil
 }
 
-const groupFilter = "(has(c8y_IsDeviceGroup) or has(c8y_IsDynamicGroup))"
+// groupFilter selects groups. It rules out devices explicitly, so that the node need not look at them.
+const groupFilter = "(has(c8y_IsDeviceGroup) or has(c8y_IsDynamicGroup)) and not(has(lwm2mEndpoint))"
 
 const dynamicGroupFragment = "c8y_IsDynamicGroup"
 
@@ -204,43 +205,60 @@ func (inv *invocation) groupsAtPath(path []string) (found []platform.ManagedObje
 	return found, nil
 }
 
+// listedObject is a managed object together with the JSON in which the node has listed it.
+type listedObject = withJSON[platform.ManagedObjectJSON]
+
 // queryObjects iterates over the managed objects that match an inventory filter.
 func (inv *invocation) queryObjects(filter string) func(func(platform.ManagedObjectJSON, error) bool) {
-	query := url.Values{"query": {"$filter=(" + filter + ")"}, "withChildren": {"false"}}
-	return listed[platform.ManagedObjectJSON](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, all)
+	return listed[platform.ManagedObjectJSON](inv.api, platform.ObjectsPath, objectQuery(filter), platform.ManagedObjects, all)
+}
+
+func objectQuery(filter string) url.Values {
+	return url.Values{"query": {"$filter=(" + filter + ")"}, "withChildren": {"false"}}
 }
 
 // groupMembers returns the devices of a group and its subgroups, each once, sorted by endpoint name. It leaves out
-// replaced devices, unless withReplaced is true.
-func (inv *invocation) groupMembers(group platform.ManagedObjectJSON, withReplaced bool) (list []target, err error) {
-	seen := map[string]bool{group.ID: true}
-	for queue := []platform.ManagedObjectJSON{group}; len(queue) > 0; {
-		g := queue[0]
-		queue = queue[1:]
-		filter := "bygroupid(" + g.ID + ")"
-		if g.Members[dynamicGroupFragment] != nil {
-			filter = filterOfQuery(g.GroupQuery)
+// replaced devices.
+func (inv *invocation) groupMembers(group platform.ManagedObjectJSON) (list []target, err error) {
+	err = inv.eachGroupMember(group, "", func(id ids.Object, member *listedObject) {
+		if member.value.Registration.ReplacedAt.IsZero() {
+			list = append(list, target{id, member.value.Endpoint})
 		}
-		for member, err := range inv.queryObjects(filter) {
-			switch {
+	})
+	slices.SortFunc(list, func(x, y target) int { return strings.Compare(x.endpoint, y.endpoint) })
+	return list, err
+}
+
+// eachGroupMember calls visit once for each device of a group and its subgroups. If condition is not empty, it is an
+// inventory filter that the devices must match.
+func (inv *invocation) eachGroupMember(group platform.ManagedObjectJSON, condition string, visit func(ids.Object, *listedObject)) error {
+	seen := map[string]bool{group.ID: true}
+	for queue := []platform.ManagedObjectJSON{group}; len(queue) > 0; queue = queue[1:] {
+		filter := "bygroupid(" + queue[0].ID + ")"
+		if queue[0].Members[dynamicGroupFragment] != nil {
+			filter = filterOfQuery(queue[0].GroupQuery)
+		}
+		if condition != "" {
+			filter = "(" + filter + ") and (" + condition + " or " + groupFilter + ")"
+		}
+		for item, err := range listed[listedObject](inv.api, platform.ObjectsPath, objectQuery(filter), platform.ManagedObjects, all) {
+			switch member := item.value; {
 			case err != nil:
-				return nil, err
-			case seen[member.ID], !member.Registration.ReplacedAt.IsZero() && !withReplaced:
-				continue
+				return err
+			case seen[member.ID]:
 			case member.Endpoint != "":
 				id, err := ids.ParseObject(member.ID)
 				if err != nil {
-					return nil, fmt.Errorf("the server returned an invalid ID for a device in the group: %w", err)
+					return fmt.Errorf("the server returned an invalid ID for a device in the group: %w", err)
 				}
-				list = append(list, target{id, member.Endpoint})
+				visit(id, &item)
 			case isGroup(&member):
 				queue = append(queue, member)
 			}
-			seen[member.ID] = true
+			seen[item.value.ID] = true
 		}
 	}
-	slices.SortFunc(list, func(x, y target) int { return strings.Compare(x.endpoint, y.endpoint) })
-	return list, nil
+	return nil
 }
 
 // filterOfQuery strips "$filter=" and the "$orderby=" clause from the query of a dynamic group.

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"dormouse/node/api"
 )
 
 // runAgainst runs a command line against a node that handler plays.
@@ -55,17 +57,22 @@ func TestParseTimeOrAge(t *testing.T) {
 	}
 }
 
-// The node asks for smaller pages, gives one, and breaks off the second.
+// A node without the stream asks for smaller pages, gives one, and breaks off the second.
 func TestFailedExportNeverLooksWhole(t *testing.T) {
 	node := func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/csv")
 		switch q := r.URL.Query(); {
+		case r.URL.Path == api.MeasurementExportPath:
+			w.WriteHeader(http.StatusNotFound)
+			return
 		case q.Get("pageSize") != "7":
 			w.Header().Set("X-Max-Page-Size", "7")
 			w.WriteHeader(http.StatusUnprocessableEntity)
 			return
 		case q.Has("cursor"):
 			w.Header().Set("Content-Length", "1000")
+			fmt.Fprint(w, "\ufeffname\r\nb")
+			return
 		default:
 			w.Header().Set("Link", `</measurement/measurements?pageSize=7&cursor=c>; rel="next"`)
 		}

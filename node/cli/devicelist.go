@@ -1,16 +1,20 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"iter"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/attributes"
+	"dormouse/internal/domain/filter"
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
 	"dormouse/node/client"
@@ -32,20 +36,20 @@ func (l *deviceList) flags(f *flagSet) {
 // filter builds the inventory filter from the flags and a name pattern. A pattern without * matches any
 // part of a name.
 func (l *deviceList) filter(pattern string) (string, error) {
-	filter := "has(lwm2mEndpoint)"
+	condition := "has(lwm2mEndpoint)"
 	if pattern != "" {
 		if !strings.Contains(pattern, "*") {
 			pattern = "*" + pattern + "*"
 		}
 		text := queryPattern(pattern)
-		filter += " and (lwm2mEndpoint eq " + text + " or name eq " + text + ")"
+		condition += " and (lwm2mEndpoint eq " + text + " or name eq " + text + ")"
 	}
 	switch strings.ToLower(l.state) {
 	case "":
 	case "active":
-		filter += " and not(c8y_LwM2MRegistration.suspended eq true)"
+		condition += " and not(c8y_LwM2MRegistration.suspended eq true)"
 	case "suspended":
-		filter += " and c8y_LwM2MRegistration.suspended eq true"
+		condition += " and c8y_LwM2MRegistration.suspended eq true"
 	default:
 		return "", wrong("--state %q is not valid: it must be active or suspended", l.state)
 	}
@@ -54,13 +58,31 @@ func (l *deviceList) filter(pattern string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		filter += " and c8y_Availability.lastMessage lt '" + string(platform.AppendTime(nil, since)) + "'"
+		condition += " and c8y_Availability.lastMessage lt '" + string(platform.AppendTime(nil, since)) + "'"
 	}
-	return filter, nil
+	return condition, nil
 }
 
-// list prints the matching devices, sorted by endpoint name. The --group flag is applied on the client
-// side, to the results of the query.
+// listedDevice is what `dormouse devices list` prints of a device.
+type listedDevice struct {
+	id                                   ids.Object
+	endpoint, mode, state, name, contact string
+	json                                 []byte // only with --json
+}
+
+func (l *deviceList) deviceOf(id ids.Object, item *listedObject) listedDevice {
+	d := &item.value
+	one := listedDevice{id: id, endpoint: d.Endpoint, mode: d.Registration.SecurityMode, state: deviceState(d), contact: lastContact(d)}
+	if d.Name != d.Endpoint { // the device has a display name
+		one.name = d.Name
+	}
+	if l.json {
+		one.json = item.raw
+	}
+	return one
+}
+
+// list prints the matching devices, sorted by endpoint name.
 func (l *deviceList) list(inv *invocation) error {
 	pattern := ""
 	if len(inv.arguments) == 1 {
@@ -69,55 +91,70 @@ func (l *deviceList) list(inv *invocation) error {
 	if strings.HasPrefix(pattern, "sort:") {
 		return wrong("devices list accepts only a name pattern; to sort the devices, run: dormouse devices find %s", shown(pattern))
 	}
-	filter, err := l.filter(pattern)
+	condition, err := l.filter(pattern)
 	if err != nil {
 		return err
 	}
-	var memberIDs map[ids.Object]bool
+	devices := l.inFleet(inv, condition)
+	modes := securityModes{invocation: inv, lookupsLeft: maxSingleLookups}
 	if l.group != "" {
-		if memberIDs, err = inv.groupMemberIDs(l.group); err != nil {
+		members, err := l.inGroup(inv, condition)
+		if err != nil {
 			return err
 		}
+		devices = func(yield func(listedDevice, error) bool) {
+			for _, d := range members {
+				if !yield(d, nil) {
+					return
+				}
+			}
+		}
+		if len(members) <= maxGroupLookups {
+			modes.lookupsLeft = len(members)
+		}
 	}
-	query := url.Values{"query": {"$filter=(" + filter + ") $orderby=lwm2mEndpoint asc"}, "withChildren": {"false"}}
 	out := columns{out: inv.Out}
-	modes := securityModes{invocation: inv}
 	if !l.json {
 		err = out.row("ENDPOINT", "ID", "SECURITY", "STATE", "NAME", "LAST CONTACT")
 	}
-	for item, listErr := range listed[withJSON[client.Device]](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, all) {
-		if err = errors.Join(err, listErr); err != nil {
+	for d, listErr := range devices {
+		err = errors.Join(err, listErr)
+		if err != nil {
 			break
 		}
-		d := item.value
-		if id, parseErr := ids.ParseObject(d.ID); memberIDs != nil && (parseErr != nil || !memberIDs[id]) {
-			continue
-		}
 		if l.json {
-			_, err = fmt.Fprintf(inv.Out, "%s\n", item.raw)
-			continue
+			_, err = fmt.Fprintf(inv.Out, "%s\n", d.json)
+		} else {
+			err = out.row(shown(d.endpoint), d.id.String(), orNone(modes.lookUp(&d)), d.state, orNone(shown(d.name)), d.contact)
 		}
-		name := d.Name
-		if name == d.Endpoint { // the device has no display name
-			name = ""
-		}
-		err = out.row(shown(d.Endpoint), d.ID, orNone(modes.lookUp(&d)), deviceState(&d), orNone(shown(name)), lastContact(&d))
 	}
 	return out.end(err)
 }
 
-// groupMemberIDs returns the IDs of the devices in a group and its subgroups.
-func (inv *invocation) groupMemberIDs(name string) (map[ids.Object]bool, error) {
-	group, err := inv.findGroup(name)
+// inFleet iterates over all devices that match an inventory filter, sorted by endpoint name.
+func (l *deviceList) inFleet(inv *invocation, condition string) iter.Seq2[listedDevice, error] {
+	query := url.Values{"query": {"$filter=(" + condition + ") $orderby=lwm2mEndpoint asc"}, "withChildren": {"false"}}
+	return func(yield func(listedDevice, error) bool) {
+		for d, err := range listed[listedObject](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, all) {
+			id, idErr := ids.ParseObject(d.value.ID)
+			if !yield(l.deviceOf(id, &d), cmp.Or(err, idErr)) {
+				return
+			}
+		}
+	}
+}
+
+// inGroup returns the matching devices of the group and its subgroups, in the order of inFleet.
+func (l *deviceList) inGroup(inv *invocation, condition string) (members []listedDevice, err error) {
+	group, err := inv.findGroup(l.group)
 	if err != nil {
 		return nil, err
 	}
-	list, err := inv.groupMembers(group, true)
-	set := make(map[ids.Object]bool, len(list))
-	for _, t := range list {
-		set[t.id] = true
-	}
-	return set, err
+	err = inv.eachGroupMember(group, condition, func(id ids.Object, d *listedObject) { members = append(members, l.deviceOf(id, d)) })
+	slices.SortFunc(members, func(a, b listedDevice) int {
+		return cmp.Or(filter.TextValue(a.endpoint).Compare(filter.TextValue(b.endpoint)), cmp.Compare(a.id, b.id))
+	})
+	return members, err
 }
 
 func deviceState(d *client.Device) string {
@@ -142,28 +179,29 @@ func lastContact(d *client.Device) string {
 // entry is not precise enough, because the inventory shows PSK_GENERATED as PSK.
 type securityModes struct {
 	*invocation
-	lookups   int             // the number of PSK devices looked up so far
-	generated map[string]bool // the IDs of PSK_GENERATED devices; nil until the whole list is read
+	lookupsLeft int             // the number of configurations that may still be fetched with one request each
+	generated   map[string]bool // the IDs of PSK_GENERATED devices; nil until the whole list is read
 }
 
 // maxSingleLookups is the number of device configurations that securityModes fetches with one request each.
-// If more are needed, it fetches the list of all configurations instead.
-const maxSingleLookups = 20
+// If more are needed, it fetches the list of all configurations instead. For a group of up to maxGroupLookups devices,
+// it never fetches that list, whose length depends on the whole fleet.
+const maxSingleLookups, maxGroupLookups = 20, 1000
 
 // lookUp returns the security mode from a device's configuration. If an API request fails, it falls back to
 // the mode in the device's inventory entry.
-func (m *securityModes) lookUp(d *client.Device) string {
-	mode := d.Registration.SecurityMode
-	if mode != string(provision.PSK) {
-		return mode
+func (m *securityModes) lookUp(d *listedDevice) string {
+	if d.mode != string(provision.PSK) {
+		return d.mode
 	}
-	m.lookups++
-	if m.lookups <= maxSingleLookups {
+	if m.lookupsLeft > 0 {
+		m.lookupsLeft--
 		var r api.RegistrationJSON
-		if m.ask(http.MethodGet, platform.RegistrationAddress(d.ID), nil, &r) == nil {
-			return r.ServerSecurity.Mode
+		err := m.ask(http.MethodGet, platform.RegistrationAddress(d.id.String()), nil, &r)
+		if err != nil {
+			return d.mode // no operator has configured the device
 		}
-		return mode // no operator has configured the device
+		return r.ServerSecurity.Mode
 	}
 	if m.generated == nil {
 		m.generated = map[string]bool{}
@@ -176,10 +214,10 @@ func (m *securityModes) lookUp(d *client.Device) string {
 			}
 		}
 	}
-	if m.generated[d.ID] {
-		mode = string(provision.PSKGenerated)
+	if m.generated[d.id.String()] {
+		return string(provision.PSKGenerated)
 	}
-	return mode
+	return d.mode
 }
 
 // isAbsentOrForbidden reports whether a part of a device's description does not exist, or may not be read by the user.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/csv"
 	"errors"
@@ -8,7 +9,9 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
+	"strings"
 
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
@@ -99,6 +102,13 @@ func (s exportSelection) devices(inv *invocation) (ids, endpoints []string, err 
 	return ids, endpoints, nil
 }
 
+const (
+	// idsPerRequest is the number of device IDs that an export puts into one URL.
+	idsPerRequest = 300
+	// maxExportedByID is the number of selected devices above which the export of all devices is filtered instead.
+	maxExportedByID = 30_000
+)
+
 // exportDevices prints the selected rows of the export of all devices.
 func (s exportSelection) exportDevices(inv *invocation, keys bool) error {
 	if keys {
@@ -111,39 +121,81 @@ func (s exportSelection) exportDevices(inv *invocation, keys bool) error {
 	if !s.isSet() {
 		return inv.export(keys)
 	}
-	_, endpoints, err := s.devices(inv)
+	selected, endpoints, err := s.devices(inv)
 	if err != nil {
 		return err
 	}
-	wanted := map[string]bool{}
+	file := deviceFile{api: inv.api.withoutTimeout(), keys: keys, wanted: map[string]bool{}, out: csv.NewWriter(inv.tableOutput())}
+	file.out.Comma = ';'
 	for _, name := range endpoints {
-		wanted[provision.Guard(name)] = true
+		file.wanted[provision.Guard(name)] = true
 	}
-	file, err := inv.api.withoutTimeout().stream(context.Background(), http.MethodGet, bulkPath+"?keys="+strconv.FormatBool(keys), nil)
+	err = file.copySelected(selected)
 	if err != nil {
 		return err
 	}
-	defer file.Close()
-	in := csv.NewReader(file)
-	in.Comma = ';'
-	out := csv.NewWriter(inv.tableOutput())
-	out.Comma = ';'
-	for isHeader := true; ; isHeader = false {
-		row, err := in.Read()
-		if errors.Is(err, io.EOF) {
-			break
+	if len(file.wanted) > 0 {
+		_ = inv.say("Selected devices without a configuration of their own, such as the end devices of gateways, are not in the file: %d.", len(file.wanted))
+	}
+	file.out.Flush()
+	return file.out.Error()
+}
+
+// deviceFile joins the selected rows of one or more exports of devices.
+type deviceFile struct {
+	api    *nodeAPI
+	keys   bool
+	wanted map[string]bool // the first cells of the rows that have not been written yet
+	header []string        // nil until it has been written
+	out    *csv.Writer
+}
+
+// copySelected writes the rows of the devices with the given IDs, in the order of the export of all devices.
+func (f *deviceFile) copySelected(selected []string) error {
+	if len(selected) > maxExportedByID {
+		return f.copyRows(nil)
+	}
+	slices.SortFunc(selected, func(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), strings.Compare(a, b)) })
+	for part := range slices.Chunk(selected, idsPerRequest) {
+		err := f.copyRows(part)
+		if statusOf(err) == http.StatusBadRequest { // during an upgrade, the node may not know the parameter ids yet
+			return f.copyRows(nil)
 		}
 		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// copyRows writes the wanted rows of one export, which has the devices with the given IDs, or all devices.
+func (f *deviceFile) copyRows(only []string) error {
+	query := url.Values{"keys": {strconv.FormatBool(f.keys)}}
+	if only != nil {
+		query.Set("ids", strings.Join(only, ","))
+	}
+	body, err := f.api.stream(context.Background(), http.MethodGet, bulkPath+"?"+query.Encode(), nil)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	in := csv.NewReader(body)
+	in.Comma = ';'
+	for isHeader := true; ; isHeader = false {
+		row, err := in.Read()
+		switch {
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
 			return fmt.Errorf("the export is incomplete: %w", err)
-		}
-		if isHeader || wanted[row[0]] {
-			_ = out.Write(row) // out.Error repeats a failure
-			delete(wanted, row[0])
+		case isHeader && f.header == nil:
+			f.header = row
+			_ = f.out.Write(row) // out.Error repeats a failure
+		case isHeader && !slices.Equal(row, f.header):
+			return errors.New("the export is incomplete, because the attributes of the devices have changed meanwhile: run the command again")
+		case !isHeader && f.wanted[row[0]]:
+			_ = f.out.Write(row)
+			delete(f.wanted, row[0])
 		}
 	}
-	if len(wanted) > 0 {
-		_ = inv.say("Selected devices without a configuration of their own, such as the end devices of gateways, are not in the file: %d.", len(wanted))
-	}
-	out.Flush()
-	return out.Error()
 }

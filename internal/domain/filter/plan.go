@@ -1,6 +1,10 @@
 package filter
 
-import "slices"
+import (
+	"slices"
+
+	"dormouse/codec/ids"
+)
 
 // Plan is what every object that matches must be, so that an index can find
 // candidates; they are still to be matched.
@@ -11,6 +15,10 @@ type Plan struct {
 	Texts map[string][]string
 	// Has are names under which there must be something, in the order of the query.
 	Has []string
+	// Lacks are names under which there must be nothing.
+	Lacks []string
+	// Groups is nil, or lists objects of which one must be a direct parent, as in bygroupid.
+	Groups []ids.Object
 }
 
 // Plan reads the query's conditions that hold for every match.
@@ -33,6 +41,14 @@ func planOf(n node) (p Plan) {
 	case has:
 		if len(n) == 1 {
 			p.Has = []string{n[0][0]}
+		}
+	case not:
+		if absent, ok := n.of.(has); ok && len(absent) == 1 && len(absent[0]) == 1 {
+			p.Lacks = []string{absent[0][0]}
+		}
+	case within:
+		if !n.below {
+			p.Groups = slices.Clone(n.groups)
 		}
 	case all:
 		for _, c := range n {
@@ -58,6 +74,10 @@ func (p *Plan) narrow(q Plan) {
 		}
 		p.Texts[name] = texts
 	}
+	p.Lacks = append(p.Lacks, q.Lacks...)
+	if p.Groups == nil {
+		p.Groups = q.Groups
+	}
 	for _, name := range q.Has {
 		if !slices.Contains(p.Has, name) {
 			p.Has = append(p.Has, name)
@@ -81,4 +101,10 @@ func (p *Plan) widen(q Plan) {
 		p.Texts[name] = texts
 	}
 	p.Has = slices.DeleteFunc(p.Has, func(name string) bool { return !slices.Contains(q.Has, name) })
+	p.Lacks = slices.DeleteFunc(p.Lacks, func(name string) bool { return !slices.Contains(q.Lacks, name) })
+	if p.Groups == nil || q.Groups == nil {
+		p.Groups = nil
+	} else {
+		p.Groups = append(p.Groups, q.Groups...)
+	}
 }

@@ -25,16 +25,17 @@ func (q Query) Order() []Order { return q.order }
 
 // SortKey is what Compare orders an object by, nil without an order. It holds
 // nothing of the object but short texts (AppendSortKey).
-func (q Query) SortKey(o Object) []Value {
-	if len(q.order) == 0 {
-		return nil
-	}
-	key := make([]Value, len(q.order))
-	for i, by := range q.order {
+func (q Query) SortKey(o Object) []Value { return q.AppendSortKeyOf(nil, o) }
+
+// AppendSortKeyOf appends the result of SortKey to key.
+func (q Query) AppendSortKeyOf(key []Value, o Object) []Value {
+	for _, by := range q.order {
+		var first Value
 		o.Value(by.Path[0]).each(by.Path[1:], func(v Value) bool {
-			key[i] = v.bare()
+			first = v.bare()
 			return true
 		})
+		key = append(key, first)
 	}
 	return key
 }

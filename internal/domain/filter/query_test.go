@@ -267,6 +267,23 @@ func TestOrder(t *testing.T) {
 	}
 }
 
+func TestPlanOfGroupsAndAbsentNames(t *testing.T) {
+	for text, want := range map[string]string{
+		"bygroupid(1,2) and has(a)":               "[1 2] []",
+		"bygroupid(1) or bygroupid(2) and has(a)": "[1 2] []",
+		"bygroupid(1) or has(a)":                  "[] []",
+		"not(bygroupid(1))":                       "[] []",
+		"isinhierarchyof(1)":                      "[] []",
+		"not(has(a)) and not(has(b.c))":           "[] [a]",
+		"not(has(a)) or has(b)":                   "[] []",
+	} {
+		q, err := Language{Groups: true}.Parse(text)
+		if got := fmt.Sprint(q.Plan().Groups, q.Plan().Lacks); err != nil || got != want {
+			t.Errorf("%s: %s, want %s; %v", text, got, want, err)
+		}
+	}
+}
+
 func TestPlan(t *testing.T) {
 	for text, want := range map[string]Plan{
 		"":                                {},

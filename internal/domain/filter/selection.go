@@ -45,6 +45,8 @@ type Selection struct {
 	// RelatedTo, if not 0, asks for the objects at the other end of its relation By.
 	RelatedTo ids.Object
 	By        platform.Relation
+	// NamesOnly allows the objects to have nothing but their ID and their name.
+	NamesOnly bool
 
 	said url.Values // what the query and the text were read from
 }

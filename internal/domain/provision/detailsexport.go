@@ -24,12 +24,20 @@ type DetailColumns struct {
 func (c *DetailColumns) Include(d Details) {
 	c.position = c.position || d.HasPosition()
 	for name := range d.Attributes {
-		if i, found := slices.BinarySearch(c.names, name); !found && i < MaxAttributeColumns {
-			c.names = slices.Insert(c.names, i, name)
-			c.names = c.names[:min(len(c.names), MaxAttributeColumns)]
-		}
+		c.IncludeAttribute(name)
 	}
 }
+
+// IncludeAttribute is like Include for a device with one attribute.
+func (c *DetailColumns) IncludeAttribute(name string) {
+	if i, found := slices.BinarySearch(c.names, name); !found && i < MaxAttributeColumns {
+		c.names = slices.Insert(c.names, i, name)
+		c.names = c.names[:min(len(c.names), MaxAttributeColumns)]
+	}
+}
+
+// Attributes returns the names of the attributes that have a column. The caller must not modify the result.
+func (c *DetailColumns) Attributes() []string { return c.names }
 
 // AppendHeader is like the function [AppendHeader], but includes the columns c.
 func (c *DetailColumns) AppendHeader(dst []byte) []byte {

@@ -119,14 +119,19 @@ func EachID[ID ~uint64, T any](ctx context.Context, state endpoint.State, expect
 			return err
 		}
 	}
-	return Each(ctx, state, expected, func() (ID, bool, error) {
+	return Each(ctx, state, expected, Concat(streams), load, use)
+}
+
+// Concat returns a Source of the IDs of several streams, one stream after another.
+func Concat[ID ~uint64](streams []*Stream[ID]) Source[ID] {
+	return func() (ID, bool, error) {
 		for ; len(streams) > 0; streams = streams[1:] {
 			if id, ok, err := streams[0].Next(); ok || err != nil {
 				return id, ok, err
 			}
 		}
 		return 0, false, nil
-	}, load, use)
+	}
 }
 
 type requestKey struct{}
@@ -153,14 +158,30 @@ func SharedRequest(ctx context.Context) (s Shared, found bool) {
 	return s, found
 }
 
-// maxShardsAtOnce is the number of shards that AskInOrder asks concurrently.
-const maxShardsAtOnce = 64
+// maxShardsAtOnce is the number of shards that are asked concurrently in a cluster, and localShardsAtOnce the number on
+// a single node.
+const maxShardsAtOnce, localShardsAtOnce = 64, 4
 
 // AskInOrder calls ask for each shard, and passes the results to use in the order of the shards, until use returns false
 // or an error occurs. The first shard often fills a page, so it is asked alone. If state is a [Batcher], the others are
 // asked concurrently in growing groups. No call of ask overlaps a call of use, so ask may read what use writes.
 func AskInOrder[T any](state endpoint.State, shards []ids.Shard, ask func(ids.Shard) (T, error), use func(T) (more bool, err error)) error {
-	_, isRemote := state.(Batcher)
+	if _, isRemote := state.(Batcher); isRemote {
+		return askInGroups(maxShardsAtOnce, shards, ask, use)
+	}
+	return askInGroups(1, shards, ask, use)
+}
+
+// AskAllInOrder is like AskInOrder for a list that needs all shards. It therefore asks local shards concurrently too.
+func AskAllInOrder[T any](state endpoint.State, shards []ids.Shard, ask func(ids.Shard) (T, error), use func(T) (more bool, err error)) error {
+	if _, isRemote := state.(Batcher); isRemote {
+		return askInGroups(maxShardsAtOnce, shards, ask, use)
+	}
+	return askInGroups(localShardsAtOnce, shards, ask, use)
+}
+
+// askInGroups asks the first shard alone, and the others in growing groups of up to most shards.
+func askInGroups[T any](most int, shards []ids.Shard, ask func(ids.Shard) (T, error), use func(T) (more bool, err error)) error {
 	var results [maxShardsAtOnce]T
 	var errs [maxShardsAtOnce]error
 	for n := 1; len(shards) > 0; {
@@ -179,9 +200,7 @@ func AskInOrder[T any](state endpoint.State, shards []ids.Shard, ask func(ids.Sh
 			}
 		}
 		shards = shards[n:]
-		if isRemote {
-			n = min(4*n, maxShardsAtOnce, len(shards))
-		}
+		n = min(4*n, most, len(shards))
 	}
 	return nil
 }

@@ -43,12 +43,14 @@ const (
 	UpkeepWork WorkClass = iota // packing, expiry, thinning and sweeps
 	BackupWork
 	ScrubWork
+	ExportWork // long reads for which a user waits
 	classes
 )
 
 // rests says for how many times the duration of a step each class rests after it. No class ever stops completely.
 var rests = [classes][PressureOverloaded + 1]time.Duration{
 	BackupWork: {PressureCalm: 0, PressureBusy: 1, PressureWaiting: 3, PressureOverloaded: 3},
+	ExportWork: {PressureCalm: 0, PressureBusy: 1, PressureWaiting: 3, PressureOverloaded: 9},
 	UpkeepWork: {PressureCalm: 4, PressureBusy: 4, PressureWaiting: 9, PressureOverloaded: 9},
 	ScrubWork:  {PressureCalm: 4, PressureBusy: 4, PressureWaiting: 19, PressureOverloaded: 19},
 }

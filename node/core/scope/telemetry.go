@@ -41,13 +41,27 @@ func (t Telemetry) requireAll(ctx context.Context, sources []ids.Object) error {
 
 // Measurements lists the measurements of one source in the scope.
 func (t Telemetry) Measurements(ctx context.Context, f api.MeasurementFilter, p api.Page) (none api.List[platform.Measurement], err error) {
-	if !f.HasSource {
-		return none, errNeedsSource("measurements")
-	}
-	if err := t.objects.require(ctx, f.Source); err != nil {
+	err = t.requireSource(ctx, f)
+	if err != nil {
 		return none, err
 	}
 	return t.inner.Measurements(ctx, f, p)
+}
+
+// EachMeasurement visits the measurements of one source in the scope.
+func (t Telemetry) EachMeasurement(ctx context.Context, f api.MeasurementFilter, visit func(*api.StoredMeasurement) error) error {
+	err := t.requireSource(ctx, f)
+	if err != nil {
+		return err
+	}
+	return t.inner.EachMeasurement(ctx, f, visit)
+}
+
+func (t Telemetry) requireSource(ctx context.Context, f api.MeasurementFilter) error {
+	if !f.HasSource {
+		return errNeedsSource("measurements")
+	}
+	return t.objects.require(ctx, f.Source)
 }
 
 // Measurement returns a measurement of a source in the scope.

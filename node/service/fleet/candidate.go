@@ -28,14 +28,14 @@ type candidate struct {
 
 // candidate reads an object.
 func (t *turn) candidate(id ids.Object) (*candidate, bool, error) {
-	read := t.device
-	if t.q.What.IDs != nil || t.files || t.far || t.whose.scattered() || t.scope != nil { // they lie far from one another
-		read = func(id ids.Object) (records, bool, error) { return t.view.records(id.Endpoint()) }
+	var (
+		r     records
+		found bool
+		err   error
+	)
+	if !t.q.Things || t.q.What.IDs != nil { // otherwise the ID is that of an object that is no device
+		r, found, err = t.records(id.Endpoint())
 	}
-	if t.q.Things && t.q.What.IDs == nil { // the IDs are those of nonDeviceIDs
-		read = func(ids.Object) (records, bool, error) { return records{}, false, nil }
-	}
-	r, found, err := read(id)
 	if err != nil {
 		return nil, false, err
 	}
@@ -55,6 +55,14 @@ func (c *candidate) shown() *platform.ManagedObject {
 		c.made = &m
 	}
 	return c.made
+}
+
+// name returns the object's name, for which nothing has to be made.
+func (c *candidate) name() string {
+	if c.made != nil {
+		return c.made.Name
+	}
+	return deviceName(c.records.Record.Name, []byte(c.records.Record.Settings.Fragments))
 }
 
 // matches leaves the IDs out, by which the object was found.

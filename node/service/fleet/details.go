@@ -1,21 +1,17 @@
 package fleet
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"strings"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/codec/wire"
 	"dormouse/internal/domain/attributes"
 	"dormouse/internal/domain/filter"
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
-	"dormouse/node/core/listing"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/geo"
 	"dormouse/node/service/searchindex"
@@ -94,50 +90,6 @@ func (f *Fleet) mergeDetails(ctx context.Context, at owner.Here, a *mergeDetails
 		return err
 	}
 	return f.setFragments(ctx, at, a.ID.Endpoint(), update)
-}
-
-// exportColumns reads the registration records of the view's devices, and returns the columns that an export needs
-// for their attributes and positions.
-func (v view) exportColumns(ctx context.Context) (columns provision.DetailColumns, err error) {
-	include := func(record []byte) error {
-		var g endpoint.Glimpse
-		if err := g.Parse(record); err != nil {
-			return fmt.Errorf("fleet: cannot read a registration for the export: %w", err)
-		}
-		if v.whose.has(string(g.Tenant)) {
-			columns.Include(detailsOf(g.Fragments))
-		}
-		return ctx.Err()
-	}
-	err = v.eachRegistrationRecord(ctx, include)
-	return columns, err
-}
-
-// eachRegistrationRecord calls visit with the registration record of each of the view's devices, until
-// visit returns an error. It may also visit the records of other tenants.
-func (v view) eachRegistrationRecord(ctx context.Context, visit func(record []byte) error) (failed error) {
-	if v.whose.scattered() {
-		load := func(id ids.Object) ([]byte, error) {
-			record, _, err := v.get(v.env.Shards.OfObject(id), wire.ClassRegistration, wire.EndpointKey(id.Endpoint()))
-			return record, err
-		}
-		return listing.EachID(ctx, v.state, listing.All, v.streamsFrom(wire.ClassObject, 0), load, func(record []byte) (bool, error) {
-			if len(record) == 0 { // the object is not a device
-				return true, nil
-			}
-			return true, visit(record)
-		})
-	}
-	for shard := ids.Shard(0); shard < ids.Shard(v.env.Shards) && failed == nil; shard++ {
-		err := v.state.Scan(shard, wire.ClassRegistration, nil, nil, false, func(key, record []byte) bool {
-			if len(key) == 8 {
-				failed = visit(record)
-			}
-			return failed == nil
-		})
-		failed = cmp.Or(err, failed)
-	}
-	return failed
 }
 
 // foundAttributes returns the attributes of a device for a search result, or nil unless the search requests them.

@@ -28,7 +28,7 @@ func TestStoredAttributesThatAreInvalid(t *testing.T) {
 		}
 		exportsColumn := func() bool {
 			var file strings.Builder
-			if err := n.Export(t.Context(), false, &file); err != nil {
+			if err := n.Export(t.Context(), false, nil, &file); err != nil {
 				t.Fatal(err)
 			}
 			return strings.Contains(file.String(), "attr.good")

@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 	"dormouse/node/core/listing"
+	"dormouse/node/core/owner"
 )
 
 // exportChunk is how much of a file is written at a time, bytes.
@@ -19,56 +20,96 @@ const exportChunk = 64 << 10
 // came by themselves or have credentials alone with what is known of them. Keys are in it
 // where they are wanted. End devices are not: their gateways bring them. The file has
 // columns for attributes and positions only if some device has them. The column PATH names
-// a group that the device is in now.
-func (f *Fleet) Export(ctx context.Context, keys bool, w io.Writer) error {
-	v := f.request()
-	columns, err := v.exportColumns(ctx)
-	if err != nil {
+// a group that the device is in now. If only is not nil, the file has only the devices with these IDs.
+func (f *Fleet) Export(ctx context.Context, keys bool, only []ids.Object, w io.Writer) error {
+	return f.door.Pacer.Run(ctx, owner.ExportWork, func(ctx context.Context) (err error) {
+		x := deviceExport{view: f.request(), keys: keys, to: w}
+		x.columns, err = f.exportColumns(ctx)
+		if err != nil {
+			return err
+		}
+		x.file = x.columns.AppendHeader(nil)
+		x.groups = x.newGroupLocator()
+		if only != nil {
+			err = x.write(ctx, wire.ClassObject, listing.Keys(sortedIDs(only)))
+		} else {
+			err = x.writeAll(ctx)
+		}
+		if err == nil {
+			_, err = w.Write(x.file)
+		}
 		return err
-	}
-	file, groups := columns.AppendHeader(nil), v.newGroupLocator()
+	})
+}
+
+// deviceExport is the state of one call of [Fleet.Export].
+type deviceExport struct {
+	view
+	keys    bool
+	columns provision.DetailColumns
+	groups  *groupLocator
+	to      io.Writer
+	file    []byte // the lines that have not been written yet
+}
+
+// writeAll writes the devices that have a managed object, and then those that have only credentials.
+func (x *deviceExport) writeAll(ctx context.Context) error {
 	for _, class := range []wire.Class{wire.ClassObject, wire.ClassCredentials} {
 		devices := class // of other tenants: by their index
-		if !v.whose.scattered() && class == wire.ClassObject {
+		if !x.whose.scattered() && class == wire.ClassObject {
 			devices = wire.ClassRegistration
 		}
-		loadLine := func(id ids.Object) ([]byte, error) {
-			r, known, err := v.records(id.Endpoint())
-			if err != nil {
-				return nil, err
-			}
-			d, found, err := v.exported(id.Endpoint(), r, known, class, keys)
-			if err != nil || !found {
-				return nil, err
-			}
-			if d.Path, err = groups.exportedPath(id, d.Path); err != nil {
-				return nil, err
-			}
-			var details provision.Details
-			if known {
-				details = detailsOf([]byte(r.Record.Settings.Fragments))
-			}
-			var remarks []string
-			if known && r.Record.Replacement().IsReplaced() {
-				remarks = []string{provision.ReplacedRemark}
-			} else if known && r.Contact.Suspended {
-				remarks = []string{provision.SuspendedRemark}
-			}
-			return columns.AppendMarkedCSV(nil, d, details, remarks...), nil
+		streams := x.streamsFrom(devices, 0)
+		err := listing.Preload(ctx, x.state, streams)
+		if err == nil {
+			err = x.write(ctx, class, listing.Concat(streams))
 		}
-		err := listing.EachID(ctx, v.state, listing.All, v.streamsFrom(devices, 0), loadLine, func(line []byte) (more bool, err error) {
-			if file = append(file, line...); len(file) >= exportChunk {
-				_, err = w.Write(file)
-				file = file[:0]
-			}
-			return true, err
-		})
 		if err != nil {
 			return err
 		}
 	}
-	_, err = w.Write(file)
-	return err
+	return nil
+}
+
+// write writes the lines of those devices that belong to the class; see view.exported.
+func (x *deviceExport) write(ctx context.Context, class wire.Class, devices listing.Source[ids.Object]) error {
+	load := func(id ids.Object) ([]byte, error) { return x.line(id, class) }
+	return listing.Each(ctx, x.state, listing.All, devices, load, func(line []byte) (more bool, err error) {
+		x.file = append(x.file, line...)
+		if len(x.file) < exportChunk {
+			return true, owner.Pause(ctx)
+		}
+		_, err = x.to.Write(x.file)
+		x.file = x.file[:0]
+		return true, err
+	})
+}
+
+// line returns the line of a device, or nil if the device has none in the class.
+func (x *deviceExport) line(id ids.Object, class wire.Class) ([]byte, error) {
+	r, known, err := x.records(id.Endpoint())
+	if err != nil {
+		return nil, err
+	}
+	d, found, err := x.exported(id.Endpoint(), r, known, class, x.keys)
+	if err != nil || !found {
+		return nil, err
+	}
+	d.Path, err = x.groups.exportedPath(id, d.Path)
+	if err != nil {
+		return nil, err
+	}
+	var details provision.Details
+	if known {
+		details = detailsOf([]byte(r.Record.Settings.Fragments))
+	}
+	var remarks []string
+	if known && r.Record.Replacement().IsReplaced() {
+		remarks = []string{provision.ReplacedRemark}
+	} else if known && r.Contact.Suspended {
+		remarks = []string{provision.SuspendedRemark}
+	}
+	return x.columns.AppendMarkedCSV(nil, d, details, remarks...), nil
 }
 
 // exported is a device with a managed object or, of the class of credentials, one without.

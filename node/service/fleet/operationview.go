@@ -23,7 +23,7 @@ func (v view) presentOperation(op *operations.Operation) (platform.Operation, er
 	}
 	if found {
 		command.BlankOperation(&p, v.env.ModelOf(r.Record.Tenant))
-		p.DeviceName = v.managedObject(r, now).Name
+		p.DeviceName = deviceName(r.Record.Name, []byte(r.Record.Settings.Fragments))
 		p.Waiting, err = v.explainWait(op, &r, now)
 		if err == nil {
 			err = v.addFirmwareStatus(&p, op, &r, now)

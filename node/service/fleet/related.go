@@ -71,6 +71,46 @@ func (w *walk) relatedTo(of ids.Object, r platform.Relation) error {
 	return nil
 }
 
+const (
+	// maxMembers is the number of a group's members up to which a query reads them by their IDs. A larger group is a
+	// considerable part of the fleet, so going through all devices fills a page sooner than listing the members.
+	maxMembers = 20_000
+	// maxMembersPerShard is the number of IDs that another node accepts in one turn.
+	maxMembersPerShard = platform.MaxPageSize
+)
+
+// membersOf narrows a walk to the objects from the given ID on that the parents list as their children, unless they are
+// too many. The query still has to test each of them, because a parent may list an object that has left it.
+func (w *walk) membersOf(parents []ids.Object, from ids.Object) error {
+	if parents == nil || w.what.IDs != nil {
+		return nil
+	}
+	var streams []*objectStream
+	for _, parent := range sortedIDs(parents) {
+		for _, r := range []platform.Relation{platform.ChildAssets, platform.ChildAdditions} {
+			children := w.others(parent, r)
+			children.From = from
+			streams = append(streams, &children)
+		}
+	}
+	next := listing.Concat(streams)
+	inShard := make([]int, w.env.Shards)
+	for members := []ids.Object{}; len(members) <= maxMembers; {
+		id, found, err := next()
+		if err != nil || !found {
+			w.narrow(members)
+			return err
+		}
+		members = append(members, id)
+		shard := w.env.Shards.OfObject(id)
+		inShard[shard]++
+		if inShard[shard] > maxMembersPerShard {
+			break
+		}
+	}
+	return nil
+}
+
 // others are the IDs at the other end of a relation, as this end has them.
 func (w *walk) others(of ids.Object, r platform.Relation) listing.Stream[ids.Object] {
 	return listing.Stream[ids.Object]{State: w.state, Shard: w.env.Shards.OfObject(of), Class: wire.ClassRelation, Prefix: groups.Prefix(of, r)}

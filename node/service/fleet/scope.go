@@ -148,8 +148,7 @@ func (v view) isInScope(id ids.Object) (bool, error) {
 	if member, err := v.isMember(v.graph(), id); err != nil || !member {
 		return false, err
 	}
-	v.skipsAlarms = true
-	_, found, err := v.object(id, time.Now()) // a membership can outlast its object for a while
+	_, _, found, err := v.nameOf(id) // a membership can outlast its object for a while
 	return found, err
 }
 

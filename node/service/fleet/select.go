@@ -24,14 +24,26 @@ func (f *Fleet) Objects(ctx context.Context, s filter.Selection, p api.Page) (ap
 	if err := w.relatedTo(s.RelatedTo, s.By); err != nil {
 		return w.list, err
 	}
-	if len(s.Query.Order()) > 0 {
-		return f.ordered(ctx, w)
+	isSorted := len(s.Query.Order()) > 0
+	var cursor, from ids.Object
+	var err error
+	if !isSorted {
+		cursor, err = objectCursor(p.Cursor)
 	}
-	cursor, err := objectCursor(p.Cursor)
+	if !p.Total {
+		from = cursor
+	}
+	if err == nil {
+		err = w.membersOf(s.Query.Plan().Groups, from)
+	}
 	if err != nil {
 		return w.list, err
 	}
-	return w.list, w.inOrderOfIDs(ctx, cursor)
+	if isSorted {
+		return f.ordered(ctx, w)
+	}
+	err = w.inOrderOfIDs(ctx, cursor)
+	return w.list, err
 }
 
 // walk is the way of one list through the shards.
@@ -72,9 +84,11 @@ func (w *walk) parentsOf(r filter.Relation, child ids.Object) error {
 }
 
 // lookUp narrows the IDs to those that a query asks for: it names objects by their
-// id, or devices by their endpoint. The object of a device is found by arithmetic.
+// id, or devices by their endpoint. The object of a device is found by arithmetic. It also notices a query that rules
+// out all devices.
 func (w *walk) lookUp() {
 	plan := w.what.Query.Plan()
+	w.things = slices.Contains(plan.Lacks, "lwm2mEndpoint")
 	if texts, named := plan.Texts["id"]; named {
 		var list []ids.Object
 		for _, text := range texts {
@@ -98,8 +112,9 @@ func (w *walk) lookUp() {
 // narrow leaves those IDs that are in both lists.
 func (w *walk) narrow(list []ids.Object) {
 	both := []ids.Object{}
+	allowed := sortedIDs(w.what.IDs)
 	for _, id := range sortedIDs(list) {
-		if w.what.IDs == nil || slices.Contains(w.what.IDs, id) {
+		if _, isAllowed := slices.BinarySearch(allowed, id); isAllowed || w.what.IDs == nil {
 			both = append(both, id)
 		}
 	}
@@ -155,7 +170,11 @@ func (w *walk) turns(ctx context.Context, q Select, from ids.Object, set func(*S
 		found Selected
 	}
 	set(&q)
-	return listing.AskInOrder(w.state, shards, func(shard ids.Shard) (t firstTurn, err error) {
+	ask := listing.AskInOrder[firstTurn]
+	if q.Best > 0 || w.what.IDs != nil && len(w.what.IDs) <= q.Limit {
+		ask = listing.AskAllInOrder[firstTurn]
+	}
+	return ask(w.state, shards, func(shard ids.Shard) (t firstTurn, err error) {
 		t.asked = q
 		t.asked.Shard, t.asked.What.IDs = shard, w.inShard(shard)
 		t.found, err = w.oneTurn(ctx, t.asked)

@@ -86,14 +86,15 @@ type turn struct {
 	q      Select
 	now    time.Time
 	ranks  ranks
-	window window
+	key    []filter.Value // reusable memory for a sort key
 	cost   int
 	bytes  int
 	counts bool // what is not shown need not be read
 	climb  groups.Climb
 	files  bool               // binaries are wanted, which are few among many and have an index
 	glance searchindex.Cursor // without a table where none helps
-	far    bool               // the devices that are read lie far from one another
+
+	hasRoster bool // there is a roster, and the turn reads the store that it follows
 
 	visibleParents map[ids.Object]bool // see isVisibleParent
 	ancestorsUpTo  ids.Object          // see preloadAncestors
@@ -105,10 +106,12 @@ func (v view) turn(ctx context.Context, q Select) (Selected, error) {
 	t := &turn{view: v, q: q, now: time.Now(), ranks: ranks{query: q.What.Query, most: q.Best},
 		climb:  groups.Climb{Graph: groups.Graph{State: listing.Request(v.whole), Shards: v.env.Shards}, Through: down},
 		counts: q.What.IDs == nil && q.What.All() && !q.What.OnlyRoots && q.Parent == nil && q.Best == 0 && v.scope == nil && v.counts()}
+	t.hasRoster = v.roster != nil && v.state == v.env.State
 	t.files = q.What.IDs == nil && slices.Contains(q.What.Query.Plan().Has, platform.IsBinary)
 	if err := t.loadTableIfUseful(ctx); err != nil {
 		return Selected{}, err
 	}
+	t.state = listing.Nearby(t.state, q.Shard, wire.ClassRegistration, wire.ClassContact, wire.ClassObject, wire.ClassRelation)
 	err := t.each(ctx, func(id ids.Object) (more bool, err error) {
 		if t.spent() {
 			t.Next = id
@@ -132,6 +135,9 @@ func (t *turn) each(ctx context.Context, take func(ids.Object) (bool, error)) er
 	if t.files {
 		return eachObject(ctx, []idSource{&objectStream{State: t.state, Shard: t.q.Shard, Class: wire.ClassBinary, From: t.q.From}}, take)
 	}
+	if names, isNamed := t.namesOfThings(); isNamed {
+		return t.eachNamed(ctx, names, take)
+	}
 	if t.q.What.IDs == nil && t.q.Things {
 		return eachObject(ctx, []idSource{t.nonDeviceIDs(t.q.Shard, t.q.From)}, take)
 	}
@@ -146,7 +152,12 @@ func (t *turn) each(ctx context.Context, take func(ids.Object) (bool, error)) er
 		}
 		return eachObject(ctx, streams, take)
 	}
-	for _, id := range sortedIDs(t.q.What.IDs) {
+	return t.eachOf(ctx, sortedIDs(t.q.What.IDs), take)
+}
+
+// eachOf visits those of the sorted IDs that belong to the turn.
+func (t *turn) eachOf(ctx context.Context, sorted []ids.Object, take func(ids.Object) (bool, error)) error {
+	for _, id := range sorted {
 		if id < t.q.From || t.env.Shards.OfObject(id) != t.q.Shard {
 			continue
 		}
@@ -193,6 +204,11 @@ func (t *turn) take(id ids.Object) (more bool, err error) {
 	}
 	if !behind || t.Skipped < t.q.Skip || full {
 		return t.note(behind, full), nil
+	}
+	if t.q.What.NamesOnly {
+		t.Objects = append(t.Objects, platform.ManagedObject{ID: id, Name: o.name()})
+		t.bytes += sizeOf(&t.Objects[len(t.Objects)-1])
+		return true, nil
 	}
 	m := o.shown()
 	if m.References, err = t.references(id); err != nil {
@@ -253,7 +269,8 @@ func (t *turn) note(behind, full bool) (more bool) {
 
 // rank gives an object its place among the best.
 func (t *turn) rank(o filter.Object, id ids.Object) {
-	r := Rank{Key: t.q.What.Query.SortKey(o), ID: id}
+	t.key = t.q.What.Query.AppendSortKeyOf(t.key[:0], o)
+	r := Rank{Key: t.key, ID: id}
 	t.Matched++
 	if t.q.After != nil && t.ranks.compare(r, *t.q.After) <= 0 {
 		return
@@ -262,9 +279,12 @@ func (t *turn) rank(o filter.Object, id ids.Object) {
 	if t.q.Worst != nil && t.ranks.compare(r, *t.q.Worst) >= 0 {
 		return
 	}
-	if t.ranks.add(r) {
-		t.bytes += len(filter.AppendSortKey(nil, r.Key)) + 8
+	if worst := t.ranks.worst(); worst != nil && t.ranks.compare(r, *worst) >= 0 {
+		return
 	}
+	r.Key = slices.Clone(r.Key)
+	t.ranks.add(r)
+	t.bytes += len(filter.AppendSortKey(nil, r.Key)) + 8
 }
 
 // sizeOf is about what an object takes.

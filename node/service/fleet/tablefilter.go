@@ -16,7 +16,8 @@ import (
 // anything else. The callback name returns the name of a node, where 0 means this node. Call Follow before
 // the first request.
 func (f *Fleet) Follow(name func(ids.Node) string) *searchindex.Roster {
-	f.roster = searchindex.New(searchindex.Options{State: f.env.State, Shards: f.env.Shards, Leads: f.leads, Pace: f.evaluateCheckIns, Yield: f.door.YieldToDevices})
+	f.roster = searchindex.New(searchindex.Options{State: f.env.State, Shards: f.env.Shards, Leads: f.leads, Pace: f.evaluateCheckIns, Yield: f.door.YieldToDevices,
+		ObjectName: f.objectName})
 	f.nodeName = name
 	f.door.Handle(owner.KindLook, f.serveSearch)
 	return f.roster
@@ -31,14 +32,43 @@ var tableProperties = [...]string{"name", "type", "lwm2mEndpoint"}
 // loading the tables of the other shards in the background.
 func (t *turn) loadTableIfUseful(ctx context.Context) (err error) {
 	// The table holds only devices, of shards that this node leads. Given IDs are read directly.
-	if t.roster == nil || t.q.What.IDs != nil || t.files || t.q.Things || t.state != t.env.State {
+	if !t.hasRoster || t.q.What.IDs != nil || t.files || t.q.Things {
 		return nil
 	}
-	if t.q.What.Text != "" || slices.ContainsFunc(tableProperties[:], t.q.What.Query.Reads) {
+	query := t.q.What.Query
+	readsTimes := query.Reads(searchindex.LastUpdated) || query.Reads(searchindex.CreationTime)
+	if readsTimes || t.q.What.Text != "" || slices.ContainsFunc(tableProperties[:], query.Reads) {
 		t.roster.Ahead(context.WithoutCancel(ctx), false, t.roster.Table)
 		t.glance.Table, err = t.roster.Table(ctx, t.q.Shard)
 	}
+	if readsTimes && err == nil {
+		t.glance.Times, err = t.roster.Times(ctx, t.q.Shard)
+	}
 	return err
+}
+
+// objectName returns the name in the record of a managed object that is not an LwM2M device.
+func (v view) objectName(id ids.Object, record []byte) (string, error) {
+	m, _, err := parseObject(id, v.openObject(id, record))
+	return m.Name, err
+}
+
+// namesOfThings returns the names of which an object must have one, if the turn can find its candidates by them.
+func (t *turn) namesOfThings() (names []string, isNamed bool) {
+	if !t.hasRoster || !t.q.Things || t.q.What.IDs != nil {
+		return nil, false
+	}
+	names, isNamed = t.q.What.Query.Plan().Texts["name"]
+	return names, isNamed
+}
+
+// eachNamed visits the objects that are not LwM2M devices and may have one of the names.
+func (t *turn) eachNamed(ctx context.Context, names []string, take func(ids.Object) (bool, error)) error {
+	named, err := t.roster.ObjectsNamed(ctx, t.q.Shard, names)
+	if err != nil {
+		return err
+	}
+	return t.eachOf(ctx, named, take)
 }
 
 // matchFromTable tries to process one device for an inventory query (skip, count or rank it) using only the
@@ -56,7 +86,6 @@ func (t *turn) matchFromTable(id ids.Object, afterCursor, pageFull bool) (more, 
 	if verdict != filter.No && t.q.What.Text != "" {
 		verdict = min(verdict, e.Begins(t.q.What.Text))
 	}
-	t.far = verdict == filter.Yes // then only the page's devices are read, and their keys lie far apart
 	switch {
 	case verdict == filter.No || !t.whose.has(e.Tenant()): // the device is left out
 		return true, true

@@ -3,10 +3,13 @@ package fleet
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/filter"
 	"dormouse/node/core/present"
 	"dormouse/node/service/binaries"
 	"dormouse/node/service/telemetry"
@@ -26,16 +29,42 @@ func (f *Fleet) TenantOf(id ids.Endpoint) (tenant string, known bool, err error)
 // name, and whether the object is an LwM2M device. The result found is false if the object does not belong to
 // the tenant, whose name must be in the form used in stored records. Source implements telemetry.Sources.
 func (f *Fleet) Source(tenant string, id ids.Object) (name string, device, found bool, err error) {
-	v := f.viewWithoutAlarms(tenant)
-	r, device, err := v.records(id.Endpoint())
-	if err != nil {
-		return "", false, false, err
-	}
+	return f.viewWithoutAlarms(tenant).nameOf(id)
+}
+
+// nameOf is [Fleet.Source] for the view's tenant. For a device, it reads only one record.
+func (v view) nameOf(id ids.Object) (name string, device, found bool, err error) {
+	v.skipsAlarms = true
+	record, device, err := v.get(v.env.Shards.OfObject(id), wire.ClassRegistration, wire.EndpointKey(id.Endpoint()))
+	var g endpoint.Glimpse
 	if device {
-		return v.managedObject(r, time.Now()).Name, true, true, nil
+		err = g.Parse(record)
+	}
+	if err != nil {
+		return "", false, false, fmt.Errorf("fleet: cannot read the name of managed object %s: %w", id, err)
+	}
+	if device && v.whose.has(string(g.Tenant)) {
+		return deviceName(string(g.Name), g.Fragments), true, true, nil
 	}
 	m, found, err := v.other(id)
 	return m.Name, false, found, err
+}
+
+// deviceName returns the name of the managed object of a device with the given endpoint name and stored fragments,
+// without building the object.
+func deviceName(endpointName string, fragments []byte) string {
+	name := endpointName
+	filter.Members(fragments, func(member, value []byte) bool {
+		if string(member) != "name" {
+			return true
+		}
+		text, ok := filter.AppendPlain(nil, value)
+		if ok && value[0] == '"' && len(text) > 0 {
+			name = string(text)
+		}
+		return false
+	})
+	return name
 }
 
 // SourcesIn returns the same sources, read from the given state of all shards. The telemetry service uses it to look up

@@ -10,6 +10,8 @@
 //	a commit ── changed registrations ──▶ their rows are reloaded before the next query
 //	a second to a minute later ── contact records ──▶ states and next check-ins
 //	a list sorted by a resource ── last known values ──▶ ValueColumn, updated by commits
+//	a list sorted or filtered by lastUpdated ── registrations and contact records ──▶ Times, updated by commits
+//	a query for a group by its name ── objects that are not devices ──▶ hashes of their names, updated by commits
 //	no query for some minutes ──▶ the table is saved to a file, which the next query loads
 //
 // A table reflects at least everything that was committed before it was requested, including names and group

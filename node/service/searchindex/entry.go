@@ -15,6 +15,7 @@ import (
 type Entry struct {
 	table *Table
 	row   *row
+	times *deviceTimes // nil unless a Cursor with Times has found the entry
 }
 
 // ID returns the ID of the device's managed object.
@@ -42,7 +43,12 @@ func (e *Entry) kind() string {
 }
 
 // Knows implements filter.Partial.
-func (e *Entry) Knows(name string) bool { return Knows(name) && !e.row.cut }
+func (e *Entry) Knows(name string) bool {
+	if name == CreationTime || name == LastUpdated {
+		return e.times != nil
+	}
+	return Knows(name) && !e.row.cut
+}
 
 // Knows reports whether a Table holds the managed object property with the given name, so that filters
 // on that property can be evaluated without reading the device's record.
@@ -67,6 +73,13 @@ func (e *Entry) Value(name string) filter.Value {
 		return filter.TextValue(e.own(ownEndpoint))
 	case isDevice:
 		return empty
+	}
+	switch {
+	case e.times == nil:
+	case name == CreationTime:
+		return timeValue(e.times.created)
+	case name == LastUpdated:
+		return timeValue(e.times.updated)
 	}
 	return filter.Value{}
 }
@@ -118,6 +131,7 @@ func (t *Table) All() iter.Seq[*Entry] {
 // Cursor looks up devices in a Table. It is fastest when the IDs are requested in ascending order.
 type Cursor struct {
 	Table *Table
+	Times Times // optional; lets the entries know the properties CreationTime and LastUpdated
 	at    int
 	entry Entry
 }
@@ -133,7 +147,7 @@ func (c *Cursor) Find(id ids.Object) *Entry {
 		return nil
 	}
 	c.at++
-	c.entry = Entry{c.Table, &c.Table.rows[c.at-1]}
+	c.entry = Entry{c.Table, &c.Table.rows[c.at-1], c.Times.find(id, c.at-1)}
 	return &c.entry
 }
 

@@ -30,7 +30,7 @@ func (r *Reader) Describe(id ids.Endpoint, registration, contact []byte, d *sear
 	if err := m.add(id, registration); err != nil {
 		return err
 	}
-	e := Entry{&Table{rows: m.rows, cards: string(m.cards)}, &m.rows[0]}
+	e := Entry{table: &Table{rows: m.rows, cards: string(m.cards)}, row: &m.rows[0]}
 	if e.row.status, err = r.account.statusOf(&e, contact); err != nil {
 		return err
 	}

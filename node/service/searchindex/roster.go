@@ -34,6 +34,8 @@ type Options struct {
 	Shards ids.Shards
 	Leads  func(ids.Shard) bool // reports whether this node leads a shard and so serves its queries
 	Pace   Pace
+	// ObjectName returns the name in the record of a managed object that is not an LwM2M device.
+	ObjectName func(id ids.Object, record []byte) (string, error)
 	// Yield pauses the background refresh of tables while devices are waiting, for at most the given time. It
 	// returns false if the context has ended. If Yield is nil, the refresh does not pause for devices.
 	Yield func(ctx context.Context, atMost time.Duration) bool
@@ -65,6 +67,9 @@ type slot struct {
 	saved *savedTable   // the table while it is unloaded, or nil
 	timer *time.Timer   // calls Roster.unloadIfIdle when the table may have become idle
 	asked atomic.Int64  // time of the last query, in Unix milliseconds
+
+	times       column[deviceTimes]
+	objectNames column[uint64] // hashes
 
 	values     valueColumns
 	linkWrites atomic.Int64 // number of relation writes observed since startup
@@ -105,8 +110,13 @@ func (r *Roster) Wrote(batches []wire.ShardBatch) {
 // reloaded. It also counts the batch's writes to relations, such as group memberships.
 func (s *slot) note(b *wire.Batch) {
 	_ = b.Each(func(w wire.Write) error { // a committed batch is well-formed
-		if w.Class == wire.ClassRelation {
+		switch w.Class {
+		case wire.ClassRelation:
 			s.linkWrites.Add(1)
+		case wire.ClassRegistration, wire.ClassContact:
+			s.times.note(&w)
+		case wire.ClassObject:
+			s.objectNames.note(&w)
 		}
 		if w.Class != wire.ClassRegistration && w.Class != wire.ClassCredentials {
 			return nil
@@ -234,9 +244,7 @@ func (r *Roster) rebuilt(shard ids.Shard, old *Table) (*Table, error) {
 // follow starts tracking the commits that affect a shard's device table, and starts the timer that unloads an
 // unused table. It must be called before the table is built from the store, so that no change is missed.
 func (r *Roster) follow(s *slot) {
-	if !s.followed.Swap(true) {
-		r.kept.Add(1)
-	}
+	r.track(s)
 	s.loaded.Store(true)
 	if s.timer == nil {
 		s.timer = time.AfterFunc(Idle, func() { r.unloadIfIdle(s) })
@@ -245,8 +253,16 @@ func (r *Roster) follow(s *slot) {
 	}
 }
 
+// track makes Wrote inspect the commits of a shard.
+func (r *Roster) track(s *slot) {
+	if !s.followed.Swap(true) {
+		r.kept.Add(1)
+	}
+}
+
 func (s *slot) dropTable() {
 	s.table = nil
+	s.times.drop()
 	s.loaded.Store(false)
 	s.counted.Store(false)
 }
@@ -255,6 +271,7 @@ func (s *slot) dropTable() {
 func (r *Roster) forget(s *slot) {
 	s.dropTable()
 	s.dropSaved()
+	s.objectNames.drop()
 	if s.followed.Swap(false) {
 		r.kept.Add(-1)
 	}

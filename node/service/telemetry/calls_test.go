@@ -39,6 +39,10 @@ func TestArgumentsAreGolden(t *testing.T) {
 			Kept{Rules: []Rule{{Measurements, "", "", 7, 5, Members}}, BySpecificity: true, Named: Events}, []ids.Object{7},
 		},
 
+		`{"shapes":["AQ=="],"devices":[7],"names":["n"],"rows":"Ag==","rest":{"shard":3,"from":1,"to":2,"limit":0,"bytes":9,"span":5}}`: block{
+			Shapes: [][]byte{{1}}, Devices: []ids.Object{7}, Names: []string{"n"}, Rows: []byte{2}, Rest: &blockArgs{findArgs{In: 3, From: 1, To: 2}, 9, 5},
+		},
+
 		`{"shard":0,"from":0,"to":0,"limit":1,"groups":[7,9]}`: reportArgs{Limit: 1, Groups: []ids.Object{7, 9}},
 		`{"shard":3,"groups":[7]}`:                             groupAlarmsArgs{shardArgs{3}, []ids.Object{7}},
 		`{"total":0,"groups":null,"skipped":2}`:                shardAlarms{Skipped: 2},

@@ -24,6 +24,12 @@
 // that a scan has found are called a stretch. A stretch never lacks a measurement, but may have keys that do not
 // match its filter.
 //
+// # Exporting measurements
+//
+// [Service.EachMeasurement] needs neither index. It asks each shard for a block, which has the shard's next
+// measurements in their stored encoding and in list order, and merges the blocks. A shard fills a block with one scan
+// over its devices.
+//
 // # Reporting losses
 //
 // [Losses] notifies tenants when the server has dropped their work or lost their data. It creates events and alarms

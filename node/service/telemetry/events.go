@@ -3,7 +3,6 @@ package telemetry
 import (
 	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"dormouse/actors/history"
@@ -50,24 +49,8 @@ func (s *Service) list(ctx context.Context, f *api.ReportFilter, p api.Page, a r
 		shard := s.Env.Shards.OfObject(source)
 		in[shard] = append(in[shard], source)
 	}
-	parts, err := owner.AskLeaders(s.Options.Door, func(shard ids.Shard) (reports, error) {
-		a := a
-		a.In = shard
-		a.Devices = in[shard]
-		if len(f.Sources) > 0 && a.Devices == nil {
-			return reports{}, nil
-		}
-		return findReports.Call(ctx, s, a)
-	})
-	if err != nil {
-		return nil, 0, err
-	}
-	for _, part := range parts {
-		all = append(all, part.Items...)
-		total += part.Total
-	}
-	slices.SortFunc(all, func(x, y report) int { return compare(x.position(), y.position(), a.Revert) })
-	return all[min(skip, len(all)):], total, nil
+	all, total, err = s.gatherReports(ctx, a, in)
+	return all[min(skip, len(all)):], total, err
 }
 
 // Reported returns one page of the tenant's events that match the filter, including lifecycle events

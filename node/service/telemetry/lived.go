@@ -21,13 +21,14 @@ const fewDevices = 64
 type lifecycleFinder struct {
 	*reportFinder
 	service *Service
+	sources Sources             // of the shard, which has the records of its devices
 	owned   map[ids.Object]bool // the results of earlier ownership checks
 }
 
 // addLifecycleEvents adds the lifecycle events of the requested devices to the list, or those of all of the tenant's
 // devices if none are specified.
 func (f *reportFinder) addLifecycleEvents(s *Service) error {
-	if err := (&lifecycleFinder{f, s.request(), map[ids.Object]bool{}}).find(); err != nil {
+	if err := (&lifecycleFinder{f, s, s.sourcesIn(f.all.State), map[ids.Object]bool{}}).find(); err != nil {
 		return fmt.Errorf("telemetry: cannot read the device lifecycle events of shard %d: %w", f.all.Shard, err)
 	}
 	return nil
@@ -125,7 +126,7 @@ func (f *lifecycleFinder) addRecord(device ids.Object, record []byte) error {
 	// A source that the tenant requests may have been moved to another tenant, so ownership is checked.
 	isOwned, isKnown := f.owned[device]
 	if !isKnown {
-		if _, _, isOwned, err = f.service.Sources.Source(f.service.tenant, device); err != nil {
+		if _, _, isOwned, err = f.sources.Source(f.service.tenant, device); err != nil {
 			return err
 		}
 		f.owned[device] = isOwned

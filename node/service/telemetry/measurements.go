@@ -21,10 +21,29 @@ const maxSkip = 10000
 // Measurements returns one page of the tenant's measurements that match the filter, oldest first unless
 // f.Revert is set. It implements api.Telemetry.
 func (s *Service) Measurements(ctx context.Context, f api.MeasurementFilter, p api.Page) (list api.List[platform.Measurement], err error) {
-	a := findArgs{
-		Device: f.Source, Type: f.Type, Fragment: f.Fragment, Series: f.Series, Revert: f.Revert,
-		From: unix(f.From, 0), To: unix(f.To, series.MaxTime+1), After: p.Cursor, Limit: p.Size + 1, Count: p.Total,
+	stored, err := s.storedMeasurements(ctx, f, p)
+	if err != nil {
+		return list, err
 	}
+	list = api.List[platform.Measurement]{Cursor: stored.Cursor, Total: stored.Total, Cut: stored.Cut}
+	list.Items, err = showMeasurements(stored.Items)
+	return list, err
+}
+
+// findArgsOf returns the arguments that select all measurements of a filter, without a shard.
+func findArgsOf(f api.MeasurementFilter) findArgs {
+	return findArgs{
+		Device: f.Source, Type: f.Type, Fragment: f.Fragment, Series: f.Series, Revert: f.Revert,
+		From: unix(f.From, 0), To: unix(f.To, series.MaxTime+1),
+	}
+}
+
+// storedMeasurements is [Service.Measurements] without the conversion to the API's form.
+func (s *Service) storedMeasurements(ctx context.Context, f api.MeasurementFilter, p api.Page) (list api.List[api.StoredMeasurement], err error) {
+	a := findArgsOf(f)
+	a.After = p.Cursor
+	a.Limit = p.Size + 1
+	a.Count = p.Total
 	skip := int(p.Skip)
 	if p.Cursor != "" {
 		skip = 0
@@ -77,7 +96,7 @@ func (s *Service) Measurements(ctx context.Context, f api.MeasurementFilter, p a
 	if err := s.loadMeasurements(ctx, all, f.Source); err != nil {
 		return list, err
 	}
-	list.Items, err = s.showMeasurements(ctx, all)
+	list.Items, err = s.decodeMeasurements(ctx, all)
 	return list, err
 }
 
@@ -118,9 +137,9 @@ func (s *Service) gather(ctx context.Context, a findArgs, first, end ids.Shard) 
 		a.In = shard
 		return findMeasurements.Call(ctx, s, a)
 	}, func(p part) (more bool, err error) {
-		all, err = p.appendTo(all)
+		found, err := p.appendTo(nil)
 		total += p.Total
-		slices.SortFunc(all, func(x, y listed) int { return compare(x.key, y.key, a.Revert) })
+		all = merge(all, found, func(x, y *listed) int { return compare(x.key, y.key, a.Revert) })
 		if len(all) >= a.Limit {
 			all, a.Until = all[:a.Limit], all[a.Limit-1].ID
 		}
@@ -160,9 +179,10 @@ func (s *Service) loadMeasurements(ctx context.Context, all []listed, source ids
 	return nil
 }
 
-// showMeasurements converts stored measurements to their API form, and adds the names of their sources.
-func (s *Service) showMeasurements(ctx context.Context, all []listed) (shown []platform.Measurement, err error) {
+// decodeMeasurements decodes the measurements that shards have returned, and adds the names of their sources.
+func (s *Service) decodeMeasurements(ctx context.Context, all []listed) (decoded []api.StoredMeasurement, err error) {
 	shapes := map[string]*series.Shape{}
+	decoded = slices.Grow(decoded, len(all))
 	for _, one := range all {
 		if one.Row == nil { // the measurement was deleted in the meantime
 			continue
@@ -175,17 +195,28 @@ func (s *Service) showMeasurements(ctx context.Context, all []listed) (shown []p
 			}
 			shapes[string(one.shape)] = shape
 		}
-		var row series.Row
-		if err := series.ParseRow(one.Row, &row); err != nil {
-			return nil, err
-		}
-		m, err := present.Measurement(one.key.Key, shape, &row)
+		m := api.StoredMeasurement{Key: one.key.Key, Shape: shape}
+		err = parseValues(one.Row, &m)
 		if err != nil {
 			return nil, err
 		}
+		decoded = append(decoded, m)
+	}
+	return decoded, s.addSourceNames(ctx, decoded)
+}
+
+// showMeasurements converts stored measurements to their API form.
+func showMeasurements(all []api.StoredMeasurement) (shown []platform.Measurement, err error) {
+	shown = slices.Grow(shown, len(all))
+	for i := range all {
+		m, err := present.Measurement(all[i].Key, all[i].Shape, &all[i].Row)
+		if err != nil {
+			return nil, err
+		}
+		m.Name = all[i].SourceName
 		shown = append(shown, m)
 	}
-	return shown, s.addSourceNames(ctx, shown)
+	return shown, nil
 }
 
 // unix converts t to Unix milliseconds, clamped to the range that stored keys can represent. If t is the zero
@@ -247,7 +278,11 @@ func (s *Service) Measurement(ctx context.Context, id string) (platform.Measurem
 	if err != nil {
 		return platform.Measurement{}, err
 	}
-	all, err := s.showMeasurements(ctx, one)
+	stored, err := s.decodeMeasurements(ctx, one)
+	if err != nil {
+		return platform.Measurement{}, err
+	}
+	all, err := showMeasurements(stored)
 	if err != nil || len(all) == 0 {
 		return platform.Measurement{}, cmp.Or(err, noMeasurement(id))
 	}

@@ -244,6 +244,7 @@ func (m *listModel) compare() {
 	}, func(got platform.Measurement, want fact) bool {
 		return got.ID == want.ID() && got.Type == want.kind && got.Values[0] == series.Int(want.value)
 	})
+	m.compareExport(tenant, f)
 	events := api.ReportFilter{At: api.Span{From: f.From, To: f.To}, Revert: !f.Revert}
 	if f.Type != "" {
 		events.Types = []string{f.Type}

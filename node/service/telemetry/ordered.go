@@ -21,7 +21,7 @@ const slack = 1000
 func (o *ordered[T]) add(k position, item T) {
 	o.keys = append(o.keys, k)
 	o.items = append(o.items, item)
-	if len(o.items) > o.done+2*o.limit+slack {
+	if len(o.items) > o.done+2*o.limit+slack || !o.whole && len(o.items) == o.limit {
 		o.cut()
 	}
 }
@@ -65,4 +65,26 @@ func (o *ordered[T]) cut() {
 		o.whole = true
 		o.worst = o.keys[len(o.keys)-1]
 	}
+}
+
+// merge adds items to a sorted list. It reuses the memory of the list, and may reorder the added items.
+func merge[T any](sorted, added []T, compare func(a, b *T) int) []T {
+	for i := 1; i < len(added); i++ {
+		if compare(&added[i-1], &added[i]) > 0 {
+			slices.SortFunc(added, func(a, b T) int { return compare(&a, &b) })
+			break
+		}
+	}
+	old := len(sorted)
+	sorted = append(sorted, added...)
+	for left := len(added); left > 0; {
+		if old > 0 && compare(&sorted[old-1], &added[left-1]) > 0 {
+			sorted[old+left-1] = sorted[old-1]
+			old--
+		} else {
+			sorted[old+left-1] = added[left-1]
+			left--
+		}
+	}
+	return sorted
 }

@@ -24,14 +24,28 @@ type position struct {
 // compare orders two list positions by time, then by device, sequence number and tie-breaker. If revert is
 // true, the order is reversed, so that the newest item comes first.
 func compare(a, b position, revert bool) int {
-	c := cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.Device, b.Device), cmp.Compare(a.N, b.N))
-	if c == 0 && a.tie != 0 && b.tie != 0 {
-		c = cmp.Compare(a.tie, b.tie)
+	c := compareKeys(a.Key, b.Key, revert)
+	if c != 0 || a.tie == 0 || b.tie == 0 {
+		return c
 	}
 	if revert {
-		return -c
+		return cmp.Compare(b.tie, a.tie)
 	}
-	return c
+	return cmp.Compare(a.tie, b.tie)
+}
+
+// compareKeys is like compare for items whose keys are unique.
+func compareKeys(a, b series.Key, revert bool) int {
+	if revert {
+		a, b = b, a
+	}
+	switch {
+	case a.Time != b.Time:
+		return cmp.Compare(a.Time, b.Time)
+	case a.Device != b.Device:
+		return cmp.Compare(a.Device, b.Device)
+	}
+	return cmp.Compare(a.N, b.N)
 }
 
 // lifeTie is the tie-breaker (position.tie) that orders lifecycle events, such as registrations and

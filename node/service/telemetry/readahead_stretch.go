@@ -1,7 +1,6 @@
 package telemetry
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -17,15 +16,7 @@ type ReadAheadList struct {
 }
 
 // Compare orders two keys as the list does: by time, device and sequence number.
-func (l *ReadAheadList) Compare(a, b series.Key) int {
-	if l.Reverse {
-		a, b = b, a
-	}
-	if a.Time != b.Time {
-		return cmp.Compare(a.Time, b.Time)
-	}
-	return cmp.Or(cmp.Compare(a.Device, b.Device), cmp.Compare(a.N, b.N))
-}
+func (l *ReadAheadList) Compare(a, b series.Key) int { return compareKeys(a, b, l.Reverse) }
 
 // ReadAheadQuery asks for the next keys of a list.
 type ReadAheadQuery struct {

@@ -189,7 +189,7 @@ func (f *reportFinder) bucket(b series.Bucket, from, to int64) error {
 			if err != nil {
 				return err
 			}
-			if !visit(r) {
+			if r.Key.Time < window.From || r.Key.Time >= window.To || !visit(r) {
 				break
 			}
 		}

@@ -3,6 +3,7 @@ package telemetry
 import (
 	"context"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -76,7 +77,8 @@ type Service struct {
 	newest    *NewestIndex    // nil unless Follow was called
 	ahead     *ReadAheadIndex // likewise
 
-	alarmCounts *listing.Counts[api.AlarmGroups] // by alarmCountsKey
+	alarmCounts    *listing.Counts[api.AlarmGroups] // by alarmCountsKey
+	exportedShards *atomic.Int64                    // the number of blocks that the running exports hold
 }
 
 var _ api.Telemetry = (*Service)(nil)
@@ -88,6 +90,7 @@ func New(o Options) *Service {
 		o.State = o.Env.State
 	}
 	s := &Service{Options: &o, locks: &locks{shards: make([]shardLocks, o.Env.Shards)}, alarmCounts: new(listing.Counts[api.AlarmGroups])}
+	s.exportedShards = new(atomic.Int64)
 	s.upkeep = s.newUpkeep()
 	s.ancestry = &ancestry{graph: groups.Graph{State: o.State, Shards: o.Env.Shards}, groups: map[ids.Object]cachedParents{}}
 	s.transfers = o.Door.NewRunner("cannot transfer the data of a moved device to its new tenant yet", s.resumeTransfers)

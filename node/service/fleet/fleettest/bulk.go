@@ -43,8 +43,8 @@ func (b bulk) Results(ctx context.Context, id ids.Operation, withCodes bool, w i
 	return b.n.connector.Results(ctx, b.tenant, id, w)
 }
 
-func (b bulk) Export(ctx context.Context, keys bool, w io.Writer) error {
-	return b.n.Fleet.In(b.tenant).Export(ctx, keys, w)
+func (b bulk) Export(ctx context.Context, keys bool, only []ids.Object, w io.Writer) error {
+	return b.n.Fleet.In(b.tenant).Export(ctx, keys, only, w)
 }
 
 func (b bulk) Retire(ctx context.Context) error { return b.n.Fleet.ReleaseAll(ctx, b.tenant) }

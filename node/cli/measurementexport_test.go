@@ -1,0 +1,40 @@
+package cli
+
+import (
+	"fmt"
+	"net/http"
+	"testing"
+
+	"dormouse/node/api"
+)
+
+// The stream breaks off within a number, or within a name that has a line break.
+func TestABrokenStreamLeavesOnlyWholeRows(t *testing.T) {
+	for _, rest := range []string{"c,12", "\"c\r\nd"} {
+		status, out, _ := runAgainst(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "text/csv")
+			w.Header().Set("Content-Length", "1000")
+			fmt.Fprint(w, "\ufeffname,value\r\n\"a\r\nb\",1\r\n"+rest)
+		}, "measurements", "export")
+		if status != Failed || out != "name,value\n\"a\nb\",1\n"+incompleteMark {
+			t.Errorf("status %d, %q", status, out)
+		}
+	}
+}
+
+func TestExportFromANodeWithoutTheStream(t *testing.T) {
+	node := func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.URL.Path == api.MeasurementExportPath:
+			w.WriteHeader(http.StatusNotFound)
+		case r.URL.Query().Has("cursor"):
+			fmt.Fprint(w, `{"measurements":[{"id":"b"}]}`)
+		default:
+			fmt.Fprint(w, `{"next":"/measurement/measurements?cursor=a","measurements":[{"id":"a"}]}`)
+		}
+	}
+	status, out, told := runAgainst(t, node, "measurements", "export", "--json")
+	if status != Done || out != `{"id":"a"}`+"\n"+`{"id":"b"}`+"\n" {
+		t.Errorf("status %d, %q, %s", status, out, told)
+	}
+}
