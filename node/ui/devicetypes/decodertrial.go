@@ -23,14 +23,6 @@ type scriptTrial struct {
 	Proposed         string // indented JSON of the proposed output definition
 }
 
-// trialRequest tests the unsaved settings of the form. If it has no value, the API finds a payload of the device.
-type trialRequest struct {
-	api.DecoderChange
-	Value  string `json:"value,omitempty"`
-	Path   string `json:"resourcePath"`
-	Device string `json:"device,omitempty"`
-}
-
 // useProposedOutput copies the output definition that the last test proposed into the posted form. Showing
 // the form again then repeats the test with that definition.
 func useProposedOutput(v *web.Visit) (string, error) {
@@ -45,7 +37,12 @@ func tryScript(v *web.Visit, typed url.Values) (*scriptTrial, error) {
 	if err != nil {
 		return nil, err
 	}
-	body := trialRequest{DecoderChange: settings, Path: strings.TrimSpace(typed.Get("resourcePath"))}
+	body := api.TryValue{
+		Name: settings.Name, Script: settings.Script, FPort: settings.FPort, Path: strings.TrimSpace(typed.Get("resourcePath")),
+	}
+	if settings.Output != nil {
+		body.Output = &settings.Output
+	}
 	value := strings.TrimSpace(typed.Get("value"))
 	switch wantsLast := v.PostForm.Get("do") == "decode-last"; {
 	case value != "" && !wantsLast:
