@@ -29,6 +29,7 @@ const (
 var models = []string{"SIM-A", "SIM-B", failingModel}
 
 var (
+	pathMuteSend     = lwm2m.NewPath(1, 0, 23)
 	pathManufacturer = lwm2m.NewPath(3, 0, 0)
 	pathModel        = lwm2m.NewPath(3, 0, 1)
 	pathSerial       = lwm2m.NewPath(3, 0, 2)
@@ -142,6 +143,10 @@ func set(tree *objects.Tree, path lwm2m.Path, value lwm2m.Value) {
 
 // Readings returns the total and the flow of each undelivered hour, and the battery level and signal of each noon.
 func (m *meter) Readings(now time.Time, tree *objects.Tree) (readings []lwm2m.Node) {
+	// Bootstrap replaces /1/0 with an instance without Mute Send, and a device that lacks this resource must not send.
+	if !tree.Exists(pathMuteSend) {
+		set(tree, pathMuteSend, lwm2m.Boolean(false))
+	}
 	d := m.undelivered
 	record := func(path lwm2m.Path, value lwm2m.Value) {
 		readings = append(readings, lwm2m.Node{Path: path, Value: value, At: lwm2m.Stamp(d.at.UnixNano())})
