@@ -122,7 +122,7 @@ func TestSecondImportOfAttributes(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	n := start(t, settings(t.TempDir()), app.Options{})
-	n.upload(t, "POST", "", metersWithAttributes)
+	n.upload(t, "POST", "?encoding=windows-1252", metersWithAttributes)
 	n.device(t, "unconfigured")
 	const header = "ID;securityMode;NAME;attr.customer;attr.floor;latitude;longitude\n"
 	for _, step := range []struct{ query, line, outcome string }{
@@ -183,7 +183,7 @@ func TestAttributesSurviveARegisterARestoreAndAMove(t *testing.T) {
 	c, dir := settings(t.TempDir()), t.TempDir()
 	c.Shards = 2
 	n := start(t, c, app.Options{})
-	n.upload(t, "POST", "", metersWithAttributes)
+	n.upload(t, "POST", "?encoding=windows-1252", metersWithAttributes)
 	const attributes = "map[address:Hafenstraße 12 customer:004711]"
 	meter := n.device(t, "n1")
 	check(t, meter.Register())

@@ -72,8 +72,12 @@ func TestDownloadPageLeadsOnlyToExports(t *testing.T) {
 }
 
 func TestMissingMailServerIsReportedBeforeTheForm(t *testing.T) {
+	rows := []reportView{newReportView(&mail.Report{Name: "north"}, words.Clock{})}
 	for _, lacksMail := range []bool{true, false} {
-		for template, page := range map[string]any{"reports": listPage{LacksMail: lacksMail}, "new-report": newReportPage{LacksMail: lacksMail}} {
+		for template, page := range map[string]any{
+			"reports":    listPage{Rows: rows, LacksMail: lacksMail},
+			"new-report": newReportPage{LacksMail: lacksMail},
+		} {
 			var b strings.Builder
 			err := webtest.RenderPage(&b, template, page)
 			if err != nil || strings.Contains(b.String(), "Email is not set up") != lacksMail {
