@@ -18,7 +18,8 @@ import (
 
 // The entity tag of an editable resource is a hash of those fields of its GET response that users edit. Every request
 // that changes the resource holds the resource's lock in the cluster, so the comparison with If-Match and the write are
-// one step. The table editableResources lists the resources; their handlers know nothing of this.
+// one step. Requests without If-Match share the lock. The table editableResources lists the resources; their handlers
+// know nothing of this.
 
 // editable describes a resource with an entity tag.
 type editable struct {

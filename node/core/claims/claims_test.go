@@ -1,6 +1,7 @@
 package claims
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -74,12 +75,48 @@ func TestALeaseEndsWithItsHolderOrItsTime(t *testing.T) {
 	})
 }
 
+func TestSharedLeasesExcludeOnlyAnExclusiveOne(t *testing.T) {
+	var table leaseTable
+	first, second := &Lock{Key: "k", Holder: "1", Shared: true}, &Lock{Key: "k", Holder: "2", Shared: true}
+	exclusive := &Lock{Key: "k", Holder: "3"}
+	if !table.take(first) || !table.take(second) {
+		t.Fatal("shared leases exclude each other")
+	}
+	table.release(second)
+	if table.take(exclusive) || table.take(second) {
+		t.Error("the exclusive lease must wait for the first shared one, and a later shared one must wait for it")
+	}
+	table.release(first)
+	if !table.take(exclusive) {
+		t.Error("the exclusive lease is not granted after the shared ones have ended")
+	}
+}
+
+func TestChangesWithoutAConditionDoNotWaitForEachOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := New(nil)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		for range 2 {
+			unlock, err := s.Lock(ctx, Lock{Key: "k"}, false)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer unlock()
+		}
+		_, err := s.Lock(ctx, Lock{Key: "k"}, true)
+		if err == nil {
+			t.Error("a required lock was granted while other changes were running")
+		}
+	})
+}
+
 func TestArgumentsOfCalls(t *testing.T) {
 	for want, arguments := range map[string]any{
 		`{"key":"k","browser":"b","account":"acme/ann","limit":5,"attempt":"a","effect":"done","response":"AQ=="}`: finishArgs{
 			Submission{"k", "b", "acme/ann", 5, "a"}, Outcome{Done, []byte{1}},
 		},
-		`{"key":"k","tenant":"acme","holder":"h"}`: Lock{"k", "acme", "h"},
+		`{"key":"k","tenant":"acme","holder":"h","shared":true}`: Lock{"k", "acme", "h", true},
 	} {
 		got, err := owner.Encode(nil, arguments)
 		if err != nil || string(got) != want+"\n" {

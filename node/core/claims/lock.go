@@ -27,8 +27,9 @@ type Lock struct {
 	Key string `json:"key"`
 	// Tenant is the tenant whose users and definitions the holder needs to see in their latest state.
 	Tenant string `json:"tenant"`
-	// Holder is set by [Service.Lock].
+	// Holder and Shared are set by [Service.Lock]. The holders of a shared lock do not exclude each other.
 	Holder string `json:"holder"`
+	Shared bool   `json:"shared,omitempty"`
 }
 
 // Shard implements owner.Args.
@@ -42,8 +43,9 @@ type lockResult struct {
 var (
 	lockResource = owner.New("lockResource", owner.Again,
 		func(s *Service, _ context.Context, _ owner.Here, l *Lock) (lockResult, error) {
-			if !s.leases.take(l) {
-				return lockResult{}, nil
+			isGranted := s.leases.take(l)
+			if !isGranted || l.Shared {
+				return lockResult{Granted: isGranted}, nil
 			}
 			mark, err := s.group.Mark(system.NodeIn(l.Tenant))
 			return lockResult{true, mark}, err
@@ -55,24 +57,36 @@ var (
 		})
 )
 
-// Lock waits until no other request in the cluster holds the lock. The caller must call unlock unless there is an error.
+// Lock locks a resource in the cluster. The caller must call unlock unless there is an error.
 //
-// If isRequired is true, this node's replica of the system group then contains the changes of the previous holders.
-// Otherwise the caller only wants to stay out of the way of such holders, and Lock succeeds even without the leader.
+// If isRequired is true, the caller is the only holder, and this node's replica of the system group contains the changes
+// of the previous holders. Otherwise the caller only wants to stay out of the way of such holders: it shares the lock
+// with others like it, and Lock succeeds even without the leader.
 func (s *Service) Lock(ctx context.Context, l Lock, isRequired bool) (unlock func(), err error) {
-	_, unlockHere, err := s.turns.Lock(ctx, l.Key)
+	lockHere := s.turns.Share
+	if isRequired {
+		lockHere = s.turns.Lock
+	}
+	_, unlockHere, err := lockHere(ctx, l.Key)
 	if err != nil || !s.isShared() {
 		return unlockHere, err
 	}
-	l.Holder = rand.Text()
-	unlock = func() {
+	l.Holder, l.Shared = rand.Text(), !isRequired
+	unlockAtLeader := func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaderTimeout)
 		defer cancel()
 		_ = unlockResource.Do(ctx, s, l) // after an error, the lock ends with maxLockTime
+	}
+	unlock = func() {
+		unlockAtLeader()
 		unlockHere()
 	}
 	if !isRequired {
-		s.tryLockAtLeader(ctx, l)
+		err = s.tryLockAtLeader(ctx, l)
+		if err != nil {
+			go unlockAtLeader() // the call may have arrived, but the request must not wait for the leader again
+			return unlockHere, nil
+		}
 		return unlock, nil
 	}
 	err = s.lockAtLeader(ctx, l)
@@ -102,49 +116,57 @@ func (s *Service) lockAtLeader(ctx context.Context, l Lock) error {
 	}
 }
 
-func (s *Service) tryLockAtLeader(ctx context.Context, l Lock) {
+// tryLockAtLeader waits for the lock for at most maxOptionalWait. It returns an error if the leader has not responded.
+func (s *Service) tryLockAtLeader(ctx context.Context, l Lock) error {
 	for end := time.Now().Add(maxOptionalWait); time.Now().Before(end); {
 		callCtx, cancel := context.WithTimeout(ctx, leaderTimeout)
 		result, err := lockResource.Call(callCtx, s, l)
 		cancel()
 		if err != nil || result.Granted || !timing.Sleep(ctx, pollInterval) {
-			return
+			return err
 		}
 	}
+	return nil
 }
 
 // leaseTable holds the locks of all nodes at the leader. The zero value is ready to use.
 type leaseTable struct {
-	mu    sync.Mutex
-	byKey map[string]lease
+	mu       sync.Mutex
+	byHolder map[string]lease
 }
 
 type lease struct {
-	holder string
-	until  time.Time
+	key      string
+	isShared bool
+	until    time.Time
 }
 
-// take reports whether the lock was free, or its holder has it already.
+// take reports whether the holder has the lock. An exclusive lock that has to wait only for shared ones is reserved,
+// so that further shared ones cannot delay it indefinitely.
 func (t *leaseTable) take(l *Lock) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := time.Now()
-	maps.DeleteFunc(t.byKey, func(_ string, held lease) bool { return !now.Before(held.until) })
-	held, isHeld := t.byKey[l.Key]
-	if isHeld && held.holder != l.Holder {
-		return false
+	maps.DeleteFunc(t.byHolder, func(_ string, held lease) bool { return !now.Before(held.until) })
+	hasSharers := false
+	for holder, held := range t.byHolder {
+		if held.key != l.Key || holder == l.Holder {
+			continue
+		}
+		if !held.isShared {
+			return false
+		}
+		hasSharers = true
 	}
-	if t.byKey == nil {
-		t.byKey = map[string]lease{}
+	if t.byHolder == nil {
+		t.byHolder = map[string]lease{}
 	}
-	t.byKey[l.Key] = lease{l.Holder, now.Add(maxLockTime)}
-	return true
+	t.byHolder[l.Holder] = lease{l.Key, l.Shared, now.Add(maxLockTime)}
+	return l.Shared || !hasSharers
 }
 
 func (t *leaseTable) release(l *Lock) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.byKey[l.Key].holder == l.Holder {
-		delete(t.byKey, l.Key)
-	}
+	delete(t.byHolder, l.Holder)
 }
