@@ -82,7 +82,7 @@ type storedField struct {
 func storedFields(f *htmlForm) map[string]storedField {
 	fields := map[string]storedField{}
 	for _, c := range f.controls {
-		if !c.isVisible() && !c.has(togetherAttribute) {
+		if c.has("disabled") || !c.isVisible() && !c.has(togetherAttribute) {
 			continue
 		}
 		values, wording := c.submitted()
@@ -126,8 +126,10 @@ func mergeFields(shown formVersion, stored map[string]storedField, posted url.Va
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		field := all[name]
 		m.edited[name] = editedUnits[field.unit]
+		// Empty values have the same hash whatever their number, but the lists of a table's rows must stay equally long.
+		lacksRows := !m.edited[name] && len(posted[name]) > 0 && len(posted[name]) < len(field.values)
 		switch {
-		case hashValues(field.values) == hashValues(posted[name]):
+		case hashValues(field.values) == hashValues(posted[name]) && !lacksRows:
 		case !m.edited[name] && field.values == nil:
 			m.values.Del(name)
 		case !m.edited[name]:

@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -207,5 +208,28 @@ func TestFieldsThatBelongTogetherAreMergedAsOne(t *testing.T) {
 	m := mergeFields(versionOf(Root, form("1", "2")), storedFields(form("1", "3")), url.Values{"lat": {"5"}, "lng": {"2"}})
 	if len(m.conflicts) != 1 || m.conflicts[0] != "lng" {
 		t.Errorf("the conflicts are %q, want only lng", m.conflicts)
+	}
+}
+
+func TestAnEditKeepsAnAddedRowWithAnEmptyField(t *testing.T) {
+	form := func(rows int) *htmlForm {
+		row := `<input name="rule" value="any" data-together="rules"><input name="value" data-together="rules">`
+		return readForms([]byte(`<form><input name="note" value="fixed" data-together="rules" disabled>` + strings.Repeat(row, rows)))[0]
+	}
+	m := mergeFields(versionOf(Root, form(1)), storedFields(form(2)), url.Values{"rule": {"any"}, "value": {""}})
+	if len(m.conflicts) > 0 || len(m.values["rule"]) != 2 || len(m.values["value"]) != 2 {
+		t.Errorf("the merge gives %q and the conflicts %q, want two complete rows", m.values, m.conflicts)
+	}
+}
+
+func TestSigningOutOfAnEndedSessionGivesUpTheKeptResponses(t *testing.T) {
+	s := newThingSite(t)
+	s.hasEnded = true
+	r := login.WithSession(httptest.NewRequest(http.MethodPost, signOutPath, nil), "session")
+	r.AddCookie(&http.Cookie{Name: browserCookie, Value: "own"})
+	w := httptest.NewRecorder()
+	s.handler.ServeHTTP(w, r)
+	if !slices.ContainsFunc(w.Result().Cookies(), func(c *http.Cookie) bool { return c.Name == browserCookie && c.Value != "own" }) {
+		t.Errorf("the browser keeps its identity: %v", w.Header())
 	}
 }

@@ -160,12 +160,15 @@ func readForms(page []byte) []*htmlForm {
 			}
 		}
 	}
+	byID := map[string]*htmlForm{}
+	for _, f := range slices.Backward(r.forms) { // the first form with an ID counts
+		byID[f.get("id")] = f
+	}
 	for _, c := range r.controls {
 		c.label = cmp.Or(r.labels[c.get("id")], c.label)
 		form := r.owners[c]
-		at := slices.IndexFunc(r.forms, func(f *htmlForm) bool { return c.has("form") && f.get("id") == c.get("form") })
-		if at >= 0 {
-			form = r.forms[at]
+		if c.get("form") != "" {
+			form = cmp.Or(byID[c.get("form")], form)
 		}
 		if form != nil && c.name != "" {
 			form.controls = append(form.controls, c)

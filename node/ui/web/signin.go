@@ -155,6 +155,7 @@ func isEncrypted(r *http.Request) bool {
 
 // signOut ends the session. With all=yes it ends all sessions of the user.
 func (s *Site) signOut(w http.ResponseWriter, r *http.Request) {
+	identifyBrowser(w, r) // also if the session has ended already, because its responses may still be kept
 	v, err := s.authenticate(r)
 	if err != nil {
 		s.handleLoginError(w, r, err)
@@ -173,7 +174,6 @@ func (s *Site) signOut(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	login.KeepSession(w, "", isEncrypted(r))
-	identifyBrowser(w, r)
 	http.Redirect(w, r, signInPath, http.StatusSeeOther)
 }
 
