@@ -6,9 +6,13 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/filter"
 	"dormouse/node/client"
 	"dormouse/node/ui/web/words"
 )
@@ -84,6 +88,29 @@ func (n *nameResolver) unlessOutage(description, instead string) string {
 		return instead
 	}
 	return description
+}
+
+// loadSources reads the managed objects that the entries are about, with few requests. An object that these requests do
+// not return is looked up when it is needed.
+func (n *nameResolver) loadSources(records []Record) {
+	var sources []string
+	for i := range records {
+		_, err := ids.ParseObject(records[i].Source.ID)
+		if err == nil {
+			sources = append(sources, records[i].Source.ID)
+		}
+	}
+	slices.Sort(sources)
+	for some := range slices.Chunk(slices.Compact(sources), filter.MaxIDs) {
+		var list platform.Page[*auditedObject]
+		_ = n.get(platform.ObjectsPath, url.Values{
+			"ids": {strings.Join(some, ",")}, "pageSize": {strconv.Itoa(len(some))},
+			"withChildren": {"false"}, "withParents": {"true"},
+		}, &list)
+		for _, o := range list.Items {
+			n.current[o.ID] = o
+		}
+	}
 }
 
 // object returns a managed object as it is now. The result is empty if the object cannot be read.

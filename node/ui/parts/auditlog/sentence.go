@@ -35,6 +35,7 @@ func LoadLines(v *web.Visit, all Vocabulary, query url.Values) ([]Line, error) {
 // Sentences turns audit entries into sentences that have names in place of IDs.
 func Sentences(v *web.Visit, all Vocabulary, records []Record) (lines []Line) {
 	names := newNameResolver(v.Get)
+	names.loadSources(records)
 	for i := range records {
 		line := records[i].sentence(all, v.User.Tenant, names.object(records[i].Source.ID))
 		names.addNames(&records[i], &line)
