@@ -90,7 +90,7 @@ func TestGroupPages(t *testing.T) {
 
 	// A rule and a campaign choose a group by its path, and store its ID.
 	const rule = "do=save&measure=value&name=low&path=/3/0/9&observed=true&levels[0].severity=MINOR&levels[0].below=20&filter=hw:A&group="
-	f.post("/ui/alarms/rules/_new", rule+"Nowhere", "Correct the highlighted field")
+	f.post("/ui/alarms/rules/_new", rule+"Nowhere", "wrong-group")
 	f.post("/ui/alarms/rules/_new", rule+"North", "group:North hw:A")
 	f.open("/ui/alarms/rules/low", "groupid:"+d.north+" hw:A")
 	f.open("/ui/alarms/rules/low/edit", `value="North"`, `value="hw:A"`)

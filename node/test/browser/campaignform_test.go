@@ -56,12 +56,12 @@ func TestCampaignFormWithoutScripts(t *testing.T) {
 	ticked := "&device=" + n.absentDevice(t, "pump-1") + "&device=" + n.absentDevice(t, "pump-2")
 	f := &plainForm{t, reader(t, n), "/ui/firmware/campaigns/new?kind=command" + ticked, url.Values{}}
 	f.read(f.r.text(t, f.address))
-	f.press("preview", http.StatusUnprocessableEntity, "Correct the field “Commands, one per line”")
+	f.press("preview", http.StatusUnprocessableEntity, "“Commands, one per line”: ")
 
 	f.values.Set("operationPrototype", "execute /3/0/4")
 	f.values.Set("requires", "batery:>30")
-	page := f.press("preview", http.StatusUnprocessableEntity, "Correct the field “Requirements”")
-	if !strings.Contains(page, `name="requires" aria-describedby="say-requires" aria-invalid="true"`) || !strings.Contains(page, "execute /3/0/4</textarea>") {
+	page := f.press("preview", http.StatusUnprocessableEntity, "“Requirements”: ")
+	if !strings.Contains(page, `aria-invalid="true" aria-describedby="wrong-requires say-requires"`) || !strings.Contains(page, "execute /3/0/4</textarea>") {
 		t.Errorf("the field is not marked, or the command is lost:\n%s", page)
 	}
 

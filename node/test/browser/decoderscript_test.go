@@ -46,7 +46,7 @@ func TestDecoderScript(t *testing.T) {
 
 	w.fill("Output", `{"fields": {"level": {"measurment": {}}}}`)
 	w.press("Save")
-	w.within("say-output", "measurment")
+	w.within("wrong-output", "measurment")
 	w.expected("422")
 	w.inspectInPlace("decoder-script-refused")
 	w.fill("Output", `{"fields": {"level": {"measurement": {"type": "fill", "series": "fill.L", "unit": "cm"}}}}`)

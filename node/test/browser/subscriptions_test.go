@@ -123,7 +123,7 @@ func TestDataOut(t *testing.T) {
 	w.press("More options")
 	w.fill("Headers", "X-Key: open sesame")
 	w.press("Add")
-	w.until("the error at its field", `document.activeElement.name === "url" && document.querySelector("#say-url").innerText.includes("Must be a URL such as")`)
+	w.until("the error at its field", `document.activeElement.name === "url" && document.querySelector("#wrong-url").innerText.includes("Must be a URL such as")`)
 	w.expected("422")
 	w.fill("Address", hook.url)
 	w.press("Try it")
@@ -244,7 +244,7 @@ func TestChangeSubscription(t *testing.T) {
 	}
 	form := r.openForm(t, page)
 	r.submit(t, page, form, 422, "Choose at least one", "do", "save", "url", hook.url, "format", "cloudevent", "batch", "7", "rateLimit", "5")
-	r.submit(t, page, form, 422, `name="filter" aria-describedby="say-filter" aria-invalid`, "kinds", "events", "filter", "endpoint eq")
+	r.submit(t, page, form, 422, `aria-invalid="true" aria-describedby="wrong-filter say-filter"`, "kinds", "events", "filter", "endpoint eq")
 	r.submit(t, page, form, 422, "Must be entered again because the server has changed", "filter", "", "url", hook.url+"/other")
 	n.store(t, http.MethodPut, subscriptionsPath+"/new", fields{"rateLimit": 6})
 	r.submit(t, page, form, 409, "someone else has changed", "url", hook.url, "rateLimit", "4")
@@ -273,7 +273,7 @@ func TestChangeSubscription(t *testing.T) {
 	form = r.openForm(t, "/ui/out/_new")
 	r.submit(t, "/ui/out/_new", form, 422, "Another subscription already has this name", "do", "try", "name", "new", "kinds", "alarms", "url", hook.url)
 	r.submit(t, "/ui/out/_new", form, 422, "must consist of 1 to 64", "do", "save", "name", "<b>")
-	r.submit(t, "/ui/out/_new?type=mail", form, 422, `name="to" aria-describedby="say-to" aria-invalid`, "name", "on-call", "to", "ops@example.com")
+	r.submit(t, "/ui/out/_new?type=mail", form, 422, `aria-invalid="true" aria-describedby="wrong-to say-to"`, "name", "on-call", "to", "ops@example.com")
 	r.submit(t, "/ui/out/_new", form, 200, `"headers":{"X-Key":"..."}`, "headers", "X-Key: sesame", "as-command", "yes")
 
 	const password = "a word that nobody guesses"

@@ -26,9 +26,6 @@ type ruleFormPage struct {
 	Preview *rulePreview
 
 	typed url.Values
-	// The field wrong names the JSON field that was rejected, and problem is the reason. wrong is cleared
-	// once the problem has been attached to a form field.
-	wrong, problem string
 }
 
 // ruleFormPart is a section of the form with rows of fields. A section that has a name is collapsible.
@@ -79,9 +76,6 @@ func showRuleForm(v *web.Visit) (web.View, error) {
 		p.typed.Set("group", group)
 		p.typed.Set("filter", rest)
 	}
-	rejected := web.FirstFieldError(v.FormError)
-	p.wrong = rejected.Field
-	p.problem = rejected.Reason
 	if p.Preview != nil && p.Preview.Series == "" && !p.Preview.IsSilence {
 		p.Record = loadRuleRecordOffer(v)
 	}
@@ -95,11 +89,6 @@ func showRuleForm(v *web.Visit) (web.View, error) {
 		title = "Change " + p.Stored
 	}
 	p.addFields(isNew)
-	if p.problem != "" && p.wrong == "" && v.FormError.Kind != web.EditConflict {
-		v.FormError = &web.Error{
-			Status: v.FormError.Status, Message: "Nothing was saved. Correct the highlighted field.",
-		}
-	}
 	return web.View{Template: "rule-form", Title: title, Section: "alarms", Data: p}, nil
 }
 
@@ -195,8 +184,7 @@ func (p *ruleFormPage) addFields(isNew bool) {
 	add("Text of the alarm", "", column("text"))
 }
 
-// row builds a row from the space-separated field names, filled with the user's input. It attaches the error
-// message to the first field that belongs to the rejected JSON field.
+// row builds a row from the space-separated field names, filled with the user's input.
 func (p *ruleFormPage) row(legend, prefix, names string) fieldRow {
 	row := fieldRow{Legend: legend}
 	for name := range strings.FieldsSeq(names) {
@@ -210,10 +198,8 @@ func (p *ruleFormPage) row(legend, prefix, names string) fieldRow {
 		if prefix != "" { // removing a level moves the later ones to other fields
 			f.Together = "levels"
 		}
-		if f.Name == p.wrong || strings.HasPrefix(p.wrong, f.Name+"[") ||
-			strings.HasPrefix(f.Name, p.wrong+".") && f.Options == nil {
-			f.Problem = words.FailureSentence(p.problem)
-			p.wrong = ""
+		if prefix != "" && len(row.Fields) == 1 { // an error about a whole level concerns its conditions, not its severity
+			f.Field = strings.TrimSuffix(prefix, ".")
 		}
 		row.Fields = append(row.Fields, f)
 	}
@@ -221,13 +207,12 @@ func (p *ruleFormPage) row(legend, prefix, names string) fieldRow {
 }
 
 // newRuleFormPart builds a section, with a summary of its values to show while it is collapsed. The section starts
-// expanded if it contains an error or a polygon.
+// expanded if it contains a polygon.
 func newRuleFormPart(name, hint string, rows []fieldRow) ruleFormPart {
 	part := ruleFormPart{Name: name, Hint: hint, Rows: rows}
 	var set []string
 	for _, row := range rows {
 		for _, f := range row.Fields {
-			part.Open = part.Open || f.Problem != ""
 			switch {
 			case f.Name == "observed" && f.Value == "":
 				set = append(set, "Not observed")

@@ -100,15 +100,17 @@ func TestRuleFormMarksWhatIsWrong(t *testing.T) {
 				err = api.Refuse(api.ErrUnprocessable, "%v", err)
 			}
 		}
-		if err != nil {
-			rejected := web.FirstFieldError(web.AsError(err))
-			p.wrong, p.problem = rejected.Field, rejected.Reason
+		var names []string
+		owners := map[string]string{}
+		for _, f := range fieldsOfRuleForm(p) {
+			for _, name := range append(strings.Fields(f.Field), f.Name) {
+				names = append(names, name)
+				owners[name] = cmp.Or(owners[name], f.Name)
+			}
 		}
 		marked := ""
-		for _, f := range fieldsOfRuleForm(p) {
-			if f.Problem != "" {
-				marked += f.Name
-			}
+		if err != nil {
+			marked = owners[web.MatchField(names, web.FirstFieldError(web.AsError(err)).Field)]
 		}
 		if marked != c.field || (err == nil) != (marked == "") {
 			t.Errorf("%q marks %q for %v, want %q", c.typed, marked, err, c.field)

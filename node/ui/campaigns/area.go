@@ -62,6 +62,5 @@ func Area() web.Area {
 				Needs: campaignview.CreatePermissions, Keywords: "start rollout",
 			},
 		},
-		FieldLabels: campaignLabels(),
 	}
 }

@@ -86,7 +86,7 @@ func readCampaignDraft(v *web.Visit) (d *campaignDraft, err error) {
 	}
 	d.tab = chooseCampaignKind(params.Get("kind"), &plan)
 	d.chooseFields()
-	d.shown = planTexts(plan, d.names, d.zone)
+	d.shown = planTexts(*withGroupNames(v, plan), d.names, d.zone)
 	setSoftwareTexts(d.shown, &plan)
 	splitTargets(v, d.shown)
 	if v.Method == http.MethodPost {

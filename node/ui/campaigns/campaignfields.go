@@ -17,7 +17,6 @@ import (
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words"
 )
 
 // groupField is the form field that narrows the targets to a group. Its value becomes a term of the targets' filter.
@@ -338,38 +337,4 @@ func setPlanField(body map[string]any, name string, value any) {
 		body[outer] = map[string]any{}
 	}
 	body[outer].(map[string]any)[inner] = value
-}
-
-var waveFieldPattern = regexp.MustCompile(`^waves\[(\d+)\]`)
-
-// locatePlanError returns the form field that an error is about, and the reason as a sentence. The
-// field is "" if the form does not have it.
-func locatePlanError(names []string, e *web.Error) (field, problem string) {
-	rejected := web.FirstFieldError(e)
-	member := rejected.Field
-	problem = rejected.Reason
-	if member == "" {
-		return "", ""
-	}
-	if wave := waveFieldPattern.FindStringSubmatch(member); wave != nil {
-		index, _ := strconv.Atoi(wave[1])
-		member = "waves"
-		problem = fmt.Sprintf("wave %d: %s", index+1, problem)
-	}
-	at := slices.IndexFunc(names, func(name string) bool {
-		return name == member || strings.HasPrefix(name, member+".") || strings.HasPrefix(member, name+".")
-	})
-	if at < 0 {
-		return "", ""
-	}
-	return names[at], words.FailureSentence(web.ReplaceFieldNames(problem, campaignLabels()))
-}
-
-// campaignLabels returns the labels of the form's fields, by their names in a plan.
-func campaignLabels() map[string]string {
-	labels := map[string]string{}
-	for name, field := range campaignFields {
-		labels[name] = field.Label
-	}
-	return labels
 }

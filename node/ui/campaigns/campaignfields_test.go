@@ -43,7 +43,7 @@ func TestPlanChanges(t *testing.T) {
 		{"waves", "group:Kiel, then wait for a person\n\n50", `{"waves":[{"filter":"group:Kiel","gate":"manual"},{"percent":50}]}`},
 		{"waves", "10, 50, 100", "waves: “10, 50, 100” is not a valid percentage"},
 		{"waves", "up to 10 %", "waves: “up to 10 %” is not a valid percentage"},
-		{"waves", "50 %\n10 %", "waves: Wave 2: 10 must be greater than"},
+		{"waves", "50 %\n10 %", "waves: 10 must be greater than"},
 		{"window.zone", "UTC", `{"window":null}`},
 		{"window.from", "01:00", "window.to: "},
 		{"end", "2027-07-01T12:00", `{"end":"2027-07-01T12:00:00+02:00"}`},
@@ -57,8 +57,8 @@ func TestPlanChanges(t *testing.T) {
 			_, err = base.Changed([]byte(got), false)
 		}
 		if err != nil {
-			field, problem := locatePlanError(names, web.AsError(err))
-			got = field + ": " + problem
+			rejected := web.FirstFieldError(web.AsError(err))
+			got = web.MatchField(names, rejected.Field) + ": " + words.FailureSentence(rejected.Reason)
 		}
 		if !strings.HasPrefix(got, test.want) {
 			t.Errorf("%s = %q gives %s (%v), want %s", test.field, test.text, got, err, test.want)

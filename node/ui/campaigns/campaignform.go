@@ -98,9 +98,6 @@ func startNewCampaign(v *web.Visit) (string, error) {
 		nil); err != nil {
 		refusal := *web.AsError(err)
 		refusal.Message = "The campaign was saved, but could not be started. " + refusal.Message
-		if len(refusal.Unconfirmed()) == 0 {
-			refusal.Body = "" // without field errors, the form shows this message instead of "Nothing was saved"
-		}
 		return "", &refusal
 	}
 	return address, nil
@@ -256,19 +253,9 @@ func (p *campaignFormPage) addPreview(v *web.Visit, d *campaignDraft) *rollout.P
 	return &preview.Plan
 }
 
-// addFields adds the fields with the user's input, and attaches the form's error to the field that it
-// is about. Each collapsible group gets a summary of its part of the plan, unless plan is nil.
+// addFields adds the fields with the user's input. Each collapsible group gets a summary of its part
+// of the plan, unless plan is nil.
 func (p *campaignFormPage) addFields(v *web.Visit, d *campaignDraft, choices []web.InputOption, plan *rollout.Plan) {
-	var wrong, problem string
-	if v.FormError != nil {
-		wrong, problem = locatePlanError(d.names, v.FormError)
-	}
-	if wrong != "" && v.FormError.Kind != web.EditConflict {
-		v.FormError = &web.Error{
-			Status:  v.FormError.Status,
-			Message: "Nothing was saved. Correct the field “" + campaignFields[wrong].Label + "”.",
-		}
-	}
 	views := func(names []string) (list []web.FieldView) {
 		for _, name := range names {
 			f := web.FieldView{FieldSpec: campaignFields[name], Name: name, Value: d.typed.Get(name)}
@@ -276,9 +263,6 @@ func (p *campaignFormPage) addFields(v *web.Visit, d *campaignDraft, choices []w
 				web.SwitchValue: "checkbox", web.NumberValue: "number", web.TimeValue: "datetime-local",
 			}[f.Kind]
 			f.Type = cmp.Or(f.Type, "text")
-			if name == wrong {
-				f.Problem = problem
-			}
 			if name == "targets.filter" && d.keepsTargets() {
 				f.Hint = "A search filter as in the device list. If empty, the campaign still targets " +
 					describeTargets(v, &d.stored.Targets).Name + "."
@@ -292,8 +276,7 @@ func (p *campaignFormPage) addFields(v *web.Visit, d *campaignDraft, choices []w
 	p.Main = views(d.main)
 	p.Main[0].Options = choices
 	for _, fold := range campaignFolds {
-		f := web.FieldFold{Name: fold.name, Fields: views(strings.Fields(fold.fields))}
-		f.Open = d.rulesOnly || slices.Contains(strings.Fields(fold.fields), wrong)
+		f := web.FieldFold{Name: fold.name, Open: d.rulesOnly, Fields: views(strings.Fields(fold.fields))}
 		if plan != nil {
 			f.Summary = fold.describe(withGroupNames(v, *plan))
 		}

@@ -10,7 +10,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/client"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words"
 )
 
 // subscriptionDraft is a subscription that is being edited. It holds the stored version and the user's input.
@@ -81,31 +80,10 @@ func showSubscriptionForm(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	invalidField, problem := d.locateError(v.FormError)
-	if invalidField != "" {
-		v.FormError = &web.Error{
-			Status:  v.FormError.Status,
-			Message: "Nothing was saved. Correct the field “" + d.form.field(invalidField).Label + "”.",
-		}
-	}
-	p := d.page(invalidField, problem)
+	p := d.page()
 	p.Test = postedTest(v)
 	p.LacksMail = d.isMail() && v.Site.LacksMail
 	return web.View{Template: "subscription-form", Title: p.Heading, Section: "out", Data: p}, nil
-}
-
-// locateError returns the form field that an error is about, and the reason as a sentence. The field is "" if
-// the form does not have it. The API names the fields of a target "target.FIELD".
-func (d *subscriptionDraft) locateError(e *web.Error) (field, problem string) {
-	if e == nil {
-		return "", ""
-	}
-	rejected := web.FirstFieldError(e)
-	field = strings.TrimPrefix(rejected.Field, "target.")
-	if e.Status != http.StatusUnprocessableEntity || !slices.Contains(d.fieldNames(), field) {
-		return "", ""
-	}
-	return field, words.FailureSentence(rejected.Reason)
 }
 
 // fieldNames lists all fields that the form has.
@@ -122,16 +100,12 @@ func (d *subscriptionDraft) fieldNames() []string {
 
 func (d *subscriptionDraft) isMail() bool { return d.form.Type == "mail" }
 
-// page builds the form. It shows the message problem next to the field named invalidField.
-func (d *subscriptionDraft) page(invalidField, problem string) subscriptionFormPage {
+// page builds the form.
+func (d *subscriptionDraft) page() subscriptionFormPage {
 	views := func(names string) (list []web.FieldView) {
 		for name := range strings.FieldsSeq(names) {
-			if !slices.Contains(d.fieldNames(), name) {
-				continue
-			}
-			list = append(list, d.fieldView(name))
-			if name == invalidField {
-				list[len(list)-1].Problem = problem
+			if slices.Contains(d.fieldNames(), name) {
+				list = append(list, d.fieldView(name))
 			}
 		}
 		return list
@@ -146,7 +120,7 @@ func (d *subscriptionDraft) page(invalidField, problem string) subscriptionFormP
 		{Name: "More options", Fields: views(d.form.more + " rateLimit")},
 	} {
 		fold.Open = slices.ContainsFunc(fold.Fields, func(f web.FieldView) bool {
-			return f.Value != "" || f.Problem != "" || d.hasSecret(f.Name)
+			return f.Value != "" || d.hasSecret(f.Name)
 		})
 		if fold.Fields != nil {
 			p.Folds = append(p.Folds, fold)
@@ -178,6 +152,9 @@ func (d *subscriptionDraft) hasSecret(name string) bool {
 // yet, because pressing "Try it" would otherwise lose that secret. The API never returns a stored secret.
 func (d *subscriptionDraft) fieldView(name string) web.FieldView {
 	f := web.FieldView{FieldSpec: d.form.field(name), Name: name, Value: d.typed.Get(name), Type: "text"}
+	if slices.Contains(d.form.fieldNames(), name) {
+		f.Field = "target." + name
+	}
 	isCurrent := func(o web.InputOption) bool { return o.Value == f.Value }
 	switch {
 	case name == "kinds":

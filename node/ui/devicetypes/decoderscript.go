@@ -72,19 +72,13 @@ type scriptPage struct {
 	Devices                            []api.FoundDevice // suggestions
 	Trial                              *scriptTrial
 	Progress                           string // progress of decoding the stored payloads again
-
-	invalidField, problem string // the field that was rejected, and why
 }
 
-// Field returns the named form field with its current value, and with the error message if the value was
-// rejected.
+// Field returns the named form field with its current value.
 func (p *scriptPage) Field(name string) web.FieldView {
 	f := web.FieldView{FieldSpec: scriptFields[name], Name: name, Value: p.Typed.Get(name), Type: "text"}
 	if strings.HasPrefix(name, "date") {
 		f.Type = "date"
-	}
-	if name == p.invalidField {
-		f.Problem = p.problem
 	}
 	return f
 }
@@ -131,32 +125,7 @@ func scriptView(v *web.Visit, stored decoderPage) web.View {
 	if p.CanPickDevice && web.StreamOf(v.Request) == nil {
 		p.Devices = suggestDevices(v, p.Typed.Get("device"))
 	}
-	p.markRejectedField(v)
 	return web.View{Template: "decoder-script", Title: cmp.Or(p.Name, "New decoder script"), Section: "types", Data: p}
-}
-
-// markRejectedField shows the form's error next to the field that caused it, if the error names a
-// JSON field, such as output.fields.
-func (p *scriptPage) markRejectedField(v *web.Visit) {
-	rejected := web.FirstFieldError(v.FormError)
-	problem := rejected.Reason
-	field, inner, isInner := strings.Cut(rejected.Field, ".")
-	if problem == "" || scriptFields[field].Label == "" || !v.PostForm.Has(field) || v.FormError.Kind == web.EditConflict {
-		return
-	}
-	p.invalidField = field
-	p.problem = problem
-	switch isQuestion := strings.HasSuffix(problem, "?"); {
-	case isInner && isQuestion:
-		p.problem = inner + ": " + problem
-	case isInner:
-		p.problem = inner + ": " + problem + "."
-	case !isQuestion:
-		p.problem = words.FailureSentence(problem)
-	}
-	v.FormError = &web.Error{
-		Status: v.FormError.Status, Message: "Nothing was done. Correct the field “" + scriptFields[field].Label + "”.",
-	}
 }
 
 func scriptToForm(d *api.Decoder) url.Values {

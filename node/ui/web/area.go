@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"html/template"
 	"io/fs"
-	"maps"
 	"slices"
 	"strings"
 
@@ -24,10 +23,6 @@ type Area struct {
 	DeviceTabs   Menu // tabs of the page of a device
 	SettingsTabs Menu // tabs of the section "Settings"
 	PeopleTabs   Menu // tabs of the section "Users"
-
-	// FieldLabels holds the labels that the area's forms have for JSON fields of the API. The error
-	// message of a form shows the label in place of the field's name.
-	FieldLabels map[string]string
 }
 
 // A Catalog holds the pages, menus and templates of all areas. It does not change once it is built.
@@ -37,9 +32,8 @@ type Catalog struct {
 	// The menus hold the items of all areas, in the order in which pages show them.
 	MainMenu, SearchItems, DeviceTabs, SettingsTabs, PeopleTabs Menu
 
-	templates   *template.Template
-	fieldLabels map[string]string
-	helpTopics  map[string]string
+	templates  *template.Template
+	helpTopics map[string]string
 }
 
 // NewCatalog merges areas. The argument parts holds the templates that several areas use, and
@@ -48,7 +42,7 @@ type Catalog struct {
 // NewCatalog panics if two areas have the same pattern or if a template cannot be parsed. Both are
 // errors in the program.
 func NewCatalog(areas []Area, parts []fs.FS, topics map[string]string) *Catalog {
-	c := &Catalog{Pages: map[string]Page{}, fieldLabels: map[string]string{}, helpTopics: topics}
+	c := &Catalog{Pages: map[string]Page{}, helpTopics: topics}
 	templateDirs := slices.Clone(parts)
 	for _, a := range areas {
 		for pattern, p := range a.Pages {
@@ -62,7 +56,6 @@ func NewCatalog(areas []Area, parts []fs.FS, topics map[string]string) *Catalog 
 		c.DeviceTabs.add(a.DeviceTabs)
 		c.SettingsTabs.add(a.SettingsTabs)
 		c.PeopleTabs.add(a.PeopleTabs)
-		maps.Copy(c.fieldLabels, a.FieldLabels)
 		templateDirs = append(templateDirs, a.Templates)
 	}
 	c.templates = ParseTemplates(templateDirs...)

@@ -32,8 +32,8 @@ type FieldSpec struct {
 	Choices                  string // the address of the field's suggestions; see Input.Choices
 }
 
-// FieldFold is a collapsible group of form fields. The group starts collapsed, unless one of its fields has a value or
-// an error.
+// FieldFold is a collapsible group of form fields. The group starts collapsed, unless one of its fields has an error, or
+// Open is set.
 type FieldFold struct {
 	Name    string
 	Summary string // a summary of the fields' values, shown while the group is closed
@@ -44,12 +44,13 @@ type FieldFold struct {
 // FieldView is a field as the template "form-field" shows it.
 type FieldView struct {
 	FieldSpec
-	Name, Value, Problem string
-	Type                 string          // the type of the HTML input
-	Together             string          // see Input.Together
-	Chosen               map[string]bool // the checked options of a group of checkboxes
-	Removable            bool            // the field offers to remove the stored headers
-	Remove               bool            // the user has chosen to remove them
+	Name, Value string
+	Field       string          // see Input.Field
+	Type        string          // the type of the HTML input
+	Together    string          // see Input.Together
+	Chosen      map[string]bool // the checked options of a group of checkboxes
+	Removable   bool            // the field offers to remove the stored headers
+	Remove      bool            // the user has chosen to remove them
 }
 
 // NewChoices builds a list of choices. The argument pairs holds the value and then the label of each choice. A choice

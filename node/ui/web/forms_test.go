@@ -201,6 +201,25 @@ func TestAnErrorStandsBesideItsField(t *testing.T) {
 	s.expectStored("valve", "<grey>")
 }
 
+func TestAnErrorAboutANestedFieldFindsItsControl(t *testing.T) {
+	const page = `<form><details><label>Waves<textarea name="waves"></textarea></label></details>` +
+		`<label>Output<textarea name="output">fields: 1</textarea></label>` +
+		`<fieldset class="field"><input name="window.from"><input name="window.to"></fieldset></form>`
+	for field, wanted := range map[string][]string{
+		"waves[1].percent": {`<details open="">`, `id="wrong-waves"`, "Entry 2: is wrong."},
+		"output.fields.a":  {`<details>`, `id="wrong-output"`, "“fields.a”: is wrong."},
+		"window":           {`name="window.from" autofocus=""`, `id="wrong-window.from"`, "Is wrong.</span></span></fieldset>"},
+	} {
+		patches := rejectionPatches(readForms([]byte(page))[0], nil, InvalidField(field, "is wrong"))
+		got := string(applyPatches([]byte(page), patches))
+		for _, want := range wanted {
+			if !strings.Contains(got, want) {
+				t.Errorf("after an error about %s, the page lacks %s:\n%s", field, want, got)
+			}
+		}
+	}
+}
+
 func TestFieldsThatBelongTogetherAreMergedAsOne(t *testing.T) {
 	form := func(latitude, longitude string) *htmlForm {
 		return readForms([]byte(`<form data-together="all"><input name="lat" value="` + latitude + `"><input name="lng" value="` + longitude + `">`))[0]

@@ -60,8 +60,10 @@ type control struct {
 	legend     string // of the surrounding fieldset
 	text       string // the content of a text area
 	options    []*option
-	contentEnd int // where the content of a text area ends
-	after      int // where the element ends, or the label around it, or the fieldset of a radio button
+	contentEnd int    // where the content of a text area ends
+	after      int    // where the element ends, or the label around it, or the fieldset of its group
+	isGrouped  bool   // it is a radio button in a fieldset, or its fieldset has the class "field"
+	folds      []*tag // the details elements around it
 }
 
 type option struct {
@@ -86,7 +88,7 @@ func (c *control) isVisible() bool {
 
 // caption returns the words by which the user knows the control's field.
 func (c *control) caption() string {
-	if c.kind == "radio" {
+	if c.kind == "radio" || c.kind == "checkbox" && c.isGrouped {
 		return cmp.Or(c.legend, c.label, c.name)
 	}
 	return cmp.Or(c.label, c.get("aria-label"), c.legend, c.name)
@@ -137,7 +139,9 @@ type formReader struct {
 	labelText     string
 	labelStart    int // the number of controls before the open label
 	legend        string
+	fieldset      tag // the open fieldset
 	fieldsetStart int
+	folds         []*tag  // the open details elements
 	text          *string // where text goes, or nil
 }
 
@@ -183,7 +187,9 @@ func (r *formReader) open(t tag) {
 		r.form = &htmlForm{tag: t}
 		r.forms = append(r.forms, r.form)
 	case "fieldset":
-		r.fieldsetStart = len(r.controls)
+		r.fieldset, r.fieldsetStart = t, len(r.controls)
+	case "details":
+		r.folds = append(slices.Clip(r.folds), &t)
 	case "legend":
 		r.legend = ""
 		r.text = &r.legend
@@ -199,7 +205,7 @@ func (r *formReader) open(t tag) {
 			r.text = &o.label
 		}
 	case "input", "textarea", "select", "button":
-		c := &control{tag: t, name: t.get("name"), kind: t.Data, legend: oneLine(r.legend), after: t.end}
+		c := &control{tag: t, name: t.get("name"), kind: t.Data, legend: oneLine(r.legend), after: t.end, folds: r.folds}
 		r.controls = append(r.controls, c)
 		r.owners[c] = r.form
 		switch t.Data {
@@ -222,10 +228,13 @@ func (r *formReader) close(t tag) {
 	case "fieldset":
 		r.legend = ""
 		for _, c := range r.controls[r.fieldsetStart:] {
-			if c.kind == "radio" {
+			c.isGrouped = c.kind == "radio" || slices.Contains(strings.Fields(r.fieldset.get("class")), "field")
+			if c.isGrouped {
 				c.after = t.start
 			}
 		}
+	case "details":
+		r.folds = r.folds[:max(len(r.folds)-1, 0)]
 	case "label":
 		r.text = nil
 		if r.label.has("for") {

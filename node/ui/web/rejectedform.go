@@ -1,9 +1,11 @@
 package web
 
 import (
+	"cmp"
 	"net/url"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"golang.org/x/net/html"
@@ -20,6 +22,8 @@ var (
 	secretFields = regexp.MustCompile(`(?i)password|secret|token|authorization|headers|private|psk|key$|^code$`)
 	// subjectOfMessage matches the name of a field, or its label, at the start of an error message.
 	subjectOfMessage = regexp.MustCompile(`^(?:The field "([^"]+)"|“([^”]+)”|([^:.]{1,60}|[\w.]+):|([\w.]+) (?:is|has|must) )`)
+	// firstStep matches the index or the name with which the rest of a JSON field's path begins.
+	firstStep = regexp.MustCompile(`^(?:\[(\d+)\]|\.(\w+))`)
 )
 
 // labels returns the labels of the form's fields, by their names in the form and in the API.
@@ -39,14 +43,79 @@ func (c *control) names() []string { return append(strings.Fields(c.get(fieldAtt
 
 func (c *control) takesInput() bool { return c.isVisible() || c.kind == "password" || c.kind == "file" }
 
-// controlFor returns the control with a name or a label, or nil.
+// controlFor returns the control that has a field as its label, or else the one that [MatchField] chooses, or nil.
 func (f *htmlForm) controlFor(field string) *control {
+	var names []string
+	byName := map[string]*control{}
 	for _, c := range f.controls {
-		if c.takesInput() && (slices.Contains(c.names(), field) || c.caption() == field) {
+		if !c.takesInput() {
+			continue
+		}
+		if c.caption() == field {
 			return c
 		}
+		for _, name := range c.names() {
+			names = append(names, name)
+			byName[name] = cmp.Or(byName[name], c)
+		}
 	}
-	return nil
+	return byName[MatchField(names, field)]
+}
+
+// MatchField returns the name of the form field that shows an error about a JSON field, or "" if there is none. If no
+// name is equal to the JSON field, it chooses one that contains the field ("waves" for "waves[1].percent"), or else the
+// first that is a part of it ("window.from" for "window").
+func MatchField(names []string, field string) string {
+	if slices.Contains(names, field) {
+		return field
+	}
+	at := slices.IndexFunc(names, func(name string) bool {
+		return strings.HasPrefix(field, name+".") || strings.HasPrefix(field, name+"[")
+	})
+	if at < 0 {
+		at = slices.IndexFunc(names, func(name string) bool { return strings.HasPrefix(name, field+".") })
+	}
+	if at < 0 {
+		return ""
+	}
+	return names[at]
+}
+
+// placeOf returns the words that lead to the rejected part of a text area, or "". That part is an entry of a list, or a
+// member of a document that the user has written.
+func (c *control) placeOf(field string) string {
+	inner, isInner := strings.CutPrefix(field, c.name)
+	step := firstStep.FindStringSubmatch(inner)
+	switch {
+	case !isInner || step == nil || c.kind != "textarea":
+	case step[1] != "":
+		return "entry " + strconv.Itoa(AtoiOrZero(step[1])+1) + ": "
+	case strings.Contains(c.text, step[2]):
+		return "“" + inner[1:] + "”: "
+	}
+	return ""
+}
+
+// labelledError returns the error of a rejected form with the form's labels. An error about a nested JSON field begins
+// with the label of the control that shows it.
+func (f *htmlForm) labelledError(v *Visit) *Error {
+	field := FirstFieldError(v.FormError).Field
+	reason, beginsWithField := strings.CutPrefix(v.FormError.Message, field+": ")
+	c := f.controlFor(field)
+	if !beginsWithField || c == nil || c.name == field && !strings.Contains(field, "[") {
+		return labelledFormError(v, f.labels())
+	}
+	shown := *v.FormError
+	shown.Message = "“" + c.caption() + "”: " + asSentenceEnd(c.placeOf(field)+ReplaceFieldNames(reason, f.labels()))
+	return &shown
+}
+
+// asSentenceEnd ends a text with a full stop, unless it is a question.
+func asSentenceEnd(text string) string {
+	if strings.HasSuffix(text, "?") {
+		return text
+	}
+	return strings.TrimSuffix(text, ".") + "."
 }
 
 // rejectedFields returns the fields that an error is about. If the error lists none, its message may begin with one.
@@ -64,13 +133,15 @@ func rejectedFields(e *Error) []platform.FieldError {
 }
 
 // rejectionPatches puts the user's input back into a form that has been rejected, and the reasons beside its fields.
-// A form that has marked a field as invalid shows its reasons itself.
-func rejectionPatches(f *htmlForm, posted url.Values, e *Error, labels map[string]string) (patches []patch) {
+// It unfolds these fields, and gives the first one the focus. A form that has marked a field as invalid shows its
+// reasons itself.
+func rejectionPatches(f *htmlForm, posted url.Values, e *Error) (patches []patch) {
 	changed := map[*control]bool{}
 	if posted.Has(submissionField) { // a script may have left out fields that it does not care about
 		patches = restoreInput(f, posted, changed)
 	}
 	showsReasons := slices.ContainsFunc(f.controls, func(c *control) bool { return c.has("aria-invalid") })
+	hasFocus := showsReasons
 	for _, field := range rejectedFields(e) {
 		c := f.controlFor(field.Field)
 		if c == nil || c.has("aria-invalid") || showsReasons && e.Kind != EditConflict {
@@ -78,14 +149,23 @@ func rejectionPatches(f *htmlForm, posted url.Values, e *Error, labels map[strin
 		}
 		reason := field.Reason
 		if e.Kind != EditConflict {
-			reason = ReplaceFieldNames(reason, labels)
+			reason = c.placeOf(field.Field) + ReplaceFieldNames(reason, f.labels())
+		}
+		for _, fold := range c.folds {
+			if setFlag(fold, "open", true) {
+				patches = append(patches, fold.rewritten())
+			}
+		}
+		if !hasFocus {
+			c.set("autofocus", "")
+			hasFocus = true
 		}
 		id := "wrong-" + strings.Join(strings.Fields(c.name), "-")
 		c.set("aria-invalid", "true")
 		c.set("aria-describedby", strings.TrimSpace(id+" "+c.get("aria-describedby")))
 		changed[c] = true
 		patches = append(patches, patch{c.after, c.after, `<span class="say wrong" id="` + html.EscapeString(id) + `">` +
-			string(icon("s-failed")) + `<span class="wrap">` + html.EscapeString(words.FailureSentence(reason)) + `</span></span>`})
+			string(icon("s-failed")) + `<span class="wrap">` + html.EscapeString(words.Capitalize(asSentenceEnd(reason))) + `</span></span>`})
 	}
 	for c := range changed {
 		patches = append(patches, c.rewritten())

@@ -6,7 +6,6 @@ import (
 	"embed"
 	"html/template"
 	"io/fs"
-	"maps"
 	"net/http"
 	"strconv"
 	"strings"
@@ -139,7 +138,7 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 	f.Proof = v.proof
 	f.Posted = v.Method == http.MethodPost
 	f.Submission = v.nextSubmission()
-	f.Fault = labelledFormError(v, s.Catalog.fieldLabels)
+	f.Fault = labelledFormError(v, nil)
 	f.Command = v.Command
 	if v.User != nil {
 		f.Help = v.helpAddress()
@@ -205,16 +204,13 @@ func (f *Frame) render(name string) ([]byte, error) {
 		return applyPatches(page, v.versionPatches(forms)), nil
 	}
 	// The message at the top of the page uses the form's labels, which are known only now.
-	labels := map[string]string{}
-	maps.Copy(labels, v.Site.Catalog.fieldLabels)
-	maps.Copy(labels, rejected.labels())
-	f.Fault = labelledFormError(v, labels)
+	f.Fault = rejected.labelledError(v)
 	page, err = execute()
 	if err != nil {
 		return nil, err
 	}
 	forms = readForms(page)
-	patches := rejectionPatches(postedForm(forms, v.PostForm), v.PostForm, v.FormError, labels)
+	patches := rejectionPatches(postedForm(forms, v.PostForm), v.PostForm, v.FormError)
 	return applyPatches(page, append(patches, v.versionPatches(forms)...)), nil
 }
 
