@@ -32,10 +32,20 @@ type objectChoices struct {
 	Choices []web.Choice
 }
 
+// columnsOfForm is like columnsInAddress, but returns the user's own columns if the address has none.
+func columnsOfForm(v *web.Visit) (list view.Columns, chosen bool, err error) {
+	own := strings.Join(v.Preferences.DeviceColumns, ",")
+	list, err = view.ParseColumns(own) // the API does not validate stored names
+	if own == "" || err != nil || v.URL.Query().Has("columns") {
+		return columnsInAddress(v)
+	}
+	return list, true, nil
+}
+
 // showColumnsForm offers the standard columns and a list of resources: those already chosen, and those that the
 // listed devices have values for or that match the name that the user searches for.
 func showColumnsForm(v *web.Visit) (web.View, error) {
-	columns, _, err := columnsInAddress(v)
+	columns, _, err := columnsOfForm(v)
 	if err != nil {
 		return web.View{}, err
 	}
@@ -112,7 +122,7 @@ func saveColumns(v *web.Visit) (string, error) {
 	if _, isPath := search.ParseResource(v.FormText("find")); isPath {
 		ticked = append(slices.Clone(ticked), v.FormText("find"))
 	}
-	before, wasChosen, _ := columnsInAddress(v) // if the previous columns are invalid, there is no order to keep
+	before, wasChosen, _ := columnsOfForm(v) // if the previous columns are invalid, there is no order to keep
 	if wasChosen {
 		ticked = append(slices.DeleteFunc(before.Names(), func(name string) bool {
 			return !slices.Contains(ticked, name)
