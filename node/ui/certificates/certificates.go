@@ -32,12 +32,11 @@ type certificatesHeader struct {
 	Sentence string
 	Tabs     []web.Tab
 	Saved    bool
-	Typed    url.Values
 }
 
 func newCertificatesHeader(v *web.Visit, sentence string) certificatesHeader {
 	return certificatesHeader{
-		Sentence: sentence, Tabs: v.SectionTabs(certificateTabs), Saved: v.JustSaved(), Typed: v.PostForm,
+		Sentence: sentence, Tabs: v.SectionTabs(certificateTabs), Saved: v.JustSaved(),
 	}
 }
 
