@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"unicode/utf8"
 )
 
 // Fragment is one member of an object: its decoded name and its value as
@@ -24,17 +25,28 @@ func ParseFragments(body []byte) (Fragments, error) {
 	if err := check(body); err != nil {
 		return nil, err
 	}
-	dec := json.NewDecoder(bytes.NewReader(body))
-	if t, err := dec.Token(); err != nil || t != json.Delim('{') {
+	var compact bytes.Buffer
+	if err := json.Compact(&compact, body); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrSyntax, err)
+	}
+	text := compact.Bytes()
+	if text[0] != '{' {
 		return nil, fmt.Errorf("%w: expected a JSON object", ErrShape)
 	}
 	var list Fragments
 	seen := make(map[string]bool)
-	for dec.More() {
-		f, err := parseMember(dec)
+	for rest := text[1:]; len(rest) > len("}"); {
+		var name, value []byte
+		name, rest = cutValue(rest)
+		value, rest = cutValue(rest)
+		decoded, err := unquote(name)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("%w: expected a field name", ErrSyntax)
 		}
+		if len(decoded) > MaxName {
+			return nil, fmt.Errorf("%w: a field name of %d bytes is too long", ErrBounds, len(decoded))
+		}
+		f := Fragment{decoded, value}
 		if seen[f.Name] {
 			return nil, fmt.Errorf("%w: the field %q appears twice", ErrShape, f.Name)
 		}
@@ -47,25 +59,36 @@ func ParseFragments(body []byte) (Fragments, error) {
 	return list, nil
 }
 
-// parseMember reads one member; check has seen to it that the body is valid.
-func parseMember(dec *json.Decoder) (f Fragment, err error) {
-	t, err := dec.Token()
-	name, ok := t.(string)
-	if err != nil || !ok {
-		return f, fmt.Errorf("%w: expected a field name", ErrSyntax)
+// cutValue splits the rest of a valid, compact JSON object after its next name or value. It drops the colon, comma or
+// closing brace that follows. Appending to the result does not overwrite the rest.
+func cutValue(text []byte) (value, rest []byte) {
+	level, isQuoted := 0, false
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case isQuoted && c == '\\':
+			i++
+		case c == '"':
+			isQuoted = !isQuoted
+		case isQuoted:
+		case level == 0 && (c == ':' || c == ',' || c == '}'):
+			return text[:i:i], text[i+1:]
+		case c == '{' || c == '[':
+			level++
+		case c == '}' || c == ']':
+			level--
+		}
 	}
-	if len(name) > MaxName {
-		return f, fmt.Errorf("%w: a field name of %d bytes is too long", ErrBounds, len(name))
+	return text, nil
+}
+
+// unquote decodes a JSON string. Most strings have no escapes, and need no decoder.
+func unquote(raw []byte) (string, error) {
+	if n := len(raw); n >= 2 && raw[0] == '"' && raw[n-1] == '"' && bytes.IndexByte(raw, '\\') < 0 && utf8.Valid(raw) {
+		return string(raw[1 : n-1]), nil
 	}
-	var raw json.RawMessage
-	if err := dec.Decode(&raw); err != nil {
-		return f, fmt.Errorf("%w: %w", ErrSyntax, err)
-	}
-	var compact bytes.Buffer
-	if err := json.Compact(&compact, raw); err != nil {
-		return f, fmt.Errorf("%w: %w", ErrSyntax, err)
-	}
-	return Fragment{name, compact.Bytes()}, nil
+	var text string
+	err := json.Unmarshal(raw, &text)
+	return text, err
 }
 
 // Get is the value of a member, nil where there is none.
@@ -87,8 +110,8 @@ func (f Fragments) Text(name string) (string, error) {
 	if raw == nil || isNull(raw) {
 		return "", nil
 	}
-	var s string
-	if err := json.Unmarshal(raw, &s); err != nil {
+	s, err := unquote(raw)
+	if err != nil {
 		return "", fmt.Errorf("%w: %s must be a string", ErrShape, name)
 	}
 	return s, nil

@@ -110,6 +110,15 @@ func TestFragmentsCopyTheBody(t *testing.T) {
 	}
 }
 
+func TestFragmentsAreNotSplitInsideValues(t *testing.T) {
+	got := fragments(t, ` { "a:,}" : "\\" , "\"\u0062" : [ 1 , { "c" : "]\"," } ] , "" : { } , "d" : 0 } `)
+	want := Fragments{{"a:,}", []byte(`"\\"`)}, {`"b`, []byte(`[1,{"c":"]\","}]`)}, {"", []byte(`{}`)}, {"d", []byte(`0`)}}
+	_ = append(got[0].Raw, "must not reach the next member"...)
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %s", got.Append(nil))
+	}
+}
+
 func TestFragmentsTyped(t *testing.T) {
 	f := fragments(t, `{"s":"é","n":-42,"big":9223372036854775807,"text":"180000","over":9223372036854775808,"f":1.0,"yes":true,"no":false,"null":null,"o":{}}`)
 	for name, want := range map[string]string{"s": "é", "text": "180000", "null": "", "absent": ""} {
