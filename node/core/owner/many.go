@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -41,6 +42,8 @@ func ChangeAll[T any](ctx context.Context, d *Door, items []T, shardOf func(T) i
 	for _, rest := range byLeader(d.Cluster, items, shardOf) {
 		leaders.Go(func() error {
 			pace := batchPace{size: minBatch}
+			workers := crew[T]{change: change, items: make(chan T, maxBatch), results: make(chan error, maxBatch)}
+			defer workers.stop()
 			for len(rest) > 0 && !hasFailed.Load() {
 				if !d.YieldToDevices(ctx, ShortYield) {
 					return ctx.Err()
@@ -48,7 +51,7 @@ func ChangeAll[T any](ctx context.Context, d *Door, items []T, shardOf func(T) i
 				size := pace.next(d.Pacer.areDevicesActive())
 				size = min(len(rest), max(1, size/int(d.changing.Load())))
 				began := time.Now()
-				err := changeTogether(rest[:size], change)
+				err := workers.changeTogether(rest[:size])
 				if err != nil {
 					hasFailed.Store(true)
 					return err
@@ -74,13 +77,38 @@ func byLeader[T any](c Cluster, items []T, shardOf func(T) ids.Shard) map[ids.No
 	return shares
 }
 
+// crew is a set of goroutines that serve successive batches. A new goroutine for each item would spend much of its time
+// on growing its stack.
+type crew[T any] struct {
+	change  func(T) error
+	items   chan T     // has room for a whole batch
+	results chan error // has room for a whole batch
+	size    int
+	running sync.WaitGroup
+}
+
 // changeTogether changes all items concurrently, and returns the first error.
-func changeTogether[T any](items []T, change func(T) error) error {
-	var batch errgroup.Group
-	for _, item := range items {
-		batch.Go(func() error { return change(item) })
+func (c *crew[T]) changeTogether(items []T) (err error) {
+	for ; c.size < len(items); c.size++ {
+		c.running.Go(func() {
+			for item := range c.items {
+				c.results <- c.change(item)
+			}
+		})
 	}
-	return batch.Wait()
+	for _, item := range items {
+		c.items <- item
+	}
+	for range items {
+		err = cmp.Or(err, <-c.results)
+	}
+	return err
+}
+
+// stop ends the goroutines.
+func (c *crew[T]) stop() {
+	close(c.items)
+	c.running.Wait()
 }
 
 // batchPace chooses the sizes of successive batches. A device's message waits about as long as the batch with which it
