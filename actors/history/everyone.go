@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 
 	"dormouse/codec/ids"
@@ -45,6 +46,48 @@ func (a *Everyone) Span(classes ...wire.Class) (first, last series.Bucket, found
 		}
 	}
 	return first, last, found, nil
+}
+
+// NarrowToMeasurements limits the range [from, to) of Unix milliseconds to the time buckets from the tenant's first
+// measurement to its last. If nothing is left, the resulting range is empty.
+func (a *Everyone) NarrowToMeasurements(from, to int64) (narrowFrom, narrowTo int64, err error) {
+	first, last, found, err := a.Span(wire.ClassMeasurement, wire.ClassChunk)
+	if err != nil || !found {
+		return 0, 0, err
+	}
+	return max(from, first.Start()), min(to, last.End()), nil
+}
+
+// MeasuringDevices returns the devices that have measurements in the range [from, to) of Unix milliseconds. It skips
+// the further records of a device that it has found. It calls mustStop before each time bucket, and returns its error.
+func (a *Everyone) MeasuringDevices(from, to int64, mustStop func() error) (devices []ids.Object, err error) {
+	from, to, err = a.NarrowToMeasurements(from, to)
+	if err != nil || from >= to {
+		return nil, err
+	}
+	leaving, err := a.leaving()
+	if err != nil {
+		return nil, err
+	}
+	skipped := map[ids.Object]bool{}
+	maps.Copy(skipped, leaving)
+	for b := series.BucketOf(from); b <= series.BucketOf(to-1); b++ {
+		if err := mustStop(); err != nil {
+			return nil, err
+		}
+		scan := bucketScan{Everyone: a, bucket: b, window: &Window{From: from, To: to}, without: skipped}
+		err := scan.points(noColumns, func(device ids.Object, p *series.Point) bool {
+			if !skipped[device] && p.Time >= from && p.Time < to {
+				skipped[device] = true
+				devices = append(devices, device)
+			}
+			return true
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return devices, nil
 }
 
 // Points calls visit for each of the tenant's measurements in the time bucket b, device by device, until

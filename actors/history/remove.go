@@ -23,18 +23,24 @@ const maxRead = 20 * series.MaxChunk
 // caller must commit b before resuming.
 func (r *Recorder) Remove(from, to int64, which func(*series.Point, *series.Shape) bool, b *wire.Batch) (behind int64, err error) {
 	p := r.view()
+	all := Everyone{State: p.State, Shard: p.Shard, Tenant: p.Tenant}
+	from, to, err = all.NarrowToMeasurements(from, to)
+	if err != nil {
+		return 0, err
+	}
+	return r.RemoveWithin(from, to, which, b)
+}
+
+// RemoveWithin is like [Recorder.Remove] for a range that comes from [Everyone.NarrowToMeasurements]. Narrowing steps
+// over the records that have just been deleted, so a caller that deletes from many devices must do it only once.
+func (r *Recorder) RemoveWithin(from, to int64, which func(*series.Point, *series.Shape) bool, b *wire.Batch) (behind int64, err error) {
+	p := r.view()
 	defer r.pending.note(b, len(b.Bytes()))
 	if r.packer.isStepping() {
 		return 0, ErrPacking
 	}
 	shapes, err := p.ShapeTable()
-	if err != nil {
-		return 0, err
-	}
-	all := Everyone{State: p.State, Shard: p.Shard, Tenant: p.Tenant}
-	first, last, found, err := all.Span(wire.ClassMeasurement, wire.ClassChunk)
-	from, to = max(from, first.Start()), min(to, last.End())
-	if err != nil || !found || from >= to {
+	if err != nil || from >= to {
 		return 0, err
 	}
 	goes := func(point *series.Point) bool {

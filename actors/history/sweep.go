@@ -129,12 +129,16 @@ func (s *bucketScan) scan(class wire.Class, from, to []byte, visit func(k series
 			early = false
 			ended = s.window.Reverse && series.ChunkLen(value) > 1
 		}
-		if !early && k.Time < s.window.To {
-			passed = 0
-			if !s.without[device] {
-				err = visit(k, value)
+		switch {
+		case s.without[device]:
+			passed++
+			if passed > maxPassed {
+				next = s.seek(device, s.window.Reverse) // past all records of the device
 			}
-		} else {
+		case !early && k.Time < s.window.To:
+			passed = 0
+			err = visit(k, value)
+		default:
 			passed++
 			if passed > maxPassed {
 				next = s.seek(device, early)

@@ -200,6 +200,8 @@ type removeArgs struct {
 	Series   string     `json:"series,omitempty"` // used only by removeSeries
 	From     int64      `json:"from"`
 	To       int64      `json:"to"`
+	// Narrowed says that the range suits history.Recorder.RemoveWithin. A leader of release 0.6.0 ignores it.
+	Narrowed bool `json:"narrowed,omitempty"`
 }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
@@ -217,7 +219,11 @@ var (
 func (s *Service) removeMeasurements(ctx context.Context, at owner.Here, a *removeArgs) (behind int64, err error) {
 	return owner.Result(func(behind *int64) error {
 		return s.write(ctx, at, a.Device, asRewrite, func(_ time.Time, r *history.Recorder, b *wire.Batch) (err error) {
-			*behind, err = r.Remove(a.From, a.To, func(_ *series.Point, shape *series.Shape) bool {
+			remove := r.Remove
+			if a.Narrowed {
+				remove = r.RemoveWithin
+			}
+			*behind, err = remove(a.From, a.To, func(_ *series.Point, shape *series.Shape) bool {
 				return (a.Type == "" || shape.Type == a.Type) && hasSeries(shape, a.Fragment, a.Series)
 			}, b)
 			return err
@@ -254,26 +260,7 @@ func (s *Service) measuringDevices(ctx context.Context, _ owner.Here, a *spanArg
 		return nil, err
 	}
 	e := history.Everyone{State: s.Env.State, Shard: a.In, Tenant: tenant}
-	first, last, found, err := e.Span(wire.ClassMeasurement, wire.ClassChunk)
-	a.From = max(a.From, first.Start())
-	a.To = min(a.To, last.End())
-	if err != nil || !found || a.From >= a.To {
-		return nil, err
-	}
-	seen := map[ids.Object]bool{}
-	for b := series.BucketOf(a.From); b <= series.BucketOf(a.To-1); b++ {
-		err := e.PointsIn(b, &history.Window{From: a.From, To: a.To}, noValues, func(device ids.Object, p *series.Point) bool {
-			if !seen[device] && p.Time >= a.From && p.Time < a.To {
-				seen[device] = true
-				all = append(all, device)
-			}
-			return ctx.Err() == nil
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	return all, ctx.Err()
+	return e.MeasuringDevices(a.From, a.To, ctx.Err)
 }
 
 // DeleteMeasurements deletes all measurements that match the filter, and implements api.Telemetry.
@@ -293,19 +280,38 @@ func (s *Service) DeleteMeasurements(ctx context.Context, f api.MeasurementFilte
 	if err := s.awaitTransfers(ctx); err != nil {
 		return err
 	}
-	_, err := owner.AskShards(s.Env.Shards, func(shard ids.Shard) (none owner.Nothing, err error) {
-		devices, err := measuringDevices.Call(ctx, s, spanArgs{shard, a.From, a.To})
-		if err != nil {
-			return none, err
-		}
-		return none, owner.ChangeAll(ctx, s.Options.Door, devices, s.Env.Shards.OfObject, func(device ids.Object) error {
-			if err := s.removeAll(ctx, device, a); !isNotFound(err) {
-				return err
-			}
-			return nil
-		})
+	_, err := owner.AskShards(s.Env.Shards, func(shard ids.Shard) (owner.Nothing, error) {
+		return owner.Nothing{}, s.removeInShard(ctx, shard, a)
 	})
 	return err
+}
+
+// removeInShard deletes the matching measurements of all of the tenant's devices in a shard.
+func (s *Service) removeInShard(ctx context.Context, shard ids.Shard, a removeArgs) error {
+	if !s.Options.Door.YieldToDevices(ctx, owner.ShortYield) { // a shard without matches counts as progress too
+		return ctx.Err()
+	}
+	devices, err := measuringDevices.Call(ctx, s, spanArgs{shard, a.From, a.To})
+	if err != nil || len(devices) == 0 {
+		return err
+	}
+	state := s.request().State
+	tenant, found, err := history.TenantOf(state, shard, s.tenant)
+	if err != nil || !found {
+		return err
+	}
+	everyone := history.Everyone{State: state, Shard: shard, Tenant: tenant}
+	a.From, a.To, err = everyone.NarrowToMeasurements(a.From, a.To)
+	if err != nil {
+		return err
+	}
+	a.Narrowed = true
+	return owner.ChangeAll(ctx, s.Options.Door, devices, s.Env.Shards.OfObject, func(device ids.Object) error {
+		if err := s.removeAll(ctx, device, a); !isNotFound(err) {
+			return err
+		}
+		return nil
+	})
 }
 
 // removeAll deletes all measurements of a device that match the given arguments, in as many batches as

@@ -3,9 +3,12 @@ package telemetry_test
 import (
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -141,5 +144,53 @@ func TestACollectionWithAnUnknownSourceStoresNothing(t *testing.T) {
 	_, err := n.CreateMeasurements(t.Context(), append(digits(1, now, "1"), digits(99, now, "2")...))
 	if got, _ := storedDigits(t, n, 1, "", now); !errors.Is(err, api.ErrUnprocessable) || got != "" {
 		t.Errorf("got %v, and %q is stored", err, got)
+	}
+}
+
+func TestDeletingByTimeWithoutASourceKeepsOtherTimes(t *testing.T) {
+	n, ctx := newNode(), t.Context()
+	old := now.AddDate(0, -2, 0)
+	many := strings.Repeat("1", 40)
+	sources := []ids.Object{1, 2, spread(3)}
+	for _, source := range sources {
+		for i := range many { // separate records, so that the search for devices skips some
+			must[[]platform.Measurement](t)(n.CreateMeasurements(ctx, digits(source, now.Add(time.Duration(i)*time.Millisecond), "1")))
+		}
+		must[[]platform.Measurement](t)(n.CreateMeasurements(ctx, slices.Concat(digits(source, old, many), digits(source, now.Add(time.Second), "2"))))
+	}
+	if err := n.DeleteMeasurements(ctx, api.MeasurementFilter{To: now.Add(time.Second)}); err != nil {
+		t.Fatal(err)
+	}
+	for _, source := range sources {
+		f := api.MeasurementFilter{Source: source, HasSource: true}
+		left := must[api.List[platform.Measurement]](t)(n.Measurements(ctx, f, api.Page{Size: platform.MaxPageSize})).Items
+		if len(left) != 1 || !left[0].Time.Equal(now.Add(time.Second)) {
+			t.Errorf("source %s has %d measurements left", source, len(left))
+		}
+	}
+}
+
+func TestConcurrentChangesOfEventsAreAllKept(t *testing.T) {
+	const changes = 20
+	n, ctx := newNode(), t.Context()
+	var events []platform.Event
+	for range 3 {
+		events = append(events, must[platform.Event](t)(n.CreateEvent(ctx, platform.Event{Source: 1, Time: now, Type: "door", Text: "opened"})))
+	}
+	var updates errgroup.Group
+	for i := range changes * len(events) {
+		updates.Go(func() error {
+			change := platform.EventChange{Other: platform.Fragments{{Name: "field" + strconv.Itoa(i), Raw: []byte("1")}}}
+			_, err := n.UpdateEvent(ctx, events[i%len(events)].ID, change)
+			return err
+		})
+	}
+	if err := updates.Wait(); err != nil {
+		t.Fatal(err)
+	}
+	for _, e := range events {
+		if got := must[platform.Event](t)(n.ReportedEvent(ctx, e.ID)).Other; len(got) != changes {
+			t.Errorf("event %s has %d of %d fields", e.ID, len(got), changes)
+		}
 	}
 }

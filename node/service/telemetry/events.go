@@ -200,8 +200,13 @@ var changeEvent = owner.New("changeEvent", owner.Again, (*Service).changeEvent)
 
 func (s *Service) changeEvent(ctx context.Context, at owner.Here, a *changeArgs) (made report, err error) {
 	k := a.key()
+	ctx, unlock, err := s.locks.events.Lock(ctx, k)
+	if err != nil {
+		return report{}, err
+	}
+	defer unlock()
 	made, err = owner.Result(func(made *report) error {
-		return s.write(ctx, at, k.Device, asChange, func(now time.Time, r *history.Recorder, b *wire.Batch) error {
+		return s.write(ctx, at, k.Device, asEventChange, func(now time.Time, r *history.Recorder, b *wire.Batch) error {
 			e, err := r.ChangeEvent(k, func(e *series.Event) (keep bool, err error) {
 				if a.If != nil && !(a.If.coversTime(k.Time) && a.If.matchesEvent(e)) {
 					return true, noEvent(a.ID)

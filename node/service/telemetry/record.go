@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
+	"dormouse/codec/series"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/services"
@@ -25,6 +26,9 @@ const (
 	// asChange is the mode of a write that changes or deletes one event or alarm. It is allowed even if the
 	// item's source no longer belongs to the tenant.
 	asChange
+	// asEventChange is like asChange for a write that depends on nothing but one event, and changes nothing else. The
+	// caller must have locked that event. Such writes share the lock of their source, and therefore share commits.
+	asEventChange
 	// asRewrite is the mode of a write that reads many of a source's records and replaces them. All other
 	// writes to that source's data are blocked in the meantime, including the background packing of old
 	// measurements.
@@ -63,7 +67,11 @@ func (s *Service) write(ctx context.Context, at owner.Here, source ids.Object, m
 // writeOther commits a write for a source that is not one of the tenant's LwM2M devices. It keeps the
 // source locked until the outcome of the write is known, even if the client has disconnected.
 func (s *Service) writeOther(ctx context.Context, at owner.Here, source ids.Object, mode writeMode, do services.Write) error {
-	ctx, unlock, err := s.locks.sources.Lock(ctx, source)
+	lock := s.locks.sources.Lock
+	if mode == asEventChange {
+		lock = s.locks.sources.Share
+	}
+	ctx, unlock, err := lock(ctx, source)
 	if err != nil {
 		return err
 	}
@@ -139,5 +147,6 @@ func refusal(err error) error {
 type locks struct {
 	shards   []shardLocks // kept here rather than in Service, so that Service stays comparable
 	sources  owner.KeyLocks[ids.Object]
-	receipts owner.KeyLocks[[16]byte] // by receiptKey
+	events   owner.KeyLocks[series.Key] // taken before the lock of the source
+	receipts owner.KeyLocks[[16]byte]   // by receiptKey
 }
