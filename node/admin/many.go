@@ -28,9 +28,14 @@ func (s *site) withTimeout(res resource, w http.ResponseWriter, r *http.Request)
 }
 
 // requestKeyOf returns the Idempotency-Key of a request that changes many items. The query counts as part of the body,
-// because it selects the items.
+// because it selects the items. The same query selects other items for a user who is limited to device groups, so such a
+// user does not share keys with anybody.
 func requestKeyOf(r *http.Request, body []byte) (api.IdempotencyKey, error) {
-	return keyOf(r, " "+r.Method+" "+r.URL.Path, append([]byte(r.URL.Query().Encode()+"\n"), body...))
+	collection := " " + r.Method + " " + r.URL.Path
+	if caller := callerOf(r); caller.Scope.Limited() {
+		collection += " " + caller.Actor()
+	}
+	return keyOf(r, collection, append([]byte(r.URL.Query().Encode()+"\n"), body...))
 }
 
 // changeOnce calls change, unless a request with the same Idempotency-Key has been completed. The function change must
