@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -183,32 +184,67 @@ func (a *alarmsCommand) changeByID(to series.Status) (failed error) {
 			return wrong("%q is not a valid alarm ID, so no alarm was changed; to select the alarms of a device, use --device", id)
 		}
 	}
-	var changed int64
-	for _, id := range a.arguments {
-		path := platform.AlarmsPath + "/" + url.PathEscape(id)
-		var alarm platform.AlarmJSON
-		err := a.ask(http.MethodGet, path, nil, &alarm)
-		switch {
-		case err != nil:
-		case alarm.Status == to.String():
-			_ = a.say("Alarm %s is already %s.", id, strings.ToLower(alarm.Status))
-		case alarm.Status == series.Cleared.String():
-			err = fmt.Errorf("alarm %s is already cleared, so its status was not changed", id)
-		default:
-			err = a.ask(http.MethodPut, path, platform.AlarmChangeJSON{Status: to.String()}, nil)
-			if err == nil {
-				changed++
-			}
-		}
-		failed = errors.Join(failed, err)
-		if status := statusOf(err); status == http.StatusUnauthorized || status == http.StatusForbidden {
-			break // the remaining requests would be rejected too
-		}
-	}
+	changed, failed := a.changeEach(to)
 	if changed > 0 {
 		a.sayChanged(changed, to)
 	}
 	return failed
+}
+
+// alarmsAtOnce is the number of alarms that are changed concurrently, so that they share the server's commits.
+const alarmsAtOnce = 32
+
+// changeEach changes the alarms in batches, and returns how many it has changed. The first batch has one alarm, so that
+// a wrong password or a missing permission causes only one rejected request.
+func (a *alarmsCommand) changeEach(to series.Status) (changed int64, failed error) {
+	seen := map[string]bool{}
+	rest := slices.DeleteFunc(slices.Clone(a.arguments), func(id string) bool {
+		isRepeated := seen[id]
+		seen[id] = true
+		return isRepeated
+	})
+	for size := 1; len(rest) > 0; size = min(alarmsAtOnce, len(rest)) {
+		isChanged := make([]bool, size)
+		errs := make([]error, size)
+		var requests sync.WaitGroup
+		for i, id := range rest[:size] {
+			requests.Go(func() { isChanged[i], errs[i] = a.changeOne(id, to) })
+		}
+		requests.Wait()
+		for i, id := range rest[:size] {
+			if isChanged[i] {
+				changed++
+			} else if errs[i] == nil {
+				_ = a.say("Alarm %s is already %s.", id, strings.ToLower(to.String()))
+			}
+			failed = errors.Join(failed, errs[i])
+		}
+		if slices.ContainsFunc(errs, isDenial) {
+			break // the remaining requests would be rejected too
+		}
+		rest = rest[size:]
+	}
+	return changed, failed
+}
+
+func isDenial(err error) bool {
+	status := statusOf(err)
+	return status == http.StatusUnauthorized || status == http.StatusForbidden
+}
+
+// changeOne sets the status of an alarm. It returns false and no error if the alarm already has that status.
+func (a *alarmsCommand) changeOne(id string, to series.Status) (isChanged bool, err error) {
+	path := platform.AlarmsPath + "/" + url.PathEscape(id)
+	var alarm platform.AlarmJSON
+	err = a.ask(http.MethodGet, path, nil, &alarm)
+	if err != nil || alarm.Status == to.String() {
+		return false, err
+	}
+	if alarm.Status == series.Cleared.String() {
+		return false, fmt.Errorf("alarm %s is already cleared, so its status was not changed", id)
+	}
+	err = a.ask(http.MethodPut, path, platform.AlarmChangeJSON{Status: to.String()}, nil)
+	return err == nil, err
 }
 
 // changeMatching sets the status of all alarms that match the query, and returns their number. A

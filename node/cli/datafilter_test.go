@@ -10,9 +10,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"dormouse/codec/series"
 	"dormouse/node/api"
 )
 
@@ -124,6 +126,24 @@ func TestClearingAlarmsPrintsTheNumberOfTheNode(t *testing.T) {
 }
 
 const dashedID = "-g39wu4Rh2gBoqp_UAAAAA"
+
+func TestManyAlarmIDsAreEachChangedOnce(t *testing.T) {
+	const alarms = 2*alarmsAtOnce + 5
+	arguments := []string{"alarms", "clear"}
+	for i := range 2 * alarms {
+		arguments = append(arguments, series.Key{Device: 1, Time: int64(1 + i%alarms)}.ID())
+	}
+	var changes atomic.Int64
+	status, _, told := runAgainst(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPut {
+			changes.Add(1)
+		}
+		fmt.Fprint(w, `{"status":"ACTIVE"}`)
+	}, arguments...)
+	if status != Done || changes.Load() != alarms || told != fmt.Sprintf("%d alarms cleared.\n", alarms) {
+		t.Errorf("status %d after %d changes: %s", status, changes.Load(), told)
+	}
+}
 
 func TestAlarmIDsMayBeginWithDashes(t *testing.T) {
 	for _, verb := range []string{"acknowledge", "clear"} {

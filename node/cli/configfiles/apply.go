@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/rogpeppe/go-internal/diff"
+	"golang.org/x/sync/errgroup"
 
 	"dormouse/node/api"
 	"dormouse/node/client"
@@ -64,12 +65,14 @@ func (p *Plan) Apply(out io.Writer, allowLoss bool) error {
 		p.s.ctx = client.Confirm(p.s.ctx, api.ExpireData, api.DiscardPayloads)
 	}
 	for done := 0; done < len(p.changes); {
-		step := nextStep(p.changes[done:])
+		step := p.s.nextStep(p.changes[done:], allowLoss)
 		c, err := step[0], p.s.makeStep(step, allowLoss)
 		mustReplan := errors.Is(err, errOutdated) && p.replans < maxReplans
 		if err != nil && !mustReplan {
 			what := c.verb() + " the " + c.item().String()
-			if len(step) > 1 {
+			if len(step) > 1 && c.wanted == nil {
+				what = "remove the " + c.item().kind.name
+			} else if len(step) > 1 {
 				what = "save the " + c.item().kind.name
 			}
 			return fmt.Errorf("cannot %s: %s. %d of %d changes are complete; run the command again to make the others",
@@ -107,8 +110,11 @@ func (p *Plan) replan(done int, allowLoss bool) error {
 }
 
 // nextStep returns the first change, and those that are made together with it.
-func nextStep(changes []*change) []*change {
+func (s *session) nextStep(changes []*change, allowLoss bool) []*change {
 	k := changes[0].item().kind
+	if changes[0].wanted == nil && k.independentRemovals != nil {
+		return s.permittedRemovals(changes[:max(1, k.independentRemovals(s, changes))], allowLoss)
+	}
 	n := 0
 	for k.saveMany != nil && n < len(changes) && changes[n].wanted != nil && changes[n].wanted.kind == k {
 		if n > 0 && k.fitsStep != nil && !k.fitsStep(changes[:n], changes[n]) {
@@ -117,6 +123,20 @@ func nextStep(changes []*change) []*change {
 		n++
 	}
 	return changes[:max(n, 1)]
+}
+
+// permittedRemovals shortens a step to the removals that pass their check. A removal that fails the check thus becomes a
+// step of its own, which checks it again and reports the reason.
+func (s *session) permittedRemovals(step []*change, allowLoss bool) []*change {
+	if len(step) == 1 {
+		return step
+	}
+	for i, c := range step {
+		if s.recheckRemoval(c.stored, allowLoss) != nil {
+			return step[:max(i, 1)]
+		}
+	}
+	return step
 }
 
 func (p *Plan) checkAllowed(allowLoss bool) error {
@@ -145,6 +165,13 @@ func (s *session) makeStep(step []*change, allowLoss bool) error {
 	k := step[0].item().kind
 	wanted := step[0].wanted
 	stored := step[0].stored
+	if wanted == nil && len(step) > 1 { // nextStep has checked them
+		var requests errgroup.Group
+		for _, c := range step {
+			requests.Go(func() error { return k.remove(s, c.stored) })
+		}
+		return requests.Wait()
+	}
 	if wanted == nil {
 		return s.remove(stored, allowLoss)
 	}
@@ -164,8 +191,8 @@ func (s *session) makeStep(step []*change, allowLoss bool) error {
 	return s.save(http.MethodPut, k.pathOf(wanted.name), wanted)
 }
 
-// remove checks a removal again before making it, because devices and data may have arrived since the planning.
-func (s *session) remove(stored *item, allowLoss bool) error {
+// recheckRemoval checks a removal just before it is made, because devices and data may have arrived since the planning.
+func (s *session) recheckRemoval(stored *item, allowLoss bool) error {
 	switch reason, err := s.reasonToKeep(stored); {
 	case err != nil:
 		return err
@@ -173,7 +200,15 @@ func (s *session) remove(stored *item, allowLoss bool) error {
 		return errors.New(reason)
 	case stored.loss != "" && !allowLoss:
 		return errors.New("that now needs --allow-data-loss, because " + stored.loss)
-	case stored.kind.remove != nil:
+	}
+	return nil
+}
+
+func (s *session) remove(stored *item, allowLoss bool) error {
+	if err := s.recheckRemoval(stored, allowLoss); err != nil {
+		return err
+	}
+	if stored.kind.remove != nil {
 		return stored.kind.remove(s, stored)
 	}
 	return s.send(http.MethodDelete, stored.kind.pathOf(stored.name), nil)

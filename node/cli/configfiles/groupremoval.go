@@ -21,12 +21,32 @@ func removeGroup(s *session, stored *item) error {
 	at := x.placeOf(stored)
 	id := x.places[at]
 	g := x.tree[id]
-	g.Parents = slices.DeleteFunc(g.Parents, func(p ids.Object) bool { return p == at.parent })
+	g.Parents = slices.DeleteFunc(slices.Clone(g.Parents), func(p ids.Object) bool { return p == at.parent })
 	if len(g.Parents) > 0 {
 		x.tree[id] = g
 		return s.explain(groupedit.Send(s.ctx, s.Client, groupedit.Unassign(at.parent.String(), id.String())))
 	}
 	return s.send(http.MethodDelete, objectPath(id)+"?cascade=false", nil)
+}
+
+// independentGroupRemovals returns the number of leading changes that delete groups of which none contains another.
+// It stops at a group that also has another place, because removeGroup changes the session's tree for such a group.
+func independentGroupRemovals(s *session, changes []*change) int {
+	x := &s.groups
+	changes = changes[:min(len(changes), groupsAtOnce)]
+	parents := map[ids.Object]bool{}
+	for i, c := range changes {
+		if c.wanted != nil || c.stored.kind != changes[0].stored.kind {
+			return i
+		}
+		at := x.placeOf(c.stored)
+		id := x.places[at]
+		if parents[id] || slices.ContainsFunc(x.tree[id].Parents, func(p ids.Object) bool { return p != at.parent }) {
+			return i
+		}
+		parents[at.parent] = true
+	}
+	return len(changes)
 }
 
 // checkGroupRemoval must be called for the subgroups of a group first.

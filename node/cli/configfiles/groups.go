@@ -231,7 +231,7 @@ func reviewGroups(s *session, changes []*change) error {
 	return nil
 }
 
-// groupsAtOnce is the number of groups that are created concurrently, so that they share the server's commits.
+// groupsAtOnce is the number of groups that are created or removed concurrently, so that they share the server's commits.
 const groupsAtOnce = 64
 
 // isIndependentGroup reports whether a group can be created at the same time as the groups of a step.

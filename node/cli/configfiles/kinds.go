@@ -60,6 +60,8 @@ type kind struct {
 	saveMany func(s *session, changes []*change) error
 	// fitsStep reports whether saveMany can take a further change. If it is nil, saveMany takes all changes at once.
 	fitsStep func(step []*change, next *change) bool
+	// independentRemovals returns the number of leading changes for which remove can run concurrently. It may be nil.
+	independentRemovals func(s *session, changes []*change) int
 }
 
 // attachment describes a field whose text is kept in a file beside the item's file.
@@ -74,7 +76,8 @@ var kinds = []*kind{
 	{
 		name: "groups", noun: "group", basic: true, fields: "path sameAs", texts: "path sameAs",
 		identify: identifyGroup, load: loadGroups, arrange: arrangeGroups, review: reviewGroups,
-		checkRemoval: checkGroupRemoval, saveMany: saveGroups, fitsStep: isIndependentGroup, remove: removeGroup,
+		checkRemoval: checkGroupRemoval, saveMany: saveGroups, fitsStep: isIndependentGroup,
+		remove: removeGroup, independentRemovals: independentGroupRemovals,
 	},
 	{
 		name: "decoders", noun: "decoder", basic: true, path: api.DecodersPath, list: "decoders",

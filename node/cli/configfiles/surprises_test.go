@@ -123,3 +123,15 @@ func TestSubgroupBelowASecondParent(t *testing.T) {
 	u.run(0, "apply DIR", "23 created")
 	u.run(0, "diff DIR --prune")
 }
+
+func TestPruningManyGroupsRemovesSubgroupsFirst(t *testing.T) {
+	suite.Integration(t)
+	u := startNode(t)
+	for i := range 12 {
+		u.call("POST", groups.TablePath, fmt.Sprintf(`{"path":"Region %d/District %d"}`, i%3, i))
+	}
+	u.dir = t.TempDir()
+	u.write("groups/kept.yaml", "path: Kept")
+	u.run(0, "apply DIR --prune", "15 removed")
+	u.run(0, "diff DIR --prune")
+}
