@@ -75,7 +75,7 @@ func (u *upkeep) isDue(s *slot) bool {
 		pause = Idle
 	}
 	u.writes = s.writes
-	return (!s.followed.Load() || s.isBehindLocked()) && time.Since(u.refreshed) >= pause
+	return (!s.hasTable.Load() || s.isBehindLocked()) && time.Since(u.refreshed) >= pause
 }
 
 // refresh brings a shard's table up to date. If the table was not in memory before, it is unloaded
@@ -106,12 +106,12 @@ func (r *Roster) unload(s *slot) (err error) {
 	return err
 }
 
-// release discards the saved copy of a shard's device table, if there is one. It first waits for exclusive
+// release discards what is kept for a shard, unless its device table is in memory. It first waits for exclusive
 // access to s.
 func (r *Roster) release(s *slot) {
 	s.work <- struct{}{}
 	defer s.leave()
-	if s.saved != nil {
+	if s.table == nil {
 		r.forget(s)
 	}
 }

@@ -146,3 +146,28 @@ func TestTableIsBuiltWithoutItsFile(t *testing.T) {
 		k.ask("with a new lead", 0)
 	})
 }
+
+// A query for a group's name makes the roster track a shard, although the shard may have no table yet.
+func TestAQueryByNameDoesNotStandInForTheTable(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := keepShard(t, t.TempDir())
+		askByName := func() {
+			_, err := k.ObjectsNamed(t.Context(), 0, []string{"North"})
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		k.follows.Store(true)
+		k.pass(keepEvery)
+		askByName()
+		k.pass(keepEvery)
+		if k.kept.Load() != 0 {
+			t.Error("a shard that another node leads is still tracked")
+		}
+
+		k.follows.Store(false)
+		askByName()
+		k.pass(keepEvery)
+		k.ask("after a change of leader", 0)
+	})
+}

@@ -76,7 +76,8 @@ type slot struct {
 
 	loaded   atomic.Bool // the table is in memory or is being loaded
 	counted  atomic.Bool // the table has statuses
-	followed atomic.Bool // committed writes are being tracked
+	hasTable atomic.Bool // the table is loaded or saved
+	followed atomic.Bool // committed writes are being tracked, for the table or for a column
 	mu       sync.Mutex  // guards the fields below
 	changed  map[ids.Endpoint]struct{}
 	all      bool
@@ -245,6 +246,7 @@ func (r *Roster) rebuilt(shard ids.Shard, old *Table) (*Table, error) {
 // unused table. It must be called before the table is built from the store, so that no change is missed.
 func (r *Roster) follow(s *slot) {
 	r.track(s)
+	s.hasTable.Store(true)
 	s.loaded.Store(true)
 	if s.timer == nil {
 		s.timer = time.AfterFunc(Idle, func() { r.unloadIfIdle(s) })
@@ -271,6 +273,7 @@ func (s *slot) dropTable() {
 func (r *Roster) forget(s *slot) {
 	s.dropTable()
 	s.dropSaved()
+	s.hasTable.Store(false)
 	s.objectNames.drop()
 	if s.followed.Swap(false) {
 		r.kept.Add(-1)
