@@ -39,6 +39,8 @@ type paced struct {
 	http.ResponseWriter
 	body    io.ReadCloser
 	control *http.ResponseController
+
+	extraWritePause time.Duration // is added to filePause for writes
 }
 
 // A listener that knows no deadlines has none to move: it is a test's.
@@ -55,7 +57,7 @@ func (p *paced) Read(b []byte) (int, error) {
 func (p *paced) Close() error { return p.body.Close() }
 
 func (p *paced) Write(b []byte) (int, error) {
-	_ = p.control.SetWriteDeadline(time.Now().Add(filePause))
+	_ = p.control.SetWriteDeadline(time.Now().Add(filePause + p.extraWritePause))
 	return p.ResponseWriter.Write(b)
 }
 

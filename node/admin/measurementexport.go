@@ -20,6 +20,9 @@ const (
 	mediaJSONLines = "application/x-ndjson"
 	// exportBuffer is the number of bytes that an export collects before it writes them.
 	exportBuffer = 64 << 10
+	// exportPause is how long a client may take to accept the next bytes. The network's buffers hold many thousands of
+	// compressed rows, so a client that processes each row can leave the connection untouched for minutes.
+	exportPause = 30 * time.Minute
 )
 
 // measurementExportRoute returns the route that streams any number of measurements.
@@ -47,8 +50,7 @@ func (s *site) exportMeasurements(w http.ResponseWriter, r *http.Request) {
 	q := parseQuery(r.URL.RawQuery)
 	zone := cmp.Or(q.zone(), time.UTC)
 	filters := q.exportFilters()
-	control := http.NewResponseController(w)
-	file := &downloadStream{w: &paced{ResponseWriter: w, control: control}, control: control}
+	file := newExportStream(w)
 	switch format := q.text("format"); format {
 	case "", "csv":
 		file.media = mediaCSV + "; charset=utf-8"
@@ -74,6 +76,12 @@ func (s *site) exportMeasurements(w http.ResponseWriter, r *http.Request) {
 		s.logger.Warn("a measurement export was interrupted before the file was complete", "by", callerOf(r).Actor(), "error", err)
 		panic(http.ErrAbortHandler) // status 200 was already sent, so only an aborted body can signal the failure
 	}
+}
+
+// newExportStream returns a download that waits for a slow client.
+func newExportStream(w http.ResponseWriter) *downloadStream {
+	control := http.NewResponseController(w)
+	return &downloadStream{w: &paced{ResponseWriter: w, control: control, extraWritePause: exportPause - filePause}, control: control}
 }
 
 // exportFilters returns a filter for each source that the parameter sources lists, or else the request's only filter.
