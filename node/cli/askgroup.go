@@ -122,10 +122,10 @@ func (a *askCommand) printMemberOutcome(q *deviceOperation) error {
 // groupFilter selects groups. It rules out devices explicitly, so that the node need not look at them.
 const groupFilter = "(has(c8y_IsDeviceGroup) or has(c8y_IsDynamicGroup)) and not(has(lwm2mEndpoint))"
 
-const dynamicGroupFragment = "c8y_IsDynamicGroup"
+const staticGroupFragment, dynamicGroupFragment = "c8y_IsDeviceGroup", "c8y_IsDynamicGroup"
 
 func isGroup(object *platform.ManagedObjectJSON) bool {
-	return object.Members["c8y_IsDeviceGroup"] != nil || object.Members[dynamicGroupFragment] != nil
+	return object.Members[staticGroupFragment] != nil || object.Members[dynamicGroupFragment] != nil
 }
 
 // findGroup finds a group by its name, by a path of names such as "north/meters", or by its ID.
@@ -205,9 +205,6 @@ func (inv *invocation) groupsAtPath(path []string) (found []platform.ManagedObje
 	return found, nil
 }
 
-// listedObject is a managed object together with the JSON in which the node has listed it.
-type listedObject = withJSON[platform.ManagedObjectJSON]
-
 // queryObjects iterates over the managed objects that match an inventory filter.
 func (inv *invocation) queryObjects(filter string) func(func(platform.ManagedObjectJSON, error) bool) {
 	return listed[platform.ManagedObjectJSON](inv.api, platform.ObjectsPath, objectQuery(filter), platform.ManagedObjects, all)
@@ -221,8 +218,8 @@ func objectQuery(filter string) url.Values {
 // replaced devices.
 func (inv *invocation) groupMembers(group platform.ManagedObjectJSON) (list []target, err error) {
 	err = inv.eachGroupMember(group, "", func(id ids.Object, member *listedObject) {
-		if member.value.Registration.ReplacedAt.IsZero() {
-			list = append(list, target{id, member.value.Endpoint})
+		if member.registration.ReplacedAt.IsZero() {
+			list = append(list, target{id, member.endpoint})
 		}
 	})
 	slices.SortFunc(list, func(x, y target) int { return strings.Compare(x.endpoint, y.endpoint) })
@@ -233,29 +230,30 @@ func (inv *invocation) groupMembers(group platform.ManagedObjectJSON) (list []ta
 // inventory filter that the devices must match.
 func (inv *invocation) eachGroupMember(group platform.ManagedObjectJSON, condition string, visit func(ids.Object, *listedObject)) error {
 	seen := map[string]bool{group.ID: true}
-	for queue := []platform.ManagedObjectJSON{group}; len(queue) > 0; queue = queue[1:] {
-		filter := "bygroupid(" + queue[0].ID + ")"
-		if queue[0].Members[dynamicGroupFragment] != nil {
-			filter = filterOfQuery(queue[0].GroupQuery)
+	top := listedObject{id: group.ID, isDynamicGroup: group.Members[dynamicGroupFragment] != nil, groupQuery: group.GroupQuery}
+	for queue := []listedObject{top}; len(queue) > 0; queue = queue[1:] {
+		filter := "bygroupid(" + queue[0].id + ")"
+		if queue[0].isDynamicGroup {
+			filter = filterOfQuery(queue[0].groupQuery)
 		}
 		if condition != "" {
 			filter = "(" + filter + ") and (" + condition + " or " + groupFilter + ")"
 		}
-		for item, err := range listed[listedObject](inv.api, platform.ObjectsPath, objectQuery(filter), platform.ManagedObjects, all) {
-			switch member := item.value; {
+		for member, err := range listed[listedObject](inv.api, platform.ObjectsPath, objectQuery(filter), platform.ManagedObjects, all) {
+			switch {
 			case err != nil:
 				return err
-			case seen[member.ID]:
-			case member.Endpoint != "":
-				id, err := ids.ParseObject(member.ID)
+			case seen[member.id]:
+			case member.endpoint != "":
+				id, err := ids.ParseObject(member.id)
 				if err != nil {
 					return fmt.Errorf("the server returned an invalid ID for a device in the group: %w", err)
 				}
-				visit(id, &item)
-			case isGroup(&member):
+				visit(id, &member)
+			case member.isStaticGroup || member.isDynamicGroup:
 				queue = append(queue, member)
 			}
-			seen[item.value.ID] = true
+			seen[member.id] = true
 		}
 	}
 	return nil

@@ -17,7 +17,6 @@ import (
 	"dormouse/internal/domain/filter"
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
-	"dormouse/node/client"
 )
 
 // deviceList holds the flags of `dormouse devices list`.
@@ -70,14 +69,13 @@ type listedDevice struct {
 	json                                 []byte // only with --json
 }
 
-func (l *deviceList) deviceOf(id ids.Object, item *listedObject) listedDevice {
-	d := &item.value
-	one := listedDevice{id: id, endpoint: d.Endpoint, mode: d.Registration.SecurityMode, state: deviceState(d), contact: lastContact(d)}
-	if d.Name != d.Endpoint { // the device has a display name
-		one.name = d.Name
+func (l *deviceList) deviceOf(id ids.Object, d *listedObject) listedDevice {
+	one := listedDevice{id: id, endpoint: d.endpoint, mode: d.registration.SecurityMode, state: deviceState(d), contact: lastContact(d.availability)}
+	if d.name != d.endpoint { // the device has a display name
+		one.name = d.name
 	}
 	if l.json {
-		one.json = item.raw
+		one.json = d.raw
 	}
 	return one
 }
@@ -136,7 +134,7 @@ func (l *deviceList) inFleet(inv *invocation, condition string) iter.Seq2[listed
 	query := url.Values{"query": {"$filter=(" + condition + ") $orderby=lwm2mEndpoint asc"}, "withChildren": {"false"}}
 	return func(yield func(listedDevice, error) bool) {
 		for d, err := range listed[listedObject](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, all) {
-			id, idErr := ids.ParseObject(d.value.ID)
+			id, idErr := ids.ParseObject(d.id)
 			if !yield(l.deviceOf(id, &d), cmp.Or(err, idErr)) {
 				return
 			}
@@ -157,18 +155,18 @@ func (l *deviceList) inGroup(inv *invocation, condition string) (members []liste
 	return members, err
 }
 
-func deviceState(d *client.Device) string {
+func deviceState(d *listedObject) string {
 	switch {
-	case !d.Registration.ReplacedAt.IsZero():
+	case !d.registration.ReplacedAt.IsZero():
 		return "replaced"
-	case d.Registration.Suspended:
+	case d.registration.Suspended:
 		return "suspended"
 	}
 	return "active"
 }
 
-func lastContact(d *client.Device) string {
-	t := d.Availability.LastMessage
+func lastContact(a platform.Availability) string {
+	t := a.LastMessage
 	if t.IsZero() {
 		return "never"
 	}

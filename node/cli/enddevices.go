@@ -84,7 +84,7 @@ func (inv *invocation) showEndDevices(gateway ids.Object) error {
 			err = out.row("END DEVICE", "ID", "PREFIX", "STATUS", "LAST CONTACT")
 		}
 		if err == nil && d.EndDevice != nil {
-			err = out.row(shown(d.EndDevice.DeviceID), d.ID, cmp.Or(d.EndDevice.Prefix, "(left)"), strings.ToLower(d.Availability.Status), lastContact(d))
+			err = out.row(shown(d.EndDevice.DeviceID), d.ID, cmp.Or(d.EndDevice.Prefix, "(left)"), strings.ToLower(d.Availability.Status), lastContact(d.Availability))
 		}
 		if err != nil {
 			return out.end(err)

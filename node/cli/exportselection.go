@@ -102,6 +102,47 @@ func (s exportSelection) devices(inv *invocation) (ids, endpoints []string, err 
 	return ids, endpoints, nil
 }
 
+// A small group has fewer than this many members, and at most this many subgroups, at all levels together.
+const smallGroupMembers, smallGroupSubgroups = 500, 20
+
+// devicesOfSmallGroup returns the same devices as the method devices, but in no particular order. It reads only the
+// group and its members, whereas a search loads all groups and tests all devices. It returns none if the selection is
+// anything but a small group with an unambiguous path.
+func (s exportSelection) devicesOfSmallGroup(inv *invocation) (ids, endpoints []string, err error) {
+	mayBeID := strings.Trim(s.group, "0123456789 /") == ""
+	if s.filter != "" || mayBeID {
+		return nil, nil, nil
+	}
+	found, err := inv.groupsAtPath(provision.GroupNames(s.group))
+	if err != nil || len(found) != 1 || found[0].Members[staticGroupFragment] == nil {
+		return nil, nil, err
+	}
+	groups := []string{found[0].ID}
+	seen := map[string]bool{}
+	query := url.Values{"withParents": {"false"}, "withChildren": {"false"}}
+	for i := 0; i < len(groups); i++ {
+		path := platform.ObjectsPath + "/" + groups[i] + "/" + platform.ChildAssets.String()
+		for reference, err := range listed[platform.ReferenceTo[listedObject]](inv.api, path, query, platform.ReferencesList, all) {
+			member := &reference.Object
+			switch {
+			case err != nil:
+				return nil, nil, err
+			case seen[member.id]:
+			case member.endpoint != "":
+				ids = append(ids, member.id)
+				endpoints = append(endpoints, member.endpoint)
+			case member.isStaticGroup:
+				groups = append(groups, member.id)
+			}
+			seen[member.id] = true
+			if len(seen) >= smallGroupMembers || len(groups) > 1+smallGroupSubgroups {
+				return nil, nil, nil
+			}
+		}
+	}
+	return ids, endpoints, nil
+}
+
 const (
 	// idsPerRequest is the number of device IDs that an export puts into one URL.
 	idsPerRequest = 300
@@ -121,7 +162,10 @@ func (s exportSelection) exportDevices(inv *invocation, keys bool) error {
 	if !s.isSet() {
 		return inv.export(keys)
 	}
-	selected, endpoints, err := s.devices(inv)
+	selected, endpoints, err := s.devicesOfSmallGroup(inv)
+	if err == nil && selected == nil {
+		selected, endpoints, err = s.devices(inv)
+	}
 	if err != nil {
 		return err
 	}

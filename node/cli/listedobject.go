@@ -1,0 +1,60 @@
+package cli
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/filter"
+)
+
+// listedObject is the part of a managed object that lists of devices need. Decoding a whole
+// platform.ManagedObjectJSON would take longer than the node needs to list the object.
+type listedObject struct {
+	raw json.RawMessage // the whole object
+
+	id, name     string
+	endpoint     string // "" if the object is not an LwM2M device
+	availability platform.Availability
+	registration struct {
+		SecurityMode string    `json:"securityMode"`
+		Suspended    bool      `json:"suspended"`
+		ReplacedAt   time.Time `json:"replacedAt"`
+	}
+
+	isStaticGroup, isDynamicGroup bool
+	groupQuery                    string // the query that defines a dynamic group
+}
+
+// UnmarshalJSON implements json.Unmarshaler. Like platform.DecodeObject, it matches the object's field names exactly,
+// and ignores a value of an unexpected type.
+func (o *listedObject) UnmarshalJSON(text []byte) error {
+	*o = listedObject{raw: slices.Clone(text)}
+	filter.Members(text, func(name, value []byte) bool {
+		var field any
+		switch string(name) {
+		case "id":
+			field = &o.id
+		case "name":
+			field = &o.name
+		case "lwm2mEndpoint":
+			field = &o.endpoint
+		case "c8y_Availability":
+			field = &o.availability
+		case "c8y_LwM2MRegistration":
+			field = &o.registration
+		case "c8y_DeviceQueryString":
+			field = &o.groupQuery
+		case staticGroupFragment:
+			o.isStaticGroup = true
+		case dynamicGroupFragment:
+			o.isDynamicGroup = true
+		}
+		if field != nil {
+			_ = json.Unmarshal(value, field)
+		}
+		return true
+	})
+	return nil
+}
