@@ -50,8 +50,7 @@ func (d *Device) Updated() time.Time {
 // references to other objects and the alarm counts.
 func (d *Device) ManagedObject() platform.ManagedObject {
 	m := platform.ManagedObject{ID: d.ID.Object(), Type: DeviceType, Name: d.Record.Name, Created: d.Record.Created, Updated: d.Updated()}
-	kept, _ := platform.ParseFragments([]byte(d.Record.Settings.Fragments)) // an empty string yields no fragments
-	kept = kept.WithoutDeviceKeys()
+	kept := storedFragments(d.Record.Settings.Fragments).WithoutDeviceKeys()
 	for _, t := range []struct {
 		name string
 		to   *string

@@ -33,7 +33,10 @@ func (r *ranks) compare(a, b Rank) int {
 // add reports that the rank is among the best so far.
 func (r *ranks) add(rank Rank) bool {
 	if len(r.kept) < r.most {
-		heap.Push(r, rank)
+		r.kept = append(r.kept, rank)
+		if len(r.kept) == r.most { // until now, nothing has needed the order
+			heap.Init(r)
+		}
 		return true
 	}
 	if r.most == 0 || r.compare(rank, r.kept[0]) >= 0 {

@@ -83,16 +83,17 @@ func (f *Fleet) SelectFrom(ctx context.Context, state endpoint.State, q Select) 
 // turn is Select at work.
 type turn struct {
 	view
-	q      Select
-	now    time.Time
-	ranks  ranks
-	key    []filter.Value // reusable memory for a sort key
-	cost   int
-	bytes  int
-	counts bool // what is not shown need not be read
-	climb  groups.Climb
-	files  bool               // binaries are wanted, which are few among many and have an index
-	glance searchindex.Cursor // without a table where none helps
+	q          Select
+	now        time.Time
+	ranks      ranks
+	key        []filter.Value // reusable memory for a sort key
+	encodedKey []byte         // reusable memory for its encoding
+	cost       int
+	bytes      int
+	counts     bool // what is not shown need not be read
+	climb      groups.Climb
+	files      bool               // binaries are wanted, which are few among many and have an index
+	glance     searchindex.Cursor // without a table where none helps
 
 	hasRoster bool // there is a roster, and the turn reads the store that it follows
 
@@ -284,7 +285,8 @@ func (t *turn) rank(o filter.Object, id ids.Object) {
 	}
 	r.Key = slices.Clone(r.Key)
 	t.ranks.add(r)
-	t.bytes += len(filter.AppendSortKey(nil, r.Key)) + 8
+	t.encodedKey = filter.AppendSortKey(t.encodedKey[:0], r.Key)
+	t.bytes += len(t.encodedKey) + 8
 }
 
 // sizeOf is about what an object takes.
