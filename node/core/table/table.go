@@ -77,16 +77,27 @@ type rows struct {
 	guard func(string) string
 	csv   *csv.Writer
 	cell  []string
+
+	// texts has the previous text of each column. Guarding is costly, and many columns repeat their text.
+	texts []guardedText
 }
+
+type guardedText struct{ original, guarded string }
 
 func (r *rows) Row(cells ...Cell) error {
 	r.cell = r.cell[:0]
-	for _, c := range cells {
+	for len(r.texts) < len(cells) {
+		r.texts = append(r.texts, guardedText{})
+	}
+	for i, c := range cells {
 		if c.number {
 			r.cell = append(r.cell, c.text)
-		} else {
-			r.cell = append(r.cell, r.guard(c.text))
+			continue
 		}
+		if c.text != r.texts[i].original {
+			r.texts[i] = guardedText{c.text, r.guard(c.text)}
+		}
+		r.cell = append(r.cell, r.texts[i].guarded)
 	}
 	return r.csv.Write(r.cell)
 }

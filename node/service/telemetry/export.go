@@ -15,10 +15,10 @@ import (
 const (
 	// exportBytes is the memory that the running exports of a node share for the blocks of all shards.
 	exportBytes = 32 << 20
-	// A shard's first block has up to firstBlockBytes. Each further block may be larger by the factor growth, up to
-	// its share of exportBytes and to maxBlockBytes. Large blocks are cheaper, because each visits all devices.
-	firstBlockBytes = 32 << 10
-	maxBlockBytes   = 1 << 20
+	// Beginning with minBlockBytes, a shard's blocks grow by the factor growth, up to their share of exportBytes and
+	// to maxBlockBytes. Large blocks are cheaper, because each visits all devices.
+	minBlockBytes = 32 << 10
+	maxBlockBytes = 1 << 20
 	// measurementsPerStep is the number of measurements after which an export gives way to devices.
 	measurementsPerStep = 512
 )
@@ -65,16 +65,22 @@ func (s *Service) eachInPages(ctx context.Context, f api.MeasurementFilter, visi
 // mergeShards visits the measurements of several shards in list order.
 func (s *Service) mergeShards(ctx context.Context, a findArgs, shards []ids.Shard, visit func(*api.StoredMeasurement) error) error {
 	open := shardHeap{revert: a.Revert}
-	for _, shard := range shards {
-		a.In = shard
-		r := &shardReader{rest: &blockArgs{findArgs: a, Bytes: firstBlockBytes}}
+	err := listing.AskAllInOrder(s.State, shards, func(shard ids.Shard) (*shardReader, error) {
+		r := &shardReader{rest: &blockArgs{findArgs: a, Bytes: minBlockBytes}}
+		r.rest.In = shard
+		return r, s.loadBlock(ctx, r)
+	}, func(r *shardReader) (more bool, err error) {
 		found, err := s.advance(ctx, r)
 		if err != nil {
-			return err
+			return false, err
 		}
 		if found {
 			heap.Push(&open, r)
 		}
+		return true, owner.Pause(ctx)
+	})
+	if err != nil {
+		return err
 	}
 	for count := 1; open.Len() > 0; count++ {
 		first := open.readers[0]
@@ -106,7 +112,7 @@ type shardReader struct {
 
 // grow chooses the size of the next block, which may have up to share bytes, and adapts the estimated span.
 func (a *blockArgs) grow(share int) {
-	bytes := max(firstBlockBytes, min(growth*a.Bytes, share, maxBlockBytes))
+	bytes := max(minBlockBytes, min(growth*a.Bytes, share, maxBlockBytes))
 	a.Span = min(a.Span, maxSpan) * int64(bytes) / int64(max(a.Bytes, 1))
 	a.Bytes = bytes
 }
@@ -117,22 +123,27 @@ func (s *Service) advance(ctx context.Context, r *shardReader) (found bool, err 
 		if r.rest == nil {
 			return false, nil
 		}
-		b, err := readBlock.Call(ctx, s, *r.rest)
-		if err == nil {
-			r.blockReader, err = newBlockReader(b)
-		}
+		err = s.loadBlock(ctx, r)
 		if err == nil {
 			err = owner.Pause(ctx)
 		}
 		if err != nil {
 			return false, err
 		}
-		r.rest = b.Rest
-		if r.rest != nil {
-			r.rest.grow(exportBytes / int(s.exportedShards.Load()))
-		}
 	}
 	return true, r.next()
+}
+
+// loadBlock gives r the next block of its shard. It may run concurrently for different shards.
+func (s *Service) loadBlock(ctx context.Context, r *shardReader) error {
+	r.rest.grow(exportBytes / int(s.exportedShards.Load()))
+	b, err := readBlock.Call(ctx, s, *r.rest)
+	if err != nil {
+		return err
+	}
+	r.rest = b.Rest
+	r.blockReader, err = newBlockReader(b)
+	return err
 }
 
 // shardHeap is a heap.Interface whose top is the reader with the first measurement in list order.

@@ -127,6 +127,7 @@ type finder struct {
 
 	device ids.Object // the device whose shapes are cached in shapes
 	shapes map[shapeUse]*kind
+	latest *kind // the last entry that was added to shapes; the next device usually has an equal shape
 	list   ordered[item]
 	seen   int
 }
@@ -276,8 +277,11 @@ func (f *finder) kind(device ids.Object, p *series.Point) (*kind, error) {
 	if err != nil || shape == nil {
 		return &kind{}, err
 	}
-	f.shapes[use] = f.judge(shape, shape.Append(nil))
-	return f.shapes[use], nil
+	if f.latest == nil || !f.latest.shape.Equal(shape) {
+		f.latest = f.judge(shape, shape.Append(nil))
+	}
+	f.shapes[use] = f.latest
+	return f.latest, nil
 }
 
 func (f *finder) judge(s *series.Shape, stored []byte) *kind {
