@@ -14,6 +14,7 @@ import (
 // group.
 func (g *group) apply(entries []pb.Entry) (err error) {
 	once := false // the entries must not be applied again after a crash
+	hasWrites := false
 	for i := range entries {
 		e := &entries[i]
 		switch {
@@ -34,8 +35,9 @@ func (g *group) apply(entries []pb.Entry) (err error) {
 			if err != nil {
 				return fmt.Errorf("shards: cannot decode Raft log entry %d of shard %d: %w", e.Index, g.shard, err)
 			}
-			g.deferred.Append(writes)
-			once = g.journal.Record(e.Index, writes, &g.deferred) || once
+			g.pending().Append(writes)
+			once = g.journal.Record(e.Index, writes, g.pending()) || once
+			hasWrites = true
 		}
 		if err != nil {
 			return err
@@ -43,10 +45,9 @@ func (g *group) apply(entries []pb.Entry) (err error) {
 		g.log.applied = mark{e.Index, e.Term}
 		g.markCommitted(e)
 	}
-	if once || g.log.applied.index >= g.kept+keepEvery {
+	// A conflict with another replica's log can be detected only for entries that are known to be applied.
+	if once || hasWrites && !g.single() || g.log.applied.index >= g.kept+keepEvery {
 		g.keep()
-	} else if !g.defers() || g.deferred.Len() == 0 {
-		g.release()
 	}
 	return nil
 }
@@ -55,13 +56,8 @@ func (g *group) apply(entries []pb.Entry) (err error) {
 // applied before ends in the same state, so it may be behind.
 const keepEvery = 256
 
-// keep adds the applied index, and all writes up to it that are not stored yet.
+// keep queues the applied index behind the writes of the applied entries.
 func (g *group) keep() {
-	g.release()
-	g.putApplied()
-}
-
-func (g *group) putApplied() {
 	if g.kept != g.log.applied.index {
 		g.pending().Put(wire.ClassRaft, keyApplied, g.log.applied.append(nil))
 		g.kept = g.log.applied.index

@@ -22,8 +22,8 @@
 //   - Led means that the state here has all that was ever committed. What a node
 //     proposes that leads no more is answered ErrLeadershipLost, and may still
 //     be committed by the next leader: whoever asked knows nothing.
-//   - Who may read: the leader, behind Read. A follower stores the state of a shard up
-//     to a second late, but that of the system group at once.
+//   - Who may read: the leader, behind Read. A follower has a change once it has
+//     heard that the entry is committed.
 //
 // Which nodes should be in a group is not decided here (cluster/ring); Change
 // carries it out. Nor does it know how frames travel (Options.Send).

@@ -8,7 +8,6 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"dormouse/codec/ids"
-	"dormouse/codec/wire"
 	"dormouse/internal/util/journal"
 )
 
@@ -23,7 +22,6 @@ type group struct {
 
 	journal *journal.Recorder // for the present state
 
-	deferred   wire.Batch // writes of applied entries that are not stored yet (deferred.go)
 	state      stateQueue
 	lastAppend *write // the last write to its log, until that is finished
 

@@ -38,9 +38,10 @@ type Storage interface {
 	// Refuses answers nil, or why a batch that nobody has promised yet is not
 	// taken: the disk is full, as a rule.
 	Refuses(shard ids.Shard, b *wire.Batch) error
-	// Commit writes batches in order, all or none, however full the disk is.
-	// With sync it returns when they are durable; without, a crash may lose
-	// them, but nothing before what is kept.
+	// Commit writes batches in order, however full the disk is. With sync it
+	// writes all or none, and returns when they are durable. Without, they can be
+	// read at once, but a crash may lose the last whole batches of each shard. They
+	// become durable with the next synced write that does more than append to logs.
 	Commit(batches []wire.ShardBatch, sync bool) error
 	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
 	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error

@@ -6,20 +6,22 @@ import (
 	"dormouse/codec/wire"
 )
 
-// The writes of a committed entry pass through these stages, of which only followers stay in the first:
+// The writes of a committed entry pass through these stages:
 //
-//	group.deferred ─ release ─▶ stateQueue.batch ─ startStores ─▶ write ─ finishStores ─▶ visible
-//	(up to log.applied)         (up to released)                                          (up to stored)
+//	stateQueue.batch ─ startStores ─▶ write ─ finishStores ─▶ visible
+//	(up to log.applied)                                       (up to stored)
+//
+// They are not synced, and the storage may keep them in memory for seconds. A crash loses nothing, because the entries
+// are still in the Raft log.
 
 // stateQueue tracks the writes of a Raft group's applied entries until a worker goroutine has stored them. Updates of
 // the applied index and deletions of log entries go through the same queue, so that they never reach the disk before
 // the data that they depend on.
 type stateQueue struct {
-	batch    *wire.Batch // the changes that wait for a worker, or nil
-	sync     bool        // whether the batch must be synced, because it changes the membership
-	running  *write      // the write that a worker is performing, or nil
-	released mark        // the last entry whose writes have entered the queue
-	stored   mark        // the last entry whose writes can be read from the storage
+	batch   *wire.Batch // the changes that wait for a worker, or nil
+	sync    bool        // whether the batch must be synced, because it changes the membership
+	running *write      // the write that a worker is performing, or nil
+	stored  mark        // the last entry whose writes can be read from the storage
 }
 
 // stored is the Raft log position up to which a group's changes will be in the storage once a pending write completes.
@@ -35,7 +37,7 @@ const maxUnstored = 32 << 20
 // resetState empties the group's write queue and marks all applied Raft entries as stored. The caller must first wait
 // for the group's pending writes (see Engine.drain).
 func (g *group) resetState() {
-	g.state = stateQueue{released: g.log.applied, stored: g.log.applied}
+	g.state = stateQueue{stored: g.log.applied}
 	g.kept = g.log.applied.index
 }
 
@@ -84,9 +86,9 @@ func (e *Engine) startStore(n int, isAsync bool, selects func(*group) bool) {
 		}
 		q := &g.state
 		w.batches = append(w.batches, wire.ShardBatch{Shard: g.shard, Batch: q.batch})
-		w.stores = append(w.stores, stored{g, q.released})
+		w.stores = append(w.stores, stored{g, g.log.applied})
 		w.sync = w.sync || q.sync
-		*q = stateQueue{running: w, released: q.released, stored: q.stored}
+		*q = stateQueue{running: w, stored: q.stored}
 	}
 	e.unstored = slices.DeleteFunc(e.unstored, func(g *group) bool { return g.state.batch == nil })
 	e.storing++
@@ -96,7 +98,6 @@ func (e *Engine) startStore(n int, isAsync bool, selects func(*group) bool) {
 // catchUp blocks until the changes of all log entries that the group has applied can be read from the storage. It
 // returns an error if any write has failed.
 func (e *Engine) catchUp(g *group) error {
-	g.release()
 	if g.state.running != nil {
 		e.await(g.state.running)
 	}
@@ -129,7 +130,7 @@ func (e *Engine) finishStores(w *write) {
 func (g *group) settle() {
 	q := &g.state
 	if q.batch == nil && q.running == nil { // some entries have no writes
-		q.stored = q.released
+		q.stored = g.log.applied
 	}
 	for len(g.flights) > 0 && g.flights[0].index <= q.stored.index {
 		f := g.flights[0]

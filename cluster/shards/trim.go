@@ -14,6 +14,10 @@ const (
 	tailShare  = 512
 )
 
+// maxPointDeletions is the number of log entries up to which they are deleted one by one. A range deletion slows down
+// the storage's later reads, and makes it store its waiting writes before the next entry of the log.
+const maxPointDeletions = 512
+
 // trimLog discards a group's old Raft log entries from memory and from disk. Some recent entries stay in memory for
 // lagging members. Entries that another member still needs stay on disk.
 func (e *Engine) trimLog(g *group) {
@@ -30,7 +34,7 @@ func (e *Engine) trimLog(g *group) {
 	// The disk normally retains fewer entries than memory, because entries that are deleted while still in the storage's
 	// memtable never have to be written to a table. For the entries that other members need, see hold.go.
 	erase := cut
-	if onDisk := l.bytes - l.erasedBytes; onDisk >= most/eraseShare && g.deferred.Len() == 0 && g.needed > later(l.head, l.erased).index {
+	if onDisk := l.bytes - l.erasedBytes; onDisk >= most/eraseShare && g.needed > later(l.head, l.erased).index {
 		erase = later(cut, g.trimPoint(later(l.head, l.erased), onDisk-most/tailShare))
 	}
 	if erase.index > g.needed {
@@ -78,6 +82,13 @@ func (g *group) eraseLog(m mark) {
 	g.keep()
 	b := g.pending()
 	b.Put(wire.ClassRaft, keyCut, m.append(nil))
-	b.DeleteRange(wire.ClassLog, logKey(g.log.erased.index+1), logKey(m.index+1))
+	first := g.log.erased.index + 1
+	if m.index-first < maxPointDeletions {
+		for index := first; index <= m.index; index++ {
+			b.Delete(wire.ClassLog, logKey(index))
+		}
+	} else {
+		b.DeleteRange(wire.ClassLog, logKey(first), logKey(m.index+1))
+	}
 	g.log.eraseTo(m)
 }

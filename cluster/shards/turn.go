@@ -39,7 +39,6 @@ func (e *Engine) turn(ticks int) (open bool, err error) {
 		e.fetches.expire(e.ticks.Add(int64(ticks)))
 		e.replay.expire(e.ticks.Load())
 		e.limitRetainedLogs()
-		e.releaseDue(ticks)
 		e.awaitHungWrites()
 		e.followDisk()
 	}
@@ -62,7 +61,6 @@ func (e *Engine) turn(ticks int) (open bool, err error) {
 	}
 	if t.closed {
 		e.closeGroups()
-		e.releaseDue(deferTicks)
 		e.startStores()
 		return false, e.firstFailure()
 	}

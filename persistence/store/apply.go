@@ -39,13 +39,17 @@ func (s *Store) Apply(batches []wire.ShardBatch) error {
 	if err := s.writable(batches); err != nil {
 		return err
 	}
-	return s.write(batches, pebble.Sync)
+	return s.writeSynced(batches)
 }
 
 // Commit writes like Apply what must be written even on a disk that is nearly
 // full, for it was promised already: it never answers ErrFull, and waits for room
-// where there is none. Without sync it returns before the writes are on the disk;
-// a crash may lose them, but none that stands before one that is kept.
+// where there is none.
+//
+// Without sync, the writes can be read at once, but are not on the disk yet. A crash may lose
+// a shard's last batches, but never a part of a batch or one that precedes a surviving batch of
+// that shard. They become durable with the next synced write that does more than put records
+// of wire.ClassLog.
 func (s *Store) Commit(batches []wire.ShardBatch, sync bool) error {
 	if err := s.gate.enter(); err != nil {
 		return err
@@ -55,9 +59,55 @@ func (s *Store) Commit(batches []wire.ShardBatch, sync bool) error {
 		return &FatalError{err}
 	}
 	if sync {
-		return s.write(batches, pebble.Sync)
+		return s.writeSynced(batches)
 	}
-	return s.write(batches, pebble.NoSync)
+	return s.writeUnsynced(batches)
+}
+
+func (s *Store) writeSynced(batches []wire.ShardBatch) error {
+	err := s.releaseBefore(batches)
+	if err != nil {
+		return err
+	}
+	return s.write(batches, pebble.Sync)
+}
+
+func (s *Store) writeUnsynced(batches []wire.ShardBatch) error {
+	for _, sb := range batches {
+		err := s.checkBatch(sb)
+		if err != nil {
+			return err
+		}
+	}
+	for _, sb := range batches {
+		if sb.Batch == nil || sb.Batch.Len() == 0 {
+			continue
+		}
+		err := s.writeLater(sb)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkBatch returns the error that writing the batch would have, so that a write cannot fail after it has waited.
+func (s *Store) checkBatch(sb wire.ShardBatch) (err error) {
+	switch {
+	case !s.shards.Has(sb.Shard):
+		err = ErrShard
+	case sb.Batch != nil:
+		err = sb.Batch.Each(func(w wire.Write) error {
+			if !storable(w.Class) {
+				return ErrClass
+			}
+			return nil
+		})
+	}
+	if err != nil {
+		return fmt.Errorf("cannot apply a batch of shard %d: %w", sb.Shard, err)
+	}
+	return nil
 }
 
 // Refuses answers what Apply would, were b not to be written for sure: ErrFull, ErrLost, ErrDamaged or

@@ -88,10 +88,14 @@ func (s *Store) loadHoles(db *pebble.DB) error {
 func (s *Store) changeHoles(change func(*holeSet)) error {
 	s.holesMu.Lock()
 	defer s.holesMu.Unlock()
+	err := s.releaseAll() // a hole counts as filled only with the records that fill it
+	if err != nil {
+		return err
+	}
 	old := s.holes.Load()
 	next := &holeSet{old.generation + 1, slices.Clone(old.list)}
 	change(next)
-	err := s.db.Set(holesKey, appendHoles(nil, next.open()), pebble.Sync)
+	err = s.db.Set(holesKey, appendHoles(nil, next.open()), pebble.Sync)
 	if err != nil {
 		return fmt.Errorf("cannot store the ranges that await a repair: %w", err)
 	}

@@ -99,7 +99,7 @@ func (l *Loader) addToTable(w wire.Write) error {
 	return l.table.Delete(l.key)
 }
 
-// Flush stores the records that have been added. They are durable after the store's next synced write.
+// Flush stores the records that have been added. They become durable like those of a Commit without sync.
 func (l *Loader) Flush() (err error) {
 	defer l.Close()
 	batches := []wire.ShardBatch{{Shard: l.shard, Batch: &l.pending}}
@@ -121,6 +121,9 @@ func (l *Loader) ingestTable() error {
 	defer l.store.gate.leave()
 	err := l.table.Close()
 	l.table = nil
+	if err == nil {
+		err = l.store.releaseAll() // the table must not overtake earlier writes
+	}
 	if err == nil {
 		err = l.store.db.Ingest(context.Background(), []string{l.path()})
 	}

@@ -26,7 +26,11 @@ func (s *Store) Moment() (*Moment, error) {
 		return nil, err
 	}
 	generation := s.holes.Load().generation
-	snapshot := s.db.NewSnapshot()
+	snapshot, err := s.snapshot()
+	if err != nil {
+		s.gate.leave()
+		return nil, err
+	}
 	return &Moment{store: s, snapshot: snapshot, view: view{snapshot, &s.holes, generation}}, nil
 }
 

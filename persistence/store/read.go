@@ -14,14 +14,18 @@ import (
 )
 
 // Get appends the value of a record to dst. Where there is none it returns dst
-// as it was and false. It sees all that Apply has returned for, and may see a
+// as it was and false. It sees all that Apply or Commit has returned for, and may see a
 // write that is still being synced.
 func (s *Store) Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error) {
 	if err := s.gate.enter(); err != nil {
 		return dst, false, err
 	}
 	defer s.gate.leave()
-	return getFrom(s.viewOf(s.db), shard, class, key, dst)
+	v, err := s.current(shard, rangeOfKey(class, key))
+	if err != nil {
+		return dst, false, err
+	}
+	return getFrom(v, shard, class, key, dst)
 }
 
 // Records reads the records of a store, as the methods of Store with the same names do.
@@ -80,7 +84,11 @@ func (s *Store) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse
 		return err
 	}
 	defer s.gate.leave()
-	return scan(s.viewOf(s.db), shard, class, from, to, reverse, f)
+	v, err := s.current(shard, rangeOfScan(class, from, to))
+	if err != nil {
+		return err
+	}
+	return scan(v, shard, class, from, to, reverse, f)
 }
 
 func scan(r view, shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {

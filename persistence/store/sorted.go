@@ -21,8 +21,9 @@ const (
 
 // sorter buffers puts and deletes so that they can be passed on in key order.
 type sorter struct {
-	writes []wire.Write
-	order  []rank
+	writes  []wire.Write
+	order   []rank
+	classes [256]bool // of the writes
 }
 
 // rank is the sort key of one buffered write. It holds the write's record class and the first bytes of its
@@ -36,7 +37,7 @@ var sorters = sync.Pool{New: func() any { return new(sorter) }}
 
 // eachSorted calls f for the writes of the batch b, in key order if the batch's size makes sorting
 // worthwhile. Sorting preserves the batch's effect: of several writes to the same key only the last is passed
-// to f, and no write is moved across a range deletion.
+// to f, and no write is moved across a range deletion of its class.
 func eachSorted(b *wire.Batch, f func(wire.Write) error) error {
 	if b.Len() < sortFrom || b.Len() > sortUpTo {
 		return b.Each(f)
@@ -46,6 +47,9 @@ func eachSorted(b *wire.Batch, f func(wire.Write) error) error {
 		if w.Kind != wire.DeleteRange {
 			s.add(w)
 			return nil
+		}
+		if !s.classes[w.Class] {
+			return f(w)
 		}
 		if err := s.drain(f); err != nil {
 			return err
@@ -66,6 +70,7 @@ func (s *sorter) add(w wire.Write) {
 	copy(prefix[1:], w.Key)
 	s.order = append(s.order, rank{binary.BigEndian.Uint64(prefix[:]), len(s.writes)})
 	s.writes = append(s.writes, w)
+	s.classes[w.Class] = true
 }
 
 func (s *sorter) compareKeys(a, b rank) int {
@@ -86,6 +91,7 @@ func (s *sorter) drain(f func(wire.Write) error) error {
 		}
 	}
 	clear(s.writes)
+	clear(s.classes[:])
 	s.writes = s.writes[:0]
 	s.order = s.order[:0]
 	return nil

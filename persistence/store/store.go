@@ -30,6 +30,7 @@ type Store struct {
 	gate     gate
 	ahead    readAhead
 	stamps   *stamps
+	deferred []deferred // by shard
 	shards   ids.Shards
 	key      ids.Key
 	log      *slog.Logger
@@ -161,6 +162,7 @@ func (s *Store) openDB(o Options) error {
 		return errors.Join(err, db.Close())
 	}
 	s.db, s.shards, s.key = db, r.shards, r.key
+	s.deferred = newDeferred(s.shards, o.MemTableBytes)
 	return nil
 }
 
@@ -194,6 +196,10 @@ func (s *Store) Compact(ctx context.Context) error {
 		return err
 	}
 	defer s.gate.leave()
+	err := s.releaseAll()
+	if err != nil {
+		return err
+	}
 	return s.db.Compact(ctx, []byte{0}, []byte{0xff, 0xff}, true)
 }
 
@@ -214,7 +220,7 @@ func (s *Store) Close() error {
 	go func() {
 		<-idle
 		s.updateFindings() // so that the next start knows them
-		done <- errors.Join(s.closeDB(), s.lock.Close())
+		done <- errors.Join(s.releaseAll(), s.closeDB(), s.lock.Close())
 	}()
 	<-s.watched
 	select {

@@ -1,6 +1,7 @@
 // Package disk is the storage of a simulated node: in memory, and with a crash
 // that loses what was not synced. As a log in front of a store does, it loses an
-// end: never a write that stands before one that is kept.
+// end: never a write that stands before one that is kept. The exception is the same
+// as in the real store: a synced append to Raft logs overtakes unsynced writes.
 package disk
 
 import (
@@ -80,11 +81,46 @@ func (d *Disk) Commit(batches []wire.ShardBatch, sync bool) error {
 		op = append(op, wire.ShardBatch{Shard: sb.Shard, Batch: kept})
 	}
 	d.now.apply(op)
-	d.since = append(d.since, op)
-	if sync && !d.forget {
+	switch {
+	case !sync || d.forget:
+		d.since = append(d.since, op)
+	case d.overtakes(op):
+		d.safe.apply(op)
+	default:
 		d.safe, d.since = d.now.copy(), nil
 	}
 	return nil
+}
+
+// maxOvertaken is the number of unsynced commits at which the disk makes them durable with the next append.
+const maxOvertaken = 24
+
+// overtakes reports whether a synced operation becomes durable without the unsynced ones before it.
+func (d *Disk) overtakes(op operation) bool {
+	overtakes := len(d.since) > 0 && len(d.since) < maxOvertaken
+	for _, sb := range op {
+		_ = sb.Batch.Each(func(w wire.Write) error { // parsed before
+			overtakes = overtakes && w.Class == wire.ClassLog && w.Kind == wire.Put && !d.changesEntry(sb.Shard, w.Key)
+			return nil
+		})
+	}
+	return overtakes
+}
+
+// changesEntry reports whether an unsynced write may change an entry of a shard's log.
+func (d *Disk) changesEntry(shard ids.Shard, key []byte) (changes bool) {
+	for _, op := range d.since {
+		for _, sb := range op {
+			if sb.Shard != shard {
+				continue
+			}
+			_ = sb.Batch.Each(func(w wire.Write) error { // parsed before
+				changes = changes || w.Class == wire.ClassLog && (w.Kind == wire.DeleteRange || bytes.Equal(w.Key, key))
+				return nil
+			})
+		}
+	}
+	return changes
 }
 
 // Unsynced is how many commits a crash may lose.

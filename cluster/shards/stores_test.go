@@ -37,24 +37,26 @@ func (m *member) records(s ids.Shard, class wire.Class) (n int) {
 	return n
 }
 
-func TestAFollowerStoresLateWithinBounds(t *testing.T) {
+// The disk lets each append to the log overtake the unsynced changes before it, as the real store does.
+func TestAcknowledgedChangesReturnFromTheLogAfterACrash(t *testing.T) {
 	in(t, 1, func(w *net) {
-		a, b, _ := w.trio()
-		most := 0
-		for i := range 300 {
-			w.write(a, 0, i, i+1)
-			most = max(most, i+1-b.records(0, wire.ClassMeta))
+		a := w.start(1, disk.New(), true)
+		written := 0
+		mostLost := 0
+		for _, more := range []int{1, 10, 23, 40, 77} {
+			w.until("the node leads", func() bool { return w.leader(0) == a })
+			w.write(a, 0, written, written+more)
+			written += more
+			a.disk = w.crash(a, 0)
+			mostLost = max(mostLost, written-a.records(0, wire.ClassMeta))
+			a = w.start(1, a.disk, false)
+			w.until("the node leads again", func() bool { return w.leader(0) == a })
+			if n := a.records(0, wire.ClassMeta); n != written {
+				t.Fatalf("the node has %d records of %d", n, written)
+			}
 		}
-		if most < 32 || most > 65 {
-			t.Errorf("the follower lacked up to %d KiB, want about 64", most)
-		}
-		<-time.After(1300 * time.Millisecond) // a heartbeat, and ten ticks
-		if n := b.records(0, wire.ClassMeta); n != 300 {
-			t.Errorf("the follower has %d records of 300", n)
-		}
-		w.write(a, ids.System, 0, 1)
-		if b.get(ids.System, "0") == "" {
-			t.Error("the system group is late")
+		if mostLost < 5 {
+			t.Errorf("the crashes have lost at most %d changes", mostLost)
 		}
 	})
 }
@@ -63,9 +65,6 @@ func TestAFollowerStoresAllBeforeItLeadsOrCloses(t *testing.T) {
 	in(t, 1, func(w *net) {
 		a, b, c := w.trio()
 		w.write(a, 0, 0, 10)
-		if b.records(0, wire.ClassMeta) > 8 || c.records(0, wire.ClassMeta) > 8 {
-			t.Fatal("nothing is deferred")
-		}
 		c.engine.Close()
 		if n := c.records(0, wire.ClassMeta); n < 9 { // it has not heard that the last is committed
 			t.Errorf("a closed follower has %d records of 10", n)
