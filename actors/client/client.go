@@ -2,6 +2,7 @@ package client
 
 import (
 	"slices"
+	"sync"
 	"time"
 
 	"dormouse/actors/bootstrap"
@@ -17,19 +18,28 @@ type Client struct {
 	id        ids.Endpoint
 	env       *bootstrap.Env
 	bootstrap *account // nil until it has an event
+
+	memory endpoint.Endpoint // of endpoint
 }
+
+// spareClients holds zeroed clients, because one is loaded for each message of a sleeping device.
+var spareClients = sync.Pool{New: func() any { return new(Client) }}
 
 // Load reads a client. env is what all bootstraps of the node share.
 func Load(s *endpoint.Shard, id ids.Endpoint, env *bootstrap.Env) (*Client, error) {
-	both := new(struct { // one allocation, because a client is loaded for each message of a sleeping device
-		client   Client
-		endpoint endpoint.Endpoint
-	})
-	if err := endpoint.LoadInto(&both.endpoint, s, id); err != nil {
+	c := spareClients.Get().(*Client)
+	c.endpoint, c.shard, c.id, c.env = &c.memory, s, id, env
+	if err := endpoint.LoadInto(c.endpoint, s, id); err != nil {
 		return nil, err
 	}
-	both.client = Client{endpoint: &both.endpoint, shard: s, id: id, env: env}
-	return &both.client, nil
+	return c, nil
+}
+
+// Recycle implements shell.Recyclable.
+func (c *Client) Recycle() {
+	c.endpoint.RecycleParts()
+	*c = Client{}
+	spareClients.Put(c)
 }
 
 // Handle takes one event and adds what is to be done to fx.

@@ -35,6 +35,13 @@ type State struct {
 	stateBuffer [8]byte
 }
 
+// Recycle lets other connections use the memory of the main session. The State must not be used afterwards.
+func (s *State) Recycle() {
+	if s.main.Exists() {
+		s.main.live.Recycle()
+	}
+}
+
 // Scratch is working memory that all connections of a shard share.
 type Scratch struct {
 	replier exchange.Replier

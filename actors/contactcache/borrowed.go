@@ -2,6 +2,7 @@ package contactcache
 
 import (
 	"bytes"
+	"encoding/binary"
 	"hash/maphash"
 
 	"dormouse/codec/ids"
@@ -20,9 +21,35 @@ func borrowedID(key []byte) ids.Endpoint { return ids.Endpoint(maphash.Bytes(bor
 // message. If found is false, the caller must consult the store.
 func (c *Cache) Alarm(key []byte) (record []byte, found bool) { return c.borrowed.get(borrowedID(key)) }
 
+// registrationID differs from the IDs of an endpoint's values and alarms, whose keys have other lengths.
+func registrationID(id ids.Endpoint) ids.Endpoint {
+	key := [9]byte{byte(wire.ClassRegistration)}
+	binary.BigEndian.PutUint64(key[1:], uint64(id))
+	return borrowedID(key[:])
+}
+
+// BorrowRegistration returns the wire.ClassRegistration record that KeepRegistration has cached. The result is borrowed
+// like that of Borrow. If found is false, the caller must consult the store.
+func (c *Cache) BorrowRegistration(id ids.Endpoint) (record []byte, found bool) {
+	return c.borrowed.view(registrationID(id))
+}
+
+// KeepRegistration caches a registration record that has just been read from the store, if there is spare memory.
+func (c *Cache) KeepRegistration(id ids.Endpoint, record []byte) {
+	c.borrow(registrationID(id), record)
+}
+
+// dropRegistration removes the registration that a committed write has outdated. It must follow dropTemplate, which
+// clears the cache if the write affects several endpoints.
+func (c *Cache) dropRegistration(w *wire.Write) {
+	if c.borrowed.pages > 0 {
+		c.borrowed.remove(registrationID(ids.Endpoint(binary.BigEndian.Uint64(w.Key))))
+	}
+}
+
 // usesSixteenths reports whether the cache has filled at least sixteenths/16 of the memory that it may take from the
-// pool. Callers use it to give contact records (per-device wake-up state) priority over cached alarms and
-// last known values. The latter are not added from 14/16 on, and are all evicted at 15/16.
+// pool. Callers use it to give contact records (per-device wake-up state) priority over cached alarms,
+// registrations and last known values. The latter are not added from 14/16 on, and are all evicted at 15/16.
 func (c *Cache) usesSixteenths(sixteenths int) bool {
 	return 16*(c.records.pages+c.borrowed.pages) >= sixteenths*c.records.pool.share()
 }
@@ -39,7 +66,7 @@ func (c *Cache) changeAlarm(w *wire.Write) {
 	}
 }
 
-// borrow caches an alarm record or a device's last known values under id, using spare cache memory. If the
+// borrow caches an alarm, a registration or a device's last known values under id, using spare cache memory. If the
 // cache is too full, it instead removes any entry under id, which would now be outdated.
 func (c *Cache) borrow(id ids.Endpoint, record []byte) {
 	if c.usesSixteenths(14) {
@@ -105,7 +132,7 @@ func eachWrite(record []byte, f func(wire.Write)) {
 	})
 }
 
-// evictBorrowed drops all cached alarms and last known values if the cache is nearly full. It is called to
+// evictBorrowed drops all cached alarms, registrations and last known values if the cache is nearly full. It is called to
 // free space before a device's contact record (its wake-up state), which has priority, is added.
 func (c *Cache) evictBorrowed() {
 	if c.borrowed.pages > 0 && c.usesSixteenths(15) {

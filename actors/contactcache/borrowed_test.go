@@ -116,3 +116,27 @@ func TestAlarmsGiveWayToContacts(t *testing.T) {
 		t.Errorf("%d misses", misses)
 	}
 }
+
+func TestACommittedWriteDropsTheCachedRegistration(t *testing.T) {
+	for name, write := range map[string]func(*wire.Batch){
+		"put":          func(b *wire.Batch) { b.Put(wire.ClassRegistration, key(1), []byte("newer")) },
+		"delete":       func(b *wire.Batch) { b.Delete(wire.ClassRegistration, key(1)) },
+		"device range": func(b *wire.Batch) { b.DeleteRange(wire.ClassRegistration, key(1), wire.PrefixEnd(key(1))) },
+		"whole class":  func(b *wire.Batch) { b.DeleteRange(wire.ClassRegistration, nil, nil) },
+	} {
+		s := newShard(t, newPool(t, 100), 0)
+		s.cache.KeepRegistration(device(1), []byte("older"))
+		s.write(2, []byte("contact"))
+		var b wire.Batch
+		b.Put(wire.ClassValue, key(1), []byte("value"))
+		s.cache.Committed(&b)
+		if got, _ := s.cache.BorrowRegistration(device(1)); string(got) != "older" {
+			t.Errorf("%s: %q is cached after writes to other records", name, got)
+		}
+		write(&b)
+		s.cache.Committed(&b)
+		if got, found := s.cache.BorrowRegistration(device(1)); found {
+			t.Errorf("%s: %q is still cached", name, got)
+		}
+	}
+}

@@ -2,7 +2,7 @@
 // A contact record is the small part of a device's state that is needed whenever the device wakes.
 // Devices wake in random order, so without the cache the store would read and decompress a whole block
 // for each one. The cache also holds the secrets of DTLS sessions, template IDs,
-// open alarms and some last known values.
+// open alarms, some last known values and the registrations of observed devices.
 //
 // A cache stays consistent with the store because all of the shard's writes pass through the shard's
 // owner, which calls Committed. There is no locking: a Pool and all its caches must be used by a single
@@ -32,7 +32,7 @@ type Cache struct {
 	entry   []byte // buffer that put reuses
 	ahead   readAhead
 
-	borrowed records    // open alarms and last values, by borrowedID
+	borrowed records    // open alarms, last values and registrations, by borrowedID
 	scratch  wire.Batch // buffer that changeValue reuses
 }
 
@@ -139,6 +139,7 @@ func (c *Cache) Committed(b *wire.Batch) {
 			c.changeAlarm(&w)
 		case wire.ClassRegistration:
 			c.dropTemplate(&w)
+			c.dropRegistration(&w)
 		case wire.ClassValue:
 			c.dropTemplate(&w) // clears the whole cache if the write affects several endpoints
 			c.changeValue(&w)

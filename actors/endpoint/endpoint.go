@@ -155,13 +155,8 @@ func (e *Endpoint) reg() *Registration {
 }
 
 func (e *Endpoint) readRegistration() {
-	raw, found, err := e.shard.state().Get(e.shard.ID, wire.ClassRegistration, wire.EndpointKey(e.id), nil)
-	if err == nil && !found {
-		err = ErrRecord
-	}
-	if err == nil {
-		e.whole, err = ParseRegistration(raw)
-	}
+	var err error
+	e.whole, err = e.shard.storedRegistration(e.id)
 	if err != nil {
 		agenda.Abort(fmt.Errorf("endpoint %016x: cannot read the stored registration: %w", uint64(e.id), err))
 	}
@@ -169,6 +164,29 @@ func (e *Endpoint) readRegistration() {
 	if e.owners != nil { // the mapping of the current message may be changing them
 		e.whole.learn().owners, e.owners = e.owners, nil
 	}
+}
+
+// storedRegistration reads the committed registration of an endpoint. It caches that of an observed device, because each
+// notification needs it.
+func (s *Shard) storedRegistration(id ids.Endpoint) (*Registration, error) {
+	if s.Registrations != nil {
+		raw, found := s.Registrations.BorrowRegistration(id)
+		if found {
+			return ParseRegistration(raw)
+		}
+	}
+	raw, found, err := s.state().Get(s.ID, wire.ClassRegistration, wire.EndpointKey(id), nil)
+	if err != nil {
+		return nil, err
+	}
+	if !found {
+		return nil, ErrRecord
+	}
+	r, err := ParseRegistration(raw)
+	if err == nil && s.Registrations != nil && len(r.Observations) > 0 {
+		s.Registrations.KeepRegistration(id, raw)
+	}
+	return r, err
 }
 
 // name is the endpoint's name for notices, "" where it was not read.
@@ -271,6 +289,15 @@ func (e *Endpoint) Left() {
 		e.dropBacklog()
 	}
 	e.gateway().EachLoaded(func(d gatewaywork.EndDevice) { endpointOf(d).Left() })
+}
+
+// RecycleParts lets other endpoints use the memory of e's session and recorder. All effects of e must have been carried
+// out, and e must not be used afterwards.
+func (e *Endpoint) RecycleParts() {
+	e.connection.Recycle()
+	if e.recording != nil {
+		e.recording.Recycle()
+	}
 }
 
 // Owns reports whether a message with that token may be for this endpoint.

@@ -265,6 +265,8 @@ type Shard struct {
 	// ScanValues reads all last values of an endpoint that will need them again. Whoever runs the shard
 	// may put a cache here.
 	ScanValues func(ids.Endpoint, func(key, value []byte)) error
+	// Registrations may be nil.
+	Registrations RegistrationCache
 
 	// Log adds changes to the batches of the shard, for data out.
 	Log changelog.Writer

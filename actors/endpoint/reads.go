@@ -44,3 +44,11 @@ type readError struct{ cause error }
 
 func (e readError) Error() string   { return "endpoint: the store cannot be read: " + e.cause.Error() }
 func (e readError) Unwrap() []error { return []error{ErrBusy, e.cause} }
+
+// RegistrationCache keeps committed registration records in memory, and drops a record when a write to it is committed.
+type RegistrationCache interface {
+	// BorrowRegistration returns a cached record, which is valid only until the shard reads or writes another record.
+	BorrowRegistration(ids.Endpoint) (record []byte, found bool)
+	// KeepRegistration may keep a copy of a record that has just been read from the store.
+	KeepRegistration(id ids.Endpoint, record []byte)
+}

@@ -168,7 +168,8 @@ func (k *Keeper) Recorder(tenant string, device ids.Object, m Mark, b *wire.Batc
 	if err != nil {
 		return nil, err
 	}
-	r := &Recorder{place: Place{k.State, k.Shard, t, device}, mark: m, packer: p, cachedAlarm: k.CachedAlarm, scratch: k.scratch[:0]}
+	r := spareRecorders.Get().(*Recorder)
+	*r = Recorder{place: Place{k.State, k.Shard, t, device}, mark: m, packer: p, cachedAlarm: k.CachedAlarm, scratch: k.scratch[:0]}
 	r.lists = &k.lists
 	r.pending.log = r.firstWrites[:0]
 	if !m.Checked {

@@ -3,6 +3,7 @@ package history
 import (
 	"errors"
 	"math"
+	"sync"
 	"time"
 
 	"dormouse/actors/changelog"
@@ -55,6 +56,15 @@ type Recorder struct {
 	pending     pending
 	firstWrites [48]byte // the memory with which the log of pending begins; it holds one measurement
 	scratch     []byte
+}
+
+// spareRecorders holds recorders for reuse, because one is needed for each message of a sleeping device.
+var spareRecorders = sync.Pool{New: func() any { return new(Recorder) }}
+
+// Recycle lets another device use the recorder's memory. Nobody may use the recorder afterwards.
+func (r *Recorder) Recycle() {
+	*r = Recorder{}
+	spareRecorders.Put(r)
 }
 
 // Mark returns the current summary of the device's history, which the next Recorder needs to continue. The

@@ -2,6 +2,7 @@ package session
 
 import (
 	"encoding/binary"
+	"sync"
 
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/wire"
@@ -67,7 +68,9 @@ func ParseSecret(b []byte) (*Session, error) {
 		return nil, ErrRecord
 	}
 	flags := f.Byte()
-	s := &Session{HasLocal: flags&secretLocal != 0, ended: true}
+	s := spareSessions.Get().(*Session)
+	s.HasLocal = flags&secretLocal != 0
+	s.ended = true
 	s.Secrets.Suite = dtlsrec.Suite(f.Uint16())
 	if flags&^(secretLocal|secretProof|secretLimit) != 0 || !s.Secrets.Suite.Known() {
 		return nil, ErrRecord
@@ -92,6 +95,15 @@ func ParseSecret(b []byte) (*Session, error) {
 		return nil, ErrRecord
 	}
 	return s, nil
+}
+
+// spareSessions holds zeroed sessions, because ParseSecret is called for each message of a sleeping device.
+var spareSessions = sync.Pool{New: func() any { return new(Session) }}
+
+// Recycle erases the session, and lets ParseSecret use its memory. Nobody may use the session afterwards.
+func (s *Session) Recycle() {
+	*s = Session{}
+	spareSessions.Put(s)
 }
 
 // AppendState appends the state as it has to be stored now, at most MaxState

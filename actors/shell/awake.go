@@ -16,7 +16,8 @@ func (l *loop) load(s *shard, id ids.Endpoint) (*cell, error) {
 		l.stats.refused.Add(1)
 		return nil, errMemory
 	}
-	c := &cell{mailbox: mailbox{loop: l}, id: id, shard: s, index: -1}
+	c := l.newCell()
+	*c = cell{mailbox: mailbox{loop: l}, id: id, shard: s, index: -1}
 	err := error(ErrPanic)
 	l.guard(id, func() { c.state, err = l.options.Load(s.Shard, id) })
 	if err == nil {
@@ -56,6 +57,7 @@ func (l *loop) handle(c *cell, m *message) {
 	}
 	g.news = learned(c, m)
 	d, _ := m.event.(*endpoint.Datagram)
+	c.hadOtherEvents = c.hadOtherEvents || d == nil
 	var path wire.ReturnPath
 	if d != nil {
 		path = d.Path

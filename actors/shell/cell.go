@@ -32,6 +32,8 @@ type cell struct {
 	greeted bool // a handshake is done, and the device's first message is awaited
 	leaving bool // it is passivated as soon as its lane is empty
 
+	hadOtherEvents bool // than datagrams; see recycling.go
+
 	sibling      *cell // the next one with the same handle
 	ages         *ages // the list that it is in
 	older, newer *cell // by last event

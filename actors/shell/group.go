@@ -230,6 +230,7 @@ func (l *loop) flush() {
 		l.released[i] = nil
 	}
 	l.released = l.released[:0]
+	l.recycleRetired()
 }
 
 // answersAnnouncement reports whether the group handles an unencrypted Register or Update.

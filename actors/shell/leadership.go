@@ -112,6 +112,7 @@ func (l *loop) open(id ids.Shard) error {
 	s.BorrowContact, s.SessionSecret = s.contacts.Borrow, s.contacts.BorrowSecret
 	s.TemplateMissed = func() { s.warmUp.templatesMissed = true }
 	s.Data().CachedAlarm, s.ScanValues = s.contacts.Alarm, s.contacts.ScanValues
+	s.Registrations = s.contacts
 	l.headStartEnd = l.clock + int64(headStart)
 	s.clean = l.clock + int64(cleanupEvery)
 	l.nextTimers = min(l.nextTimers, s.next())

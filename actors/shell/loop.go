@@ -74,6 +74,8 @@ type loop struct {
 	warming      bool   // the last call of warmUp has left work to do
 	marked       []byte // of mark
 
+	retired        []retiredCell // see recycling.go
+	spareCells     []*cell
 	spare          []*group
 	spareProposals []*proposal
 	token          [8]byte

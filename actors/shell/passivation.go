@@ -100,5 +100,6 @@ func (l *loop) passivate(c *cell, need bool) {
 	if c.state != nil {
 		l.guard(c.id, func() { c.shard.contacts.SetTemplate(c.id, c.state.Template()) })
 	}
+	l.retire(c)
 	l.drop(c)
 }

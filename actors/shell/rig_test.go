@@ -277,6 +277,8 @@ type rig struct {
 	heard      time.Time // of all toys
 	onDeadline func()    // nil: nothing
 
+	notesRecycling bool
+
 	mu      sync.Mutex
 	foreign []string           // datagrams for other nodes, with their shard
 	denied  map[wire.Sign]bool // what no endpoint knows

@@ -176,7 +176,7 @@ func (c *cluster) round(fleet []*device, message func(*device) *coap.Message) (c
 			c.settle()
 		}
 	}
-	c.pass(1500 * time.Millisecond) // followers store their state up to a second later
+	c.pass(3500 * time.Millisecond) // the store defers writes for up to three seconds
 	for i, count := range c.counts() {
 		cost[i] = (count - before[i]) / float64(len(fleet))
 	}
