@@ -25,7 +25,8 @@ func (w *net) trio() (a, b, c *member) {
 func (w *net) write(m *member, s ids.Shard, from, to int) {
 	w.t.Helper()
 	for i := from; i < to; i++ {
-		if err := m.propose(s, put(fmt.Sprint(i), strings.Repeat("v", 1<<10))); err != nil {
+		err := m.propose(s, put(fmt.Sprint(i), strings.Repeat("v", 1<<10)))
+		if err != nil {
 			w.t.Fatal(err)
 		}
 		synctest.Wait()
@@ -69,7 +70,8 @@ func TestAFollowerStoresAllBeforeItLeadsOrCloses(t *testing.T) {
 		if n := c.records(0, wire.ClassMeta); n < 9 { // it has not heard that the last is committed
 			t.Errorf("a closed follower has %d records of 10", n)
 		}
-		if err := a.change(0, shards.Transfer, b.id); err != nil {
+		err := a.change(0, shards.Transfer, b.id)
+		if err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()

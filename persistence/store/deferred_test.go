@@ -283,7 +283,8 @@ func TestCloseKeepsDeferredWrites(t *testing.T) {
 	s := patient(t, fs)
 	commit(t, s, false, put(3, wire.ClassContact, "key", "value"))
 	noError(t, s.Close())
-	if got := get(t, opened(t, small(fs.CrashClone(vfs.CrashCloneCfg{}))), 3, wire.ClassContact, "key"); got != "value" {
+	found := opened(t, small(fs.CrashClone(vfs.CrashCloneCfg{})))
+	if got := get(t, found, 3, wire.ClassContact, "key"); got != "value" {
 		t.Errorf("got %q", got)
 	}
 }
