@@ -20,6 +20,7 @@ type plan struct {
 	Import   step
 	Prepare  []step
 	Examples map[string]string
+	Written  []string
 	Jobs     []job
 }
 
@@ -28,6 +29,7 @@ type step struct {
 	Run, Input, Type string
 	Count, Want      string
 	Poll             bool
+	ForEach          bool `yaml:"forEach"`
 	Save             map[string]string
 }
 
@@ -140,7 +142,7 @@ func (p plan) automaticJob(name string, r route) (j job, ok bool) {
 func (p plan) allJobs(routes map[string]route, untimed []string) (jobs []job) {
 	for _, name := range slices.Sorted(maps.Keys(routes)) {
 		j, ok := p.automaticJob(name, routes[name])
-		if ok && !slices.Contains(untimed, name) {
+		if ok && !slices.Contains(untimed, name) && !slices.Contains(p.Written, name) {
 			jobs = append(jobs, j)
 		}
 	}

@@ -56,9 +56,16 @@ type commandUsage struct {
 // runAll runs steps that are not timed.
 func (s *site) runAll(steps []step) error {
 	for _, st := range steps {
-		err := s.runChecked(st)
-		if err != nil {
-			return fmt.Errorf("%.80s: %w", st.Run, err)
+		repetitions := []string{""}
+		if st.ForEach {
+			repetitions = s.values["ids"].([]string)
+		}
+		for _, id := range repetitions {
+			s.values["each"] = id
+			err := s.runChecked(st)
+			if err != nil {
+				return fmt.Errorf("%.80s: %w", st.Run, err)
+			}
 		}
 	}
 	return nil
@@ -111,7 +118,7 @@ func runCommand(ctx context.Context, line, input string, usage *commandUsage) ([
 	err = command.Wait()
 	usage.pid.Store(0)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %.300q", err, &complaints)
+		return nil, fmt.Errorf("%w: %.1000q", err, &complaints)
 	}
 	usage.cpu += command.ProcessState.UserTime() + command.ProcessState.SystemTime()
 	return output.Bytes(), nil

@@ -35,6 +35,7 @@ var (
 // BenchmarkWidth runs the jobs on each cluster and fleet. It fails if a job has a wrong result or exceeds a limit.
 func BenchmarkWidth(b *testing.B) {
 	p := readYAML[plan](b, "jobs.yaml")
+	untimed := readUntimed(b)
 	selected, err := regexp.Compile(*only)
 	check(b, err)
 	var results []result
@@ -45,7 +46,7 @@ func BenchmarkWidth(b *testing.B) {
 				s.populate(p)
 				document, err := s.request(b.Context(), "GET", admin.DocumentPath, "", "")
 				check(b, err)
-				for i, j := range p.allJobs(readRoutes(b, document), readUntimed(b)) {
+				for i, j := range p.allJobs(readRoutes(b, document), untimed) {
 					if selected.MatchString(j.name()) && (*history > 0 || !j.BesideSends) {
 						s.values["tag"] = "job" + strconv.Itoa(i)
 						r := s.measure(j)

@@ -1,10 +1,11 @@
 # The written jobs of the benchmark, and the fleet on which all jobs run.
 #
-# A step has these fields. All but save and poll are Go templates.
+# A step has these fields. Its texts are Go templates.
 #   run    A command, a request, or FORM and the address of a page. "/~" stands for /service/lwm2m-agent.
 #   input  The standard input or the body. type is its media type, by default JSON.
 #   count  A text that the output must contain, exactly want times if that is given. poll repeats the step until it does.
 #   save   Values for later steps: the first group of each regular expression, in the output.
+# With forEach, a step that is not timed runs once for each of .ids, which it finds in .each.
 #
 # A job is a timed step with these further fields:
 #   name           What distinguishes it from another job with the same run.
@@ -54,6 +55,9 @@ examples:
   "{instance}": "0"
   "{endpoint...}": meter-0
 
+# The GET routes for which a written job replaces the automatic one.
+written: [GET /~/devices/supportedSeries, GET /measurement/measurements/export, GET /~/deviceRegistration/bulk]
+
 jobs:
   # Lists of the API
   - {run: 'GET /inventory/managedObjects?pageSize=2000&query=$orderby=lastUpdated+desc', count: '"creationTime"', want: 2000}
@@ -73,10 +77,15 @@ jobs:
   - {run: 'GET /devicecontrol/operations?bulkOperationId={{.bulk}}&pageSize=1000', count: '"deviceId"', want: 1000}
   - {run: 'GET /~/devices?q=groupid:{{.district}}&pageSize=100&withGroups=true', count: '"name":"meter-', want: 100}
   - {run: 'GET /~/devices/measurements?q=groupid:{{.region}}&series=c8y_Temperature.T&dateFrom={{.yesterday}}&dateTo={{.today}}', count: '"devices":{{.batch}}', items: "{{.batch}}"}
+  - {run: 'GET /~/devices/supportedSeries?q=groupid:{{.region}}', count: c8y_Temperature.T, items: "{{.batch}}"}
   - {run: 'GET /~/groups?withCounts=true&pageSize=20', count: '"Region 0"'}
-  - run: GET /~/consumption?by=group&series=c8y_Temperature.T&unit=C&kind=interval&interval=1h&period=day&dateFrom={{.yesterday}}&dateTo={{.today}}
+  - run: GET /~/consumption?q=groupid:{{.region}}&by=group&series=c8y_Temperature.T&unit=C&kind=interval&interval=1h&period=day&dateFrom={{.yesterday}}&dateTo={{.today}}
     count: Region 0
-    items: "{{.size}}"
+    items: "{{.batch}}"
+  - run: POST /identity/search
+    input: '{"externalIds":[{{range .batch}}{{if .}},{{end}}{"type":"c8y_Serial","externalId":"meter-{{.}}"}{{end}}]}'
+    count: '"managedObject"'
+    want: "{{.batch}}"
 
   # Lists of the command line
   - {run: dormouse devices list, count: "\nmeter-", want: "{{.size}}"}
@@ -120,7 +129,7 @@ jobs:
   - {run: 'GET /ui/alarms?group={{.region}}', count: meter-}
   - {run: 'GET /ui/alarms?status=CLEARED', count: meter-, want: 0}
   - {run: 'GET /ui/groups/{{.district}}', count: District 3}
-  - {run: 'GET /ui/consumption?series=c8y_Temperature.T&unit=C&kind=interval&interval=1h&period=day&dateFrom={{.yesterday}}&dateTo={{.today}}', count: meter-}
+  - {run: 'GET /ui/consumption?q=groupid:{{.region}}&series=c8y_Temperature.T&unit=C&kind=interval&interval=1h&period=day&dateFrom={{.yesterday}}&dateTo={{.today}}', count: meter-}
   - {run: 'GET /ui/data?q=groupid:{{.region}}&series=c8y_Temperature.T&range=7d', count: <svg}
 
   # Exports
@@ -138,10 +147,11 @@ jobs:
     <<: *rowForEachDevice
   - run: GET /ui/consumption.xlsx?series=c8y_Temperature.T&unit=C&kind=interval&interval=1h&period=day&dateFrom={{.yesterday}}&dateTo={{.today}}
     <<: *rowForEachDevice
+  - {run: 'GET /measurement/measurements/export?dateFrom={{.yesterday}}&dateTo={{.today}}', export: true, count: c8y_Temperature, want: "{{mul .size .readings}}"}
   - {run: GET /~/deviceRegistration/bulk, <<: *rowForEachDevice}
   - {run: 'GET /ui/devices.csv?columns=attr.address', <<: *rowForEachDevice}
   - {run: GET /ui/people/audit.csv, export: true, count: "\n"}
-  - {run: GET /ui/traffic.csv, export: true, count: meter-}
+  - {run: GET /ui/traffic.csv, export: true, count: "\n", want: "{{add 1 .size}}"}
   - {run: 'GET /alarm/alarms?format=csv', <<: &rowForEachAlarm {export: true, count: too_hot, want: "{{div .size 10}}"}}
   - {run: GET /ui/alarms.csv, <<: *rowForEachAlarm}
   - {run: GET /ui/alarms.xlsx, <<: *rowForEachAlarm}
@@ -153,7 +163,7 @@ jobs:
   - {run: dormouse rules try -, input: &rule '{"name":"{{.tag}}","path":"/3303/0/5700","filter":"groupid:{{.region}}","levels":[{"severity":"MINOR","above":5}]}', items: "{{.batch}}"}
   - {run: POST /~/alarmRules/preview, input: *rule, items: "{{.batch}}"}
   - run: POST /~/campaigns/preview
-    input: &plan '{"operationPrototype":{"c8y_Command":{"text":"read /3/0/9"}},"targets":{"groupId":"{{.region}}"},"canary":{"devices":0},"waves":[100]}'
+    input: &plan '{"operationPrototype":{"c8y_Command":{"text":"read /3/0/9"}},"targets":{"groupId":"{{.region}}"},"canary":{"devices":0},"waves":[{"percent":100}]}'
     count: "{{.batch}}"
     items: "{{.batch}}"
   - {run: POST /~/configuration/effects, input: '{"groups":[{"id":"{{.region}}","removed":true}]}'}
@@ -173,13 +183,14 @@ jobs:
     before: [*postMeasurements]
     items: "{{.batch}}"
     after: [{run: 'GET /measurement/measurements?type={{.tag}}', count: '"heat"', want: 0}]
-  - run: DELETE /event/events?source={{.region}}&withSourceAssets=true
+  - run: DELETE /event/events?type={{.tag}}&dateFrom={{.today}}
+    before: [{run: POST /event/events, forEach: true, input: '{"source":{"id":"{{.each}}"},"time":"{{.today}}T00:00:00Z","type":"{{.tag}}","text":"Opened"}'}]
     items: "{{.batch}}"
-    after: [{run: 'GET /event/events?source={{.device}}', count: '"creationTime"', want: 0}]
+    after: [{run: 'GET /event/events?type={{.tag}}', count: '"creationTime"', want: 0}]
   - <<: &raiseAlarms {run: POST /~/alarmRules, input: *rule}
     items: "{{.batch}}"
     until: [&alarmsAreActive {run: 'GET /alarm/alarms/count?severity=MINOR&status=ACTIVE', count: "{{.batch}}", poll: true}]
-    after: [&removeRule {run: 'dormouse rules remove {{.tag}}'}, &deleteAlarms {run: 'DELETE /alarm/alarms?severity=MINOR'}]
+    after: [&removeRule {run: 'dormouse rules remove {{.tag}}'}, &deleteAlarms {run: 'DELETE /alarm/alarms?severity=MINOR&dateFrom=2000-01-01'}]
   - {run: dormouse rules add -, input: *rule, items: "{{.batch}}", until: [*alarmsAreActive], after: [*removeRule, *deleteAlarms]}
   - run: PUT /alarm/alarms?severity=MINOR&status=ACTIVE
     input: '{"status":"ACKNOWLEDGED"}'
@@ -188,7 +199,7 @@ jobs:
       items: "{{.batch}}"
       until: [{run: 'GET /alarm/alarms?severity=MINOR&status=ACTIVE&pageSize=1', count: '"creationTime"', want: 0, poll: true}]
       after: [*removeRule, *deleteAlarms]
-  - {run: 'DELETE /alarm/alarms?severity=MINOR', <<: *changesAlarms}
+  - {run: 'DELETE /alarm/alarms?severity=MINOR&dateFrom=2000-01-01', <<: *changesAlarms}
   - {run: dormouse alarms acknowledge --severity minor, <<: *changesAlarms}
   - {run: dormouse alarms clear --severity minor, <<: *changesAlarms}
   - {run: 'PUT /~/alarmRules/{{.tag}}', input: &milderRule '{"name":"{{.tag}}","path":"/3303/0/5700","filter":"groupid:{{.region}}","levels":[{"severity":"MINOR","above":500}]}', <<: *changesAlarms}
@@ -205,11 +216,15 @@ jobs:
       after: [&cancelOperations {run: POST /~/operations/cancel, input: '{"q":"groupid:{{.region}}"}'}, &noneIsQueued {run: 'GET /~/devices/count?q=waiting:%3E0+groupid:{{.region}}', count: ":0", poll: true}]
   - {run: 'dormouse bulk run --group {{.region}} --every 1us "read /3/0/9"', <<: *queuesOperations}
   - {run: 'dormouse ask --group {{.region}} --no-wait "read /3/0/9"', <<: *queuesOperations}
-  - {run: 'dormouse campaigns create --group {{.region}} --canary 0 --waves 100 --start --command "read /3/0/9"', <<: *queuesOperations}
+  - run: dormouse campaigns create --group {{.region}} --canary 0 --waves 100 --start --command "read /3/0/9"
+    save: {id: '(\d+)'}
+    <<: &startsCampaign
+      <<: *queuesOperations
+      after: [&stopCampaign {run: 'POST /~/campaigns/{{.id}}/stop'}, *noneIsQueued]
   - run: POST /~/campaigns/{{.id}}/start
     before: [&createCampaign {run: POST /~/campaigns, input: *plan, save: {id: '"id":"?(\d+)'}}]
-    <<: *queuesOperations
-  - {run: 'dormouse campaigns start {{.id}}', before: [*createCampaign], <<: *queuesOperations}
+    <<: *startsCampaign
+  - {run: 'dormouse campaigns start {{.id}}', before: [*createCampaign], <<: *startsCampaign}
   - run: DELETE /devicecontrol/bulkoperations/{{.id}}
     <<: &endsBulk
       before: [&startBulk {run: POST /devicecontrol/bulkoperations, input: *bulk, save: {id: '"id":"?(\d+)'}}, *allAreQueued]
@@ -229,14 +244,14 @@ jobs:
     <<: &steersCampaign
       before: [*createCampaign, *startCampaign, *allAreQueued]
       items: "{{.batch}}"
-      after: [&stopCampaign {run: 'POST /~/campaigns/{{.id}}/stop'}, *noneIsQueued]
+      after: [*stopCampaign, *noneIsQueued]
   - {run: 'dormouse campaigns pause {{.id}}', <<: *steersCampaign}
   - run: POST /~/campaigns/{{.id}}/resume
     before: &pausedCampaign [*createCampaign, *startCampaign, *allAreQueued, {run: 'POST /~/campaigns/{{.id}}/pause'}]
     <<: *steersCampaign
   - {run: 'dormouse campaigns resume {{.id}}', before: *pausedCampaign, <<: *steersCampaign}
   - run: DELETE /~/campaigns/{{.id}}
-    before: &stoppedCampaign [*createCampaign, *startCampaign, *allAreQueued, *stopCampaign, *noneIsQueued, {run: 'GET /~/campaigns/{{.id}}', count: '"STOPPED"', poll: true}]
+    before: &stoppedCampaign [*createCampaign, *startCampaign, *allAreQueued, *stopCampaign, *noneIsQueued, {run: 'GET /~/campaigns/{{.id}}', count: '"ENDED"', poll: true}]
     items: "{{.batch}}"
   - {run: 'dormouse campaigns remove {{.id}}', before: *stoppedCampaign, items: "{{.batch}}"}
   - run: dormouse bulk retry {{.id}}
@@ -247,26 +262,44 @@ jobs:
     items: "{{.batch}}"
     after: [{run: 'GET /devicecontrol/operations?status=FAILED', count: '"deviceId"', want: 0}]
 
-  # Changes of groups
+  # Changes of groups. One request takes at most 200 children.
   - run: POST /inventory/managedObjects/{{.id}}/childAssets
-    input: &references '{"references":[{{range $i, $id := .ids}}{{if $i}},{{end}}{"managedObject":{"id":"{{$id}}"}}{{end}}]}'
-    <<: &fillsGroup
+    input: &references '{"references":[{{range $i, $id := slice .ids 0 200}}{{if $i}},{{end}}{"managedObject":{"id":"{{$id}}"}}{{end}}]}'
+    <<: &addsChildren
       before: [&addGroup {run: 'dormouse groups add {{.tag}}', save: {id: '(\d+)'}}]
-      items: "{{.batch}}"
-      after: [{run: 'GET /inventory/managedObjects/{{.id}}/childAssets?pageSize=2000', count: '"name":"meter-', want: "{{.batch}}"}]
+      items: 200
+      after: [{run: 'GET /inventory/managedObjects/{{.id}}/childAssets?pageSize=2000', count: '"name":"meter-', want: 200}]
   - run: POST /inventory/managedObjects/{{.id}}/childAdditions
     input: *references
-    after: [{run: 'GET /inventory/managedObjects/{{.id}}/childAdditions?pageSize=2000', count: '"name":"meter-', want: "{{.batch}}"}]
-    <<: *fillsGroup
+    after: [{run: 'GET /inventory/managedObjects/{{.id}}/childAdditions?pageSize=2000', count: '"name":"meter-', want: 200}]
+    <<: *addsChildren
   - run: POST /inventory/managedObjects/{{.id}}/childDevices
     input: *references
-    after: [{run: 'GET /inventory/managedObjects/{{.id}}/childDevices?pageSize=2000', count: '"name":"meter-', want: "{{.batch}}"}]
-    <<: *fillsGroup
-  - {run: 'dormouse groups assign {{.id}}{{range .ids}} {{.}}{{end}}', <<: *fillsGroup}
-  - {run: 'FORM /ui/groups/{{.id}}', input: 'do=assign&devices={{range .batch}}meter-{{.}}%0A{{end}}', <<: *fillsGroup}
+    after: [{run: 'GET /inventory/managedObjects/{{.id}}/childDevices?pageSize=2000', count: '"name":"meter-', want: 200}]
+    <<: *addsChildren
+  - {run: 'FORM /ui/groups/{{.id}}', input: 'do=assign&devices={{range 200}}meter-{{.}}%0A{{end}}', <<: *addsChildren}
+  - run: DELETE /inventory/managedObjects/{{.id}}/childAssets
+    input: *references
+    before: [*addGroup, {run: 'POST /inventory/managedObjects/{{.id}}/childAssets', input: *references}]
+    items: 200
+    after: [{run: 'GET /inventory/managedObjects/{{.id}}/childAssets', count: '"name":"meter-', want: 0}]
+  - run: DELETE /inventory/managedObjects/{{.id}}/childAdditions
+    input: *references
+    before: [*addGroup, {run: 'POST /inventory/managedObjects/{{.id}}/childAdditions', input: *references}]
+    items: 200
+    after: [{run: 'GET /inventory/managedObjects/{{.id}}/childAdditions', count: '"name":"meter-', want: 0}]
+  - run: DELETE /inventory/managedObjects/{{.id}}/childDevices
+    input: *references
+    before: [*addGroup, {run: 'POST /inventory/managedObjects/{{.id}}/childDevices', input: *references}]
+    items: 200
+    after: [{run: 'GET /inventory/managedObjects/{{.id}}/childDevices', count: '"name":"meter-', want: 0}]
+  - <<: &assign {run: 'dormouse groups assign {{.id}}{{range .ids}} {{.}}{{end}}'}
+    before: [*addGroup]
+    items: "{{.batch}}"
+    after: [{run: 'GET /inventory/managedObjects/{{.id}}/childAssets?pageSize=2000', count: '"name":"meter-', want: "{{.batch}}"}]
   - run: dormouse groups unassign {{.id}}{{range .ids}} {{.}}{{end}}
     <<: &emptiesGroup
-      before: [*addGroup, &assign {run: 'POST /inventory/managedObjects/{{.id}}/childAssets', input: *references}]
+      before: [*addGroup, *assign]
       items: "{{.batch}}"
       after: [{run: 'GET /inventory/managedObjects/{{.device}}?withParents=true', count: '"{{.tag}}"', want: 0}]
   - {run: 'dormouse groups remove {{.id}}', <<: *emptiesGroup}
@@ -280,7 +313,11 @@ jobs:
 
   # Imports and deletions of devices
   - run: dormouse devices import -
-    input: &file "endpoint id,securityMode,lwm2m psk_id,lwm2m psk_key,PATH\n{{range .batch}}{{$.tag}}-{{.}},PSK,{{$.tag}}-{{.}},{{printf \"a1b2c3d4e5f60718293a4b5c%08d\" .}},{{$.tag}}\n{{end}}"
+    input: &file |
+      endpoint id,securityMode,lwm2m server uri,bootstrapSecurityMode,bootstrap psk_id,bootstrap psk_key,PATH
+      {{range .batch -}}
+      {{$.tag}}-{{.}},PSK_GENERATED,coaps://127.0.0.1,PSK,{{$.tag}}-boot-{{.}},{{printf "a1b2c3d4e5f60718293a4b5c%08d" .}},{{$.tag}}
+      {{end}}
     <<: &addsDevices
       items: "{{.batch}}"
       until: [&allAreAdded {run: 'GET /~/devices/count?q={{.tag}}-', count: ":{{.batch}}", poll: true}]
@@ -308,11 +345,16 @@ jobs:
     input: &filter '{"filter":"group:{{.tag}}"}'
     <<: &changesKeys {before: [*importDevices, *allAreAdded], items: "{{.batch}}", after: [*removeDevices]}
   - {run: POST /~/keys/retire, input: *filter, <<: *changesKeys}
-  - {run: POST /~/keys/plain-bootstrap, input: *filter, <<: *changesKeys}
-  - {run: 'POST /~/credentials/rotate?text={{.tag}}-&pageSize=2000', input: '{"lwm2mPskKey":"a1b2c3d4e5f60718293a4b5c6d7e8f90"}', <<: *changesKeys}
+  - {run: 'POST /~/credentials/rotate?text={{.tag}}-&pageSize=2000', <<: *changesKeys}
   - {run: 'dormouse credentials rotate --bootstrap-key=false --group {{.tag}}', <<: *changesKeys}
   - {run: 'dormouse credentials retire --group {{.tag}}', <<: *changesKeys}
-  - {run: 'dormouse credentials allow-bootstrap --group {{.tag}}', <<: *changesKeys}
+  - run: dormouse credentials allow-bootstrap --group {{.tag}}
+    before: &plainBootstrap
+      - run: dormouse devices import -
+        input: "endpoint id,securityMode,lwm2m server uri,PATH\n{{range .batch}}{{$.tag}}-{{.}},PSK_GENERATED,coaps://127.0.0.1,{{$.tag}}\n{{end}}"
+      - *allAreAdded
+    <<: *changesKeys
+  - {run: POST /~/keys/plain-bootstrap, input: '{"filter":"group:{{.tag}}","allow":"once"}', before: *plainBootstrap, <<: *changesKeys}
 
   # The latency of Sends
   - {run: 'dormouse measurements export --until {{.yesterday}}', besideSends: true, count: c8y_Temperature.T, want: "{{.history}}"}

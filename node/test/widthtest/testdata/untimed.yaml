@@ -77,6 +77,7 @@ It handles the configuration, whose size does not depend on the fleet, or no sto
   GET /ui/certificates/servers/{name}/remove, GET /ui/certificates/trusted/{fingerprint}, GET /ui/certificates/trusted/{fingerprint}/certificate.pem,
   GET /ui/certificates/trusted/{fingerprint}/remove, GET /ui/help/openapi/{tag}, GET /ui/help/{page...}, GET /ui/out/{name},
   GET /ui/out/{name}/delete, GET /ui/out/{name}/edit, GET /ui/reports/{report}, GET /ui/settings/defaults/{setting}, GET /ui/types/decoders/{name},
+  GET /ui/types/decoders/{name}/remove, GET /ui/types/{object}/{version}/unmap,
   GET /ui/types/{object}/{version}, POST /~/alarmRules/{alarmRule}/shelve, POST /~/campaigns, PUT /~/campaigns/{campaign}, POST /~/commands,
   POST /~/configuration/check, POST /~/decoders, POST /~/decoders/try, DELETE /~/decoders/{decoder}, GET /~/decoders/{decoder},
   PUT /~/decoders/{decoder}, GET /~/decoders/{decoder}/calls, POST /~/decoders/{decoder}/try, PUT /~/deviceDefaults, POST /~/deviceProtocols,
