@@ -32,7 +32,7 @@ func (t table) Scan(_ ids.Shard, class wire.Class, from, to []byte, _ bool, f fu
 
 func (t table) write(b *wire.Batch) {
 	_ = b.Each(func(w wire.Write) error {
-		at := string(byte(w.Class)) + string(w.Key)
+		at := string([]byte{byte(w.Class)}) + string(w.Key)
 		switch w.Kind {
 		case wire.Put:
 			t[at] = string(w.Value)
