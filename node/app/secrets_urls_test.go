@@ -37,8 +37,9 @@ func TestURLsAreEncryptedOnDiskAndSurviveANewSealKey(t *testing.T) {
 	api.do(http.MethodPut, platform.PostOperationsPath, `{"text":"write /3/0/15 `+url+`"}`)
 	other := api.post(registrations, `{"endpointId":"other","securityMode":"NO_SEC"}`)
 	api.post(platform.OperationsPath, `{"deviceId":%q,"c8y_Command":{"text":"write /3/0/15 %s"}}`, other, url)
-	registered := api.post(registrations, `{"endpointId":"own","securityMode":"NO_SEC","fwUpdateURL":%q}`, url)
-	api.do(http.MethodPut, platform.ObjectsPath+"/"+other, `{"fwUpdateURL":"`+url+`"}`)
+	withToken := host.URL + "/meter.bin?token=hunter2" // the setting fwUpdateURL accepts no user name
+	registered := api.post(registrations, `{"endpointId":"own","securityMode":"NO_SEC","fwUpdateURL":%q}`, withToken)
+	api.do(http.MethodPut, platform.ObjectsPath+"/"+other, `{"fwUpdateURL":"`+withToken+`"}`)
 	api.do(http.MethodPost, nodeapi.ProfilesPath, `{"name":"p","values":[{"path":"/3/0/15","type":"String","value":"`+url+`"}]}`)
 	hook := host.URL + "/hunter3?code=hunter4"
 	api.do(http.MethodPost, nodeapi.DecodersPath, `{"name":"d","url":"`+hook+`"}`)
@@ -61,7 +62,7 @@ func TestURLsAreEncryptedOnDiskAndSurviveANewSealKey(t *testing.T) {
 	api = caller{t, n.api}
 	for path, want := range map[string]string{
 		object: url, platform.BulkOperationAddress(1): url, rollout.Path + "/2": url, platform.PostOperationsPath: url,
-		registrations + "/" + registered: url, platform.ObjectsPath + "/" + other: url,
+		registrations + "/" + registered: withToken, platform.ObjectsPath + "/" + other: withToken,
 		nodeapi.ProfilesPath + "/p": url, nodeapi.DecodersPath + "/d": hook, subscriptions.Path + "/s": hook,
 	} {
 		if shown := api.do(http.MethodGet, path, ""); !bytes.Contains(shown, []byte(want)) {
