@@ -3,6 +3,7 @@ package api
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -70,17 +71,18 @@ func Objects(ctx context.Context, base string, wanted map[string]bool) (map[stri
 		if err != nil {
 			return nil, err
 		}
-		c, err := platform.ParseCollection(body, platform.ManagedObjects)
+		var c platform.Page[platform.ManagedObjectJSON]
+		err = json.Unmarshal(body, &c)
 		if err != nil {
 			return nil, fmt.Errorf("api: cannot read the inventory: %w", err)
 		}
-		for _, item := range c.Items {
-			m, err := platform.ParseManagedObject(item)
+		for _, m := range c.Items {
+			id, err := ids.ParseObject(m.ID)
 			if err != nil {
 				return nil, fmt.Errorf("api: cannot read the inventory: %w", err)
 			}
 			if wanted[m.Name] {
-				found[m.Name] = m.ID
+				found[m.Name] = id
 			}
 		}
 		if len(c.Items) < page || len(found) == len(wanted) {

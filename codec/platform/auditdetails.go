@@ -1,8 +1,5 @@
 package platform
 
-// AuditDetailsFragment is the JSON field of an audit record that holds its [AuditDetails].
-const AuditDetailsFragment = "dormouse_Details"
-
 // AuditDetails holds the values that the text of an audit record is made of (docs/logins.md).
 type AuditDetails struct {
 	Subject  string `json:"subject"`            // what was changed: an API path, or a kind and a name as in user/ann

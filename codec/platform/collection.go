@@ -27,7 +27,6 @@ type Collection struct {
 	Self, Next, Prev string // "" for none
 	CurrentPage      int64  // from 1
 	PageSize         int64
-	Totals           bool  // TotalElements is known
 	WithPages        bool  // show totalPages
 	WithElements     bool  // show totalElements
 	TotalElements    int64 // of all pages
@@ -52,10 +51,10 @@ func AppendCollection(dst []byte, c *Collection) []byte {
 	s := newObject(o.buf)
 	s.integer("currentPage", c.CurrentPage)
 	s.integer("pageSize", c.PageSize)
-	if c.Totals && c.WithPages {
+	if c.WithPages {
 		s.integer("totalPages", c.TotalPages())
 	}
-	if c.Totals && c.WithElements {
+	if c.WithElements {
 		s.integer("totalElements", c.TotalElements)
 	}
 	o.buf = s.close()
@@ -63,42 +62,15 @@ func AppendCollection(dst []byte, c *Collection) []byte {
 	return o.close()
 }
 
-// MaxCollection bounds the bytes of a page that ParseCollection reads: pages
-// are longer than bodies.
+// MaxCollection is the size in bytes of the largest response that a client reads. A page can be larger than a request.
 const MaxCollection = 64 * MaxBody
-
-// ParseCollection reads a page whose list has that name, as a client does.
-// Totals is set where totalElements is shown.
-func ParseCollection(body []byte, name string) (c Collection, err error) {
-	if len(body) > MaxCollection || depth(body) > MaxDepth+2 {
-		return c, fmt.Errorf("%w: the page of %d bytes exceeds the size or nesting limit", ErrBounds, len(body))
-	}
-	var page map[string]json.RawMessage
-	if err := json.Unmarshal(body, &page); err != nil {
-		return c, fmt.Errorf("%w: %w", ErrSyntax, err)
-	}
-	c.Name = name
-	if page[name] == nil || json.Unmarshal(page[name], &c.Items) != nil {
-		return c, fmt.Errorf("%w: the response does not contain the list %s", ErrShape, name)
-	}
-	statistics, err := ParseFragments(page["statistics"])
-	if err != nil {
-		return c, fmt.Errorf("cannot read statistics: %w", err)
-	}
-	r := reader{fragments: statistics}
-	c.CurrentPage, c.PageSize, c.TotalElements = r.int("currentPage"), r.int("pageSize"), r.int("totalElements")
-	c.WithPages = statistics.Get("totalPages") != nil
-	c.WithElements = statistics.Get("totalElements") != nil
-	c.Totals = c.WithElements
-	r.fragments = Fragments{{"self", page["self"]}, {"next", page["next"]}, {"prev", page["prev"]}}
-	c.Self, c.Next, c.Prev = r.text("self"), r.text("next"), r.text("prev")
-	return c, r.err
-}
 
 // A Page decodes a response that consists of one list, with or without paging, such as {"nodes":[…]}.
 type Page[T any] struct {
 	Items      []T
+	Self       string
 	Next       string // the link to the next page; empty on the last page
+	Prev       string // the link to the previous page; empty on the first page
 	Statistics PageStatistics
 }
 
@@ -121,8 +93,12 @@ func (p *Page[T]) UnmarshalJSON(text []byte) error {
 	var lists []json.RawMessage
 	for name, raw := range members {
 		switch {
+		case name == "self":
+			err = cmp.Or(err, json.Unmarshal(raw, &p.Self))
 		case name == "next":
 			err = cmp.Or(err, json.Unmarshal(raw, &p.Next))
+		case name == "prev":
+			err = cmp.Or(err, json.Unmarshal(raw, &p.Prev))
 		case name == "statistics":
 			err = cmp.Or(err, json.Unmarshal(raw, &p.Statistics))
 		case raw[0] == '[':

@@ -37,9 +37,6 @@ const (
 	keyName      = "lwm2mPskKey"
 )
 
-// AppendCredentials appends {"endpointId","lwm2mPskId","lastUpdated"}.
-func AppendCredentials(dst []byte, c *Credentials) []byte { return append(dst, Encode(c.JSON())...) }
-
 // CredentialsJSON is the form in which the API shows credentials. It never has the key.
 type CredentialsJSON struct {
 	Endpoint string    `json:"endpointId"`
@@ -57,16 +54,6 @@ type NewCredentialsJSON struct {
 	Endpoint string `json:"endpointId,omitempty"` // may be omitted if the URL has it
 	Identity string `json:"lwm2mPskId,omitempty"` // may be omitted in a rotation
 	Key      string `json:"lwm2mPskKey"`          // in hexadecimal
-}
-
-// ParseCredentials reads what AppendCredentials wrote, as a client does.
-func ParseCredentials(body []byte) (Credentials, error) {
-	r := newReader(body)
-	c := Credentials{r.text(endpointName), r.text(identityName), r.time("lastUpdated")}
-	if r.err != nil {
-		return Credentials{}, r.err
-	}
-	return c, nil
 }
 
 // NewCredentials are those that an endpoint is to have.

@@ -14,19 +14,9 @@ import (
 
 const credentialsForm = `{"endpointId":"urn:imei:1","lwm2mPskId":"id \"1\"","lastUpdated":"2026-01-31T12:00:00.007Z"}`
 
-func TestCredentialsBothDirections(t *testing.T) {
+func TestCredentialsJSON(t *testing.T) {
 	c := Credentials{"urn:imei:1", `id "1"`, at}
-	if got := string(AppendCredentials(nil, &c)); got != credentialsForm {
-		t.Errorf("got  %s\nwant %s", got, credentialsForm)
-	}
-	if got, err := ParseCredentials([]byte(credentialsForm)); err != nil || got != c {
-		t.Errorf("parsed %+v, %v", got, err)
-	}
-	for i := range len(credentialsForm) {
-		if _, err := ParseCredentials([]byte(credentialsForm[:i])); err == nil {
-			t.Errorf("credentials of %d bytes were taken", i)
-		}
-	}
+	checkBothDirections(t, c.JSON(), credentialsForm)
 }
 
 const newCredentialsForm = `{"endpointId":"urn:imei:1","lwm2mPskId":"id","lwm2mPskKey":"00a1ff"}`
@@ -122,7 +112,6 @@ func FuzzCredentials(f *testing.F) {
 	f.Add([]byte(newCredentialsForm))
 	f.Add([]byte(`{"endpointId":"e","lwm2mPskId":"i","lwm2mPskKey":"ABC"}`))
 	f.Fuzz(func(t *testing.T, body []byte) {
-		checkAgain(t, body, ParseCredentials, func(c Credentials) []byte { return AppendCredentials(nil, &c) })
 		checkAgain(t, body, func(b []byte) (NewCredentials, error) { return ParseNewCredentials(b, "") }, func(n NewCredentials) []byte { return n.Append(nil) })
 		if key, err := ParseKey(string(body)); err == nil && hex.EncodeToString(key) != strings.ToLower(string(body)) {
 			t.Fatalf("%q is the key %x", body, key)

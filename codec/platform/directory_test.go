@@ -20,9 +20,7 @@ func TestExternalIDBothDirections(t *testing.T) {
 	if got := string(AppendExternalID(nil, &e, base)); got != externalForm {
 		t.Errorf("got  %s\nwant %s", got, externalForm)
 	}
-	if got, err := ParseExternalID([]byte(externalForm)); err != nil || got != e {
-		t.Errorf("parsed %+v, %v", got, err)
-	}
+	checkBothDirections(t, e.shown(base), externalForm)
 	if got, err := ParseNewExternalID([]byte(externalForm), 24); err != nil || got != e {
 		t.Errorf("what was read cannot be written back: %+v, %v", got, err)
 	}
@@ -73,29 +71,17 @@ func TestRelations(t *testing.T) {
 			t.Errorf("%s\nhas no %s", form, want)
 		}
 	}
-	if got, err := ParseManagedObject([]byte(form)); err != nil || !reflect.DeepEqual(got, m) {
-		t.Errorf("parsed %+v, %v", got, err)
-	}
 	ref := string(AppendReference(nil, 9, ChildAssets, &m, base))
 	if want := `{"managedObject":` + form + `,"self":"http://127.0.0.1:8080/inventory/managedObjects/9/childAssets/1"}`; ref != want {
 		t.Errorf("got  %s\nwant %s", ref, want)
 	}
 	for r := range relations {
-		back, ok := ParseRelation(r.String())
-		if !ok || back != r || r.Reverse().Reverse() != r || r.Reverse().Parents() == r.Parents() {
-			t.Errorf("%s: %s, %t, reverse %s", r, back, ok, r.Reverse())
+		if r.Reverse().Reverse() != r || r.Reverse().Parents() == r.Parents() {
+			t.Errorf("the reverse of %s is %s", r, r.Reverse())
 		}
 	}
 	if ChildAssets.Reverse() != AssetParents || ChildDevices.Parents() {
 		t.Error("relations are turned round wrongly")
-	}
-	if _, ok := ParseRelation("children"); ok {
-		t.Error("there is no relation children")
-	}
-	for _, wrong := range []string{`{"id":"1","childAssets":[]}`, `{"id":"1","childAssets":{"references":[{"managedObject":{"id":"x"}}]}}`} {
-		if _, err := ParseManagedObject([]byte(wrong)); !errors.Is(err, ErrShape) {
-			t.Errorf("%s: %v", wrong, err)
-		}
 	}
 }
 
@@ -347,7 +333,6 @@ func TestMediaNames(t *testing.T) {
 
 // A client's bytes, cut anywhere, are refused and never half taken.
 func TestDirectoryCutAtEveryByte(t *testing.T) {
-	cut(t, externalForm, ParseExternalID)
 	cut(t, externalForm, func(b []byte) (ExternalID, error) { return ParseNewExternalID(b, 24) })
 	cut(t, tenantForm, ParseTenantChange)
 	cut(t, string([]byte(Encode(ann(base)))), ParseUserChange)
@@ -372,7 +357,7 @@ func FuzzDirectory(f *testing.F) {
 	}
 	f.Add([]byte(Encode(ann(base))))
 	f.Fuzz(func(t *testing.T, body []byte) {
-		checkAgain(t, body, ParseExternalID, func(e ExternalID) []byte { return AppendExternalID(nil, &e, base) })
+		checkAgain(t, body, func(b []byte) (ExternalID, error) { return ParseNewExternalID(b, 24) }, func(e ExternalID) []byte { return AppendExternalID(nil, &e, base) })
 		ParseTenantChange(body)
 		ParseReferences(body)
 		if c, err := ParseNewUser(body); err == nil {

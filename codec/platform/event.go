@@ -84,24 +84,3 @@ func ParseEventChange(body []byte, known func(name string, value json.RawMessage
 	c.Other = r.fragments.Without(eventMembers...)
 	return c, nil
 }
-
-// ParseEvent reads what AppendEvent wrote, as a client does.
-func ParseEvent(body []byte) (e Event, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return e, err
-	}
-	r := reader{fragments: f}
-	e = Event{ID: r.text("id"), Type: r.text("type"), Text: r.text("text"), Time: r.time("time"), Created: r.time("creationTime"), Updated: r.time("lastUpdated"), Other: f.Without(eventMembers...)}
-	source, err := ParseFragments(f.Get("source"))
-	if r.err != nil || err != nil {
-		return Event{}, fmt.Errorf("%w: the event has no source, or one of its fields has the wrong type", ErrShape)
-	}
-	r = reader{fragments: source}
-	id := r.text("id")
-	e.Name = r.text("name")
-	if e.Source, err = ids.ParseObject(id); err != nil || r.err != nil {
-		return Event{}, fmt.Errorf("%w: source %q is not a valid managed object ID", ErrShape, id)
-	}
-	return e, nil
-}

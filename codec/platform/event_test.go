@@ -1,15 +1,13 @@
 package platform
 
 import (
-	"errors"
-	"reflect"
 	"testing"
 	"time"
 
 	"dormouse/codec/ids"
 )
 
-func TestEventBothWays(t *testing.T) {
+func TestAppendEvent(t *testing.T) {
 	at := time.Date(2026, 12, 1, 12, 0, 0, 250e6, time.UTC)
 	e := Event{ID: "7-2-0", Type: "c8y_LWM2MDeviceBootstrapStart", Text: "from 192.0.2.1:5683", Source: ids.Object(7), Name: "Meter", Time: at, Created: at}
 	const want = `{"id":"7-2-0","self":"http://h/event/events/7-2-0","creationTime":"2026-12-01T12:00:00.250Z","time":"2026-12-01T12:00:00.250Z",` +
@@ -17,13 +15,5 @@ func TestEventBothWays(t *testing.T) {
 	body := AppendEvent(nil, &e, "http://h")
 	if string(body) != want {
 		t.Errorf("got %s\nwant %s", body, want)
-	}
-	if got, err := ParseEvent(body); err != nil || !reflect.DeepEqual(got, e) {
-		t.Errorf("%+v, %v", got, err)
-	}
-	for _, bad := range []string{`{}`, `{"source":{"id":"x"}}`, `{"source":7}`, `{"id":7,"source":{"id":"7"}}`, `[`} {
-		if _, err := ParseEvent([]byte(bad)); !errors.Is(err, ErrShape) && !errors.Is(err, ErrSyntax) {
-			t.Errorf("%s: %v", bad, err)
-		}
 	}
 }

@@ -25,9 +25,6 @@ type Remark struct {
 	Text     string `json:"text"`
 }
 
-// AppendFault appends the body.
-func AppendFault(dst []byte, f Fault) []byte { return append(dst, Encode(f)...) }
-
 // ParseFault reads a body, as a client does.
 func ParseFault(body []byte) (f Fault, err error) {
 	err = json.Unmarshal(body, &f)

@@ -109,43 +109,26 @@ func appendExternalIDs(dst []byte, path string, list []ExternalID, base string) 
 	return append(dst, Encode(shown)...)
 }
 
-// ParseExternalID reads what AppendExternalID wrote, as a client does.
-func ParseExternalID(body []byte) (ExternalID, error) {
-	e, named, err := parseExternalID(body)
-	if err == nil && !named {
-		err = fmt.Errorf("%w: managedObject is missing", ErrShape)
-	}
-	if err != nil {
-		return ExternalID{}, err
-	}
-	return e, nil
-}
-
 // ParseNewExternalID reads the body of a POST to the external IDs of an object,
 // which the body need not name again.
 func ParseNewExternalID(body []byte, object ids.Object) (ExternalID, error) {
-	e, named, err := parseExternalID(body)
+	r := newReader(body)
+	e := ExternalID{ID: r.text("externalId"), Type: r.text("type"), Object: object}
+	known := r.fragments.Only("externalId", "type", "managedObject", "self")
+	err := cmp.Or(r.err, bounded("externalId", e.ID, MaxExternalID), bounded("type", e.Type, MaxExternalID), known)
+	if err != nil {
+		return ExternalID{}, err
+	}
+	inBody, named, err := parseSource(r.fragments.Get("managedObject"), "managedObject")
 	switch {
 	case err != nil:
 		return ExternalID{}, err
-	case named && e.Object != object:
-		return ExternalID{}, fmt.Errorf("%w: managedObject.id %s in the body does not match the ID %s in the URL", ErrShape, e.Object, object)
+	case named && inBody != object:
+		return ExternalID{}, fmt.Errorf("%w: managedObject.id %s in the body does not match the ID %s in the URL", ErrShape, inBody, object)
 	case strings.Contains(e.Type, "/"):
 		return ExternalID{}, fmt.Errorf("%w: the field type must not contain a slash", ErrShape)
 	}
-	e.Object = object
 	return e, nil
-}
-
-func parseExternalID(body []byte) (e ExternalID, named bool, err error) {
-	r := newReader(body)
-	e.ID, e.Type = r.text("externalId"), r.text("type")
-	known := r.fragments.Only("externalId", "type", "managedObject", "self")
-	if err := cmp.Or(r.err, bounded("externalId", e.ID, MaxExternalID), bounded("type", e.Type, MaxExternalID), known); err != nil {
-		return e, false, err
-	}
-	e.Object, named, err = parseSource(r.fragments.Get("managedObject"), "managedObject")
-	return e, named, err
 }
 
 // parseSource reads {"id"} or {"self"}, in whose address the ID stands last;

@@ -53,25 +53,6 @@ func appendManagedObject(dst []byte, m *ManagedObject, self, base string) []byte
 	return o.close()
 }
 
-// ParseManagedObject reads what AppendManagedObject wrote, as a client does.
-func ParseManagedObject(body []byte) (m ManagedObject, err error) {
-	r := newReader(body)
-	id := r.text("id")
-	m.Type, m.Name, m.Owner = r.text("type"), r.text("name"), r.text("owner")
-	m.Created, m.Updated = r.time("creationTime"), r.time("lastUpdated")
-	if r.err != nil {
-		return ManagedObject{}, r.err
-	}
-	if m.ID, err = ids.ParseObject(id); err != nil {
-		return ManagedObject{}, fmt.Errorf("%w: the id %q is not valid: %w", ErrShape, id, err)
-	}
-	if m.References, err = shownReferences(r.fragments); err != nil {
-		return ManagedObject{}, err
-	}
-	m.Fragments = r.fragments.Without(reservedObject...)
-	return m, nil
-}
-
 // ObjectChange is what a client wants of a managed object: of a new one or,
 // with nil for what stays, of one that there is.
 type ObjectChange struct {
@@ -91,21 +72,6 @@ func ParseObjectChange(body []byte) (c ObjectChange, err error) {
 	}
 	c.Fragments = r.fragments.Without(reservedObject...)
 	return c, nil
-}
-
-// Append appends the change as the body of a POST or PUT.
-func (c ObjectChange) Append(dst []byte) []byte {
-	o := newObject(dst)
-	for _, m := range []struct {
-		name  string
-		value *string
-	}{{"type", c.Type}, {"name", c.Name}, {"owner", c.Owner}} {
-		if m.value != nil {
-			o.text(m.name, *m.value)
-		}
-	}
-	o.fragments(c.Fragments)
-	return o.close()
 }
 
 // Apply is the object after the change at now. It is ErrBounds where the

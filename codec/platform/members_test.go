@@ -52,8 +52,8 @@ func TestStructsAgreeWithTheEncoders(t *testing.T) {
 		t.Errorf("alarm %+v, %v", a, err)
 	}
 	event := Event{ID: "1", Source: 2, Name: "n", Type: "t", Text: "x", Time: at, Created: at, Updated: at, Other: mine}
-	e, err := ParseEvent(Encode(checkFields[EventJSON](t, AppendEvent(nil, &event, base))))
-	if err != nil || !reflect.DeepEqual(e, event) {
+	e, err := ParseNewEvent(Encode(checkFields[EventJSON](t, AppendEvent(nil, &event, base))))
+	if err != nil || !reflect.DeepEqual(e, Event{Source: 2, Type: "t", Text: "x", Time: at, Other: mine}) {
 		t.Errorf("event %+v, %v", e, err)
 	}
 	measurement := Measurement{ID: "1", Source: 2, Type: "t", Time: at, Other: mine}
@@ -81,9 +81,9 @@ func TestMembers(t *testing.T) {
 }
 
 func TestPageFindsItsList(t *testing.T) {
-	c := Collection{Name: "numbers", Next: "/more", PageSize: 2, Totals: true, WithElements: true, TotalElements: 3, Items: []json.RawMessage{Encode(1), Encode(2)}}
+	c := Collection{Name: "numbers", Self: "/here", Next: "/more", Prev: "/less", PageSize: 2, WithElements: true, TotalElements: 3, Items: []json.RawMessage{Encode(1), Encode(2)}}
 	p := decodeAs[Page[int]](t, AppendCollection(nil, &c))
-	if want := (Page[int]{[]int{1, 2}, "/more", PageStatistics{PageSize: 2, TotalElements: 3}}); !reflect.DeepEqual(p, want) {
+	if want := (Page[int]{[]int{1, 2}, "/here", "/more", "/less", PageStatistics{PageSize: 2, TotalElements: 3}}); !reflect.DeepEqual(p, want) {
 		t.Errorf("%+v", p)
 	}
 	if json.Unmarshal([]byte(`{"a":[],"b":[]}`), &p) == nil {

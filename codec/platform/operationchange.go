@@ -71,15 +71,6 @@ func withoutResult(f Fragments) Fragments {
 	return f.With(commandName, command.Without("result").Append(nil))
 }
 
-// Append appends the change to dst as the JSON body of a PUT request.
-func (c OperationChange) Append(dst []byte) []byte {
-	o := newObject(dst)
-	o.optional("status", string(c.Status))
-	o.optional("failureReason", c.Reason)
-	o.fragments(c.Fragments)
-	return o.close()
-}
-
 // Report applies an update from an external agent, which executes the operation p in place of the server. It
 // returns the command's result, or nil if the agent reported none. The result kept holds p's fragments merged
 // with the reported ones. It is an error if the update changes the command's text.

@@ -28,17 +28,6 @@ var relationNames = [relations]string{"childDevices", "childAssets", "childAddit
 // also the last segment of its address.
 func (r Relation) String() string { return relationNames[r] }
 
-// ParseRelation reads a segment of an address. Only to children can something be
-// added.
-func ParseRelation(s string) (Relation, bool) {
-	for r, name := range relationNames {
-		if name == s {
-			return Relation(r), true
-		}
-	}
-	return 0, false
-}
-
 // Parents reports that the relation leads upwards.
 func (r Relation) Parents() bool { return r >= DeviceParents }
 
@@ -158,33 +147,4 @@ func parseReference(f Fragments) (ids.Object, error) {
 		err = fmt.Errorf("%w: managedObject is missing", ErrShape)
 	}
 	return id, err
-}
-
-// shownReferences reads what appendReferences wrote, as a client does.
-func shownReferences(f Fragments) (all References, err error) {
-	for r := range relations {
-		raw := f.Get(r.String())
-		if raw == nil || isNull(raw) {
-			continue
-		}
-		var shown struct {
-			References []struct {
-				ManagedObject struct {
-					ID   string `json:"id"`
-					Name string `json:"name"`
-				} `json:"managedObject"`
-			} `json:"references"`
-		}
-		if err := json.Unmarshal(raw, &shown); err != nil {
-			return all, fmt.Errorf("%w: the field %s is not valid: %w", ErrShape, r, err)
-		}
-		for _, ref := range shown.References {
-			id, err := ids.ParseObject(ref.ManagedObject.ID)
-			if err != nil {
-				return all, fmt.Errorf("%w: the field %s contains the invalid id %q: %w", ErrShape, r, ref.ManagedObject.ID, err)
-			}
-			all[r] = append(all[r], Reference{id, ref.ManagedObject.Name})
-		}
-	}
-	return all, nil
 }

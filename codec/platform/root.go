@@ -1,10 +1,5 @@
 package platform
 
-import (
-	"maps"
-	"slices"
-)
-
 // PlatformPath is the document that leads to all others.
 const PlatformPath = "/platform"
 
@@ -65,15 +60,6 @@ var apis = []api{
 		{"auditRecordsForUser", AuditPath + "?user={user}"},
 		{"auditRecordsForApplication", AuditPath + "?application={application}"},
 	}},
-}
-
-// AppendLinks appends an object with an address for each name, in the order of the names.
-func AppendLinks(dst []byte, base string, paths map[string]string) []byte {
-	o := newObject(dst)
-	for _, name := range slices.Sorted(maps.Keys(paths)) {
-		o.text(name, base+paths[name])
-	}
-	return o.close()
 }
 
 // AppendPlatform appends the root document: of each part of the API its link,

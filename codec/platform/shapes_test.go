@@ -28,15 +28,11 @@ const objectForm = `{"id":"18446744073709551615","self":"http://127.0.0.1:8080/i
 	`"additionParents":{"self":"http://127.0.0.1:8080/inventory/managedObjects/18446744073709551615/additionParents","references":[]},` +
 	`"c8y_IsDevice":{},"awakeTimeRegistrationParameter":180000}`
 
-func TestManagedObjectBothDirections(t *testing.T) {
+func TestAppendManagedObject(t *testing.T) {
 	m := ManagedObject{ID: math.MaxUint64, Type: "c8y_lwm2m", Name: "urn:imei:1", Owner: "management", Created: at, Updated: at.Add(time.Second),
 		Fragments: fragments(t, `{"c8y_IsDevice":{},"awakeTimeRegistrationParameter":180000}`)}
 	if got := string(AppendManagedObject(nil, &m, base)); got != objectForm {
 		t.Errorf("got  %s\nwant %s", got, objectForm)
-	}
-	got, err := ParseManagedObject([]byte(objectForm))
-	if err != nil || !reflect.DeepEqual(got, m) {
-		t.Errorf("parsed %+v, %v", got, err)
 	}
 	if !m.Has("c8y_IsDevice") || m.Has("c8y_Position") {
 		t.Error("Has is wrong")
@@ -52,7 +48,7 @@ func TestObjectChange(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if form := string(c.Append(nil)); form != `{"type":"","name":"n","c8y_X":null,"y":1}` {
+	if form := string(c.Fragments.Append(nil)); *c.Type != "" || *c.Name != "n" || c.Owner != nil || form != `{"c8y_X":null,"y":1}` {
 		t.Errorf("appended as %s", form)
 	}
 	m := ManagedObject{ID: 7, Type: "t", Owner: "o", Created: at, Fragments: fragments(t, `{"c8y_X":{},"z":true}`)}
@@ -136,7 +132,7 @@ func TestOperationBodiesRefused(t *testing.T) {
 		}
 	}
 	why := OperationChange{Status: Failed, Reason: "why"}
-	if c, err := ParseOperationChange(why.Append(nil)); err != nil || !reflect.DeepEqual(c, why) {
+	if c, err := ParseOperationChange(Encode(OperationChangeJSON{Failed, "why"})); err != nil || !reflect.DeepEqual(c, why) {
 		t.Errorf("a change came back as %+v, %v", c, err)
 	}
 }
@@ -144,7 +140,7 @@ func TestOperationBodiesRefused(t *testing.T) {
 // A client's bytes, cut anywhere, are refused and never half taken.
 func TestShapesCutAtEveryByte(t *testing.T) {
 	for i := range len(objectForm) {
-		if _, err := ParseManagedObject([]byte(objectForm[:i])); err == nil {
+		if _, err := ParseObjectChange([]byte(objectForm[:i])); err == nil {
 			t.Errorf("object of %d bytes was taken", i)
 		}
 	}
@@ -155,31 +151,19 @@ func TestShapesCutAtEveryByte(t *testing.T) {
 	}
 }
 
-func TestCollectionBothDirections(t *testing.T) {
+func TestAppendCollection(t *testing.T) {
 	for _, c := range []struct {
 		form string
 		page Collection
 	}{
 		{`{"self":"s","next":"n","prev":"p","statistics":{"currentPage":2,"pageSize":5,"totalPages":3,"totalElements":11},"operations":[{"id":"1"},{}]}`,
-			Collection{Name: "operations", Self: "s", Next: "n", Prev: "p", CurrentPage: 2, PageSize: 5, Totals: true, WithPages: true, WithElements: true,
+			Collection{Name: "operations", Self: "s", Next: "n", Prev: "p", CurrentPage: 2, PageSize: 5, WithPages: true, WithElements: true,
 				TotalElements: 11, Items: []json.RawMessage{json.RawMessage(`{"id":"1"}`), json.RawMessage(`{}`)}}},
 		{`{"self":"s","statistics":{"currentPage":1,"pageSize":2000},"managedObjects":[]}`,
 			Collection{Name: "managedObjects", Self: "s", CurrentPage: 1, PageSize: 2000, Items: []json.RawMessage{}}},
 	} {
 		if got := string(AppendCollection(nil, &c.page)); got != c.form {
 			t.Errorf("got  %s\nwant %s", got, c.form)
-		}
-		got, err := ParseCollection([]byte(c.form), c.page.Name)
-		if err != nil || !reflect.DeepEqual(got, c.page) {
-			t.Errorf("parsed %+v, %v", got, err)
-		}
-		for i := range len(c.form) {
-			if _, err := ParseCollection([]byte(c.form[:i]), c.page.Name); err == nil {
-				t.Errorf("page of %d bytes was taken", i)
-			}
-		}
-		if _, err := ParseCollection([]byte(c.form), "alarms"); !errors.Is(err, ErrShape) {
-			t.Errorf("another list: %v", err)
 		}
 	}
 	for elements, pages := range map[int64]int64{0: 0, 1: 1, 5: 1, 6: 2, 11: 3} {
@@ -191,7 +175,7 @@ func TestCollectionBothDirections(t *testing.T) {
 
 func TestFaultBothDirections(t *testing.T) {
 	f := Fault{Error: "inventory/Not Found", Message: `no "such" thing`, Info: "https://example.org/errors"}
-	form := string(AppendFault(nil, f))
+	form := string(Encode(f))
 	if form != `{"error":"inventory/Not Found","message":"no \"such\" thing","info":"https://example.org/errors"}` {
 		t.Errorf("appended as %s", form)
 	}
@@ -276,18 +260,19 @@ func TestPaths(t *testing.T) {
 func FuzzShapes(f *testing.F) {
 	f.Add([]byte(objectForm))
 	f.Add([]byte(operationForm))
-	f.Add(AppendFault(nil, Fault{Error: "a/b", Message: "c", Info: "d"}))
+	f.Add([]byte(Encode(Fault{Error: "a/b", Message: "c", Info: "d"})))
 	for _, c := range valueForms {
 		f.Add(AppendLastValue(nil, &LastValue{Path: lwm2m.NewPath(3, 0, 1), Value: c.value, Time: at}))
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
-		checkAgain(t, body, ParseManagedObject, func(m ManagedObject) []byte { return AppendManagedObject(nil, &m, base) })
 		checkAgain(t, body, ParseOperation, func(o Operation) []byte { return AppendOperation(nil, &o, base) })
 		checkAgain(t, body, ParseNewOperation, func(n NewOperation) []byte { return n.Append(nil) })
-		checkAgain(t, body, ParseObjectChange, func(c ObjectChange) []byte { return c.Append(nil) })
-		checkAgain(t, body, ParseOperationChange, func(c OperationChange) []byte { return c.Append(nil) })
+		checkAgain(t, body, ParseObjectChange, func(c ObjectChange) []byte {
+			return AppendManagedObject(nil, &ManagedObject{Fragments: c.Fragments}, base)
+		})
+		ParseOperationChange(body)
 		checkAgain(t, body, ParseLastValue, func(v LastValue) []byte { return AppendLastValue(nil, &v) })
-		checkAgain(t, body, ParseFault, func(f Fault) []byte { return AppendFault(nil, f) })
+		checkAgain(t, body, ParseFault, func(f Fault) []byte { return Encode(f) })
 	})
 }
 
@@ -310,22 +295,4 @@ func checkAgain[T any](t *testing.T, body []byte, parse func([]byte) (T, error),
 	if second := form(again); err != nil || !bytes.Equal(first, second) {
 		t.Fatalf("%s\ncame back as\n%s, %v", first, second, err)
 	}
-}
-
-func FuzzCollection(f *testing.F) {
-	f.Add([]byte(`{"self":"s","next":"n","statistics":{"currentPage":2,"pageSize":5,"totalPages":3,"totalElements":11},"operations":[{"id":"1"},2]}`))
-	f.Fuzz(func(t *testing.T, body []byte) {
-		c, err := ParseCollection(body, Operations)
-		if err != nil {
-			return
-		}
-		first := AppendCollection(nil, &c)
-		again, err := ParseCollection(first, Operations)
-		if err != nil {
-			t.Fatalf("%s: %v", first, err)
-		}
-		if second := AppendCollection(nil, &again); !bytes.Equal(first, second) {
-			t.Fatalf("%s\ncame back as\n%s", first, second)
-		}
-	})
 }

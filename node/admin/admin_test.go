@@ -2,6 +2,7 @@ package admin_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -166,11 +167,13 @@ func member(t *testing.T, body, name string) string {
 }
 
 // page lists a collection and returns it.
-func (w *world) page(path, name string) platform.Collection {
+func (w *world) page(path, name string) (c platform.Page[json.RawMessage]) {
 	w.Helper()
-	c, err := platform.ParseCollection([]byte(w.want(200, "GET", path, "").body), name)
-	if err != nil {
-		w.Fatalf("%s: %v", path, err)
+	body := []byte(w.want(200, "GET", path, "").body)
+	var members platform.Members
+	err := errors.Join(json.Unmarshal(body, &c), json.Unmarshal(body, &members))
+	if err != nil || members[name] == nil {
+		w.Fatalf("%s has no list %s: %v", path, name, err)
 	}
 	return c
 }

@@ -112,7 +112,7 @@ func pageOf[T any](r *http.Request, name, media string, g paging, list api.List[
 	base := baseOf(r)
 	c := platform.Collection{
 		Name: name, Self: base + r.URL.RequestURI(), CurrentPage: g.number, PageSize: g.size,
-		Totals: true, WithPages: g.withPages, WithElements: g.withElements, TotalElements: list.Total,
+		WithPages: g.withPages, WithElements: g.withElements, TotalElements: list.Total,
 	}
 	var scratch []byte
 	size := 0

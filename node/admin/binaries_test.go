@@ -83,7 +83,7 @@ func TestBinaryLife(t *testing.T) {
 		}
 		w.want(304, "GET", address, "", "If-None-Match: "+got.header.Get("ETag"))
 
-		if list := w.page(platform.BinariesPath+"?withTotalElements=true", platform.ManagedObjects); list.TotalElements != 1 || member(t, string(list.Items[0]), "self") != w.url+address {
+		if list := w.page(platform.BinariesPath+"?withTotalElements=true", platform.ManagedObjects); list.Statistics.TotalElements != 1 || member(t, string(list.Items[0]), "self") != w.url+address {
 			t.Errorf("%s", list.Items)
 		}
 		replaced := w.want(201, "PUT", address, "other", "Content-Type: text/plain")
@@ -117,8 +117,8 @@ func TestBinariesRefused(t *testing.T) {
 	post(415, "{}", "Content-Type: application/json")
 	post(422, "--x\r\nContent-Disposition: form-data; name=\"object\"\r\n\r\n{}\r\n--x--\r\n", "Content-Type: multipart/form-data; boundary=x")
 	post(422, strings.Repeat("--x\r\nContent-Disposition: form-data; name=\"a\"\r\n\r\n\r\n", 20)+"--x--\r\n", "Content-Type: multipart/form-data; boundary=x")
-	if list := w.page(platform.BinariesPath+"?withTotalElements=true", platform.ManagedObjects); list.TotalElements != 0 {
-		t.Errorf("%d binaries of uploads that were refused", list.TotalElements)
+	if list := w.page(platform.BinariesPath+"?withTotalElements=true", platform.ManagedObjects); list.Statistics.TotalElements != 0 {
+		t.Errorf("%d binaries of uploads that were refused", list.Statistics.TotalElements)
 	}
 	id := w.device("a")
 	w.want(404, "GET", platform.BinariesPath+"/"+id, "")

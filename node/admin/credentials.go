@@ -84,7 +84,7 @@ func (s *site) setCredentials(w http.ResponseWriter, r *http.Request, name strin
 	if !created {
 		return s.credentialsAnswer(r, c.Endpoint)
 	}
-	a := answer{status: http.StatusCreated, media: mediaCredentials, body: platform.AppendCredentials(nil, &c)}
+	a := answer{status: http.StatusCreated, media: mediaCredentials, body: platform.Encode(c.JSON())}
 	a.location = baseOf(r) + platform.CredentialsAddress(c.Endpoint)
 	return a, nil
 }

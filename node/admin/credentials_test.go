@@ -119,7 +119,7 @@ func TestCredentialsPaging(t *testing.T) {
 		t.Fatalf("listed %q", got)
 	}
 	first := w.page(credentialsPath+"?withTotalElements=true", "credentials")
-	if len(first.Items) != platform.DefaultPageSize || first.TotalElements != 7 {
+	if len(first.Items) != platform.DefaultPageSize || first.Statistics.TotalElements != 7 {
 		t.Errorf("%+v", first)
 	}
 	if got := w.listed(strings.TrimPrefix(first.Next, w.url), "credentials", "endpointId"); got != strings.Join(all[5:], " ") {

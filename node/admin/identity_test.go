@@ -1,6 +1,7 @@
 package admin_test
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 
@@ -19,7 +20,9 @@ func TestExternalIDs(t *testing.T) {
 		}
 		path := platform.ExternalIDAddress(platform.Serial, name)
 		r := w.want(200, "GET", path, "")
-		if e, err := platform.ParseExternalID([]byte(r.body)); err != nil || e != (platform.ExternalID{Type: platform.Serial, ID: name, Object: object}) {
+		var e platform.ExternalIDJSON
+		err = json.Unmarshal([]byte(r.body), &e)
+		if err != nil || e.Type != platform.Serial || e.ID != name || e.Object.ID != object.String() {
 			t.Errorf("%s: %+v, %v", path, e, err)
 		}
 		if self := member(t, r.body, "self"); self != w.url+path {

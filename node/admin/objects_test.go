@@ -16,11 +16,12 @@ import (
 func TestManagedObjectLife(t *testing.T) {
 	w := newWorld(t)
 	r := w.want(201, "POST", "/inventory/managedObjects", `{"name":"m1","c8y_X":{"big":9007199254740993},"id":"5","c8y_Null":null}`)
-	m, err := platform.ParseManagedObject([]byte(r.body))
-	if err != nil || m.Name != "m1" || m.ID == 5 || string(m.Fragments.Append(nil)) != `{"c8y_X":{"big":9007199254740993}}` {
+	id := member(t, r.body, "id")
+	m, err := platform.ParseObjectChange([]byte(r.body))
+	if err != nil || member(t, r.body, "name") != "m1" || id == "" || id == "5" || string(m.Fragments.Append(nil)) != `{"c8y_X":{"big":9007199254740993}}` {
 		t.Fatalf("%s: %+v, %v", r.body, m, err)
 	}
-	self := w.url + "/inventory/managedObjects/" + m.ID.String()
+	self := w.url + "/inventory/managedObjects/" + id
 	if r.header.Get("Location") != self || member(t, r.body, "self") != self {
 		t.Errorf("Location %s, self %s, want %s", r.header.Get("Location"), member(t, r.body, "self"), self)
 	}
@@ -122,14 +123,14 @@ func TestPaging(t *testing.T) {
 		t.Fatalf("listed %q", got)
 	}
 	first := w.page("/inventory/managedObjects", "managedObjects")
-	if len(first.Items) != platform.DefaultPageSize || first.CurrentPage != 1 || first.PageSize != 5 || first.WithPages || first.Prev != "" {
+	if len(first.Items) != platform.DefaultPageSize || first.Statistics.CurrentPage != 1 || first.Statistics.PageSize != 5 || first.Statistics.TotalPages != 0 || first.Prev != "" {
 		t.Errorf("first page: %+v", first)
 	}
 	second := w.page(strings.TrimPrefix(first.Next, w.url), "managedObjects")
-	if len(second.Items) != 2 || second.CurrentPage != 2 || second.Next != "" {
+	if len(second.Items) != 2 || second.Statistics.CurrentPage != 2 || second.Next != "" {
 		t.Errorf("second page by its link %s: %+v", first.Next, second)
 	}
-	if back := w.page(strings.TrimPrefix(second.Prev, w.url), "managedObjects"); len(back.Items) != 5 || back.CurrentPage != 1 {
+	if back := w.page(strings.TrimPrefix(second.Prev, w.url), "managedObjects"); len(back.Items) != 5 || back.Statistics.CurrentPage != 1 {
 		t.Errorf("back by %s: %+v", second.Prev, back)
 	}
 	for query, want := range map[string][]string{

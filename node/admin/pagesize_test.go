@@ -63,8 +63,8 @@ func TestAuditPages(t *testing.T) {
 			for _, item := range page.Items {
 				got = append(got, member(t, string(item), "id"))
 			}
-			if next = strings.TrimPrefix(page.Next, w.url); total == "true" && page.TotalElements != int64(len(all)) {
-				t.Errorf("a total of %d, want %d", page.TotalElements, len(all))
+			if next = strings.TrimPrefix(page.Next, w.url); total == "true" && page.Statistics.TotalElements != int64(len(all)) {
+				t.Errorf("a total of %d, want %d", page.Statistics.TotalElements, len(all))
 			}
 		}
 		if !slices.Equal(got, all) {

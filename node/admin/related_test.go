@@ -26,7 +26,7 @@ func TestChildren(t *testing.T) {
 		c := member(t, made.body, "id")
 		w.want(201, "POST", at, `{"name":"d"}`)
 		page := w.page(at+"?withTotalElements=true&pageSize=3", platform.ReferencesList)
-		if page.TotalElements != 4 || len(page.Items) != 3 || page.Next == "" {
+		if page.Statistics.TotalElements != 4 || len(page.Items) != 3 || page.Next == "" {
 			t.Errorf("%+v", page)
 		}
 

@@ -57,8 +57,8 @@ func (s *site) begin(w http.ResponseWriter, r *http.Request) (answer, error) {
 		w.Header().Set("Vary", "Accept")
 		return answer{status: http.StatusSeeOther, form: "text/plain", body: []byte{}, location: pagesPath}, nil
 	}
-	return answer{status: http.StatusOK, media: platform.MediaPlatform, body: platform.AppendLinks(nil, baseOf(r), map[string]string{
-		"platform": platform.PlatformPath, "openapi": DocumentPath})}, nil
+	links := map[string]string{"platform": baseOf(r) + platform.PlatformPath, "openapi": baseOf(r) + DocumentPath}
+	return answer{status: http.StatusOK, media: platform.MediaPlatform, body: platform.Encode(links)}, nil
 }
 
 // orNothing serves the root alone: its pattern takes every address that no resource has,

@@ -130,8 +130,8 @@ func TestBootstrap(t *testing.T) {
 			id := must[string](t)(must[platform.Fragments](t)(platform.ParseFragments(found.Body)).Text("id"))
 			list := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, platform.EventsPath+"?pageSize=10&source="+id, ""))
 			var types []string
-			for _, e := range must[platform.Collection](t)(platform.ParseCollection(list.Body, platform.EventsList)).Items {
-				event := must[platform.Event](t)(platform.ParseEvent(e))
+			for _, e := range must[apptest.Page](t)(apptest.DecodePage(list.Body, platform.EventsList)).Items {
+				event := must[platform.EventJSON](t)(apptest.Decode[platform.EventJSON](e))
 				types = append(types, strings.TrimPrefix(event.Type, "c8y_LWM2MDevice"))
 			}
 			const want = "Registration BootstrapEnd BootstrapStart Registration BootstrapEnd BootstrapStart"

@@ -28,7 +28,7 @@ func TestBootstrapInTheMessageLog(t *testing.T) {
 	n.announced(t, `{"endpointId":"mouse","securityMode":"PSK","lwm2mPskId":"mouse","lwm2mPskKey":"`+hex.EncodeToString(key)+
 		`","bootstrapSecurityMode":"NO_SEC","lwm2mServerUri":"coaps://127.0.0.1:1"}`)
 	named := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, platform.ExternalIDAddress(platform.Serial, "mouse"), ""))
-	id := must[platform.ExternalID](t)(platform.ParseExternalID(named.Body)).Object.String()
+	id := must[platform.ExternalID](t)(apptest.DecodeExternalID(named.Body)).Object.String()
 
 	device := must[*apptest.Client](t)(apptest.Dial(n.BootstrapCoAP()[0], func(m *coap.Message) exchange.Answer {
 		codes := map[coap.Code]coap.Code{coap.GET: coap.NotFound, coap.DELETE: coap.Deleted, coap.PUT: coap.Changed, coap.POST: coap.Changed}

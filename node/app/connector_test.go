@@ -21,7 +21,7 @@ func (n node) connector(t testing.TB) platform.ManagedObject {
 	check(t, apptest.Eventually(func() error {
 		found = nil
 		err := n.api.Each(platform.ObjectsPath+"?fragmentType=com_cumulocity_model_Agent", platform.ManagedObjects, func(item []byte) error {
-			m, err := platform.ParseManagedObject(item)
+			m, err := apptest.DecodeObject(item)
 			found = append(found, m)
 			return err
 		})
@@ -77,7 +77,7 @@ func TestConnectorDevice(t *testing.T) {
 	n.refused(t, http.StatusUnprocessableEntity, "line 2, column 1: expected one of help", http.MethodPost, platform.OperationsPath, body)
 
 	page := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, platform.OperationsPath+"?pageSize=100&deviceId="+c.ID.String(), ""))
-	list := must[platform.Collection](t)(platform.ParseCollection(page.Body, platform.Operations))
+	list := must[apptest.Page](t)(apptest.DecodePage(page.Body, platform.Operations))
 	if len(list.Items) != 8 {
 		t.Errorf("%d operations are listed", len(list.Items))
 	}

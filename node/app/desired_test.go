@@ -86,7 +86,7 @@ func driftUntilGivenUp(t *testing.T, byCampaign bool) {
 		if strings.Contains(state, `"state":"same"`) { // the value was read back before the device undid it
 			id, err := n.api.Do(http.MethodGet, platform.ExternalIDAddress(platform.Serial, "meter"), "")
 			check(t, err)
-			device, _ := platform.ParseExternalID(id.Body) // a wrong ID fails below
+			device, _ := apptest.DecodeExternalID(id.Body) // a wrong ID fails below
 			read, err := n.api.Submit(device.Object, "read /3/0/14", "")
 			check(t, err)
 			_, err = n.api.Ended(read.ID)

@@ -41,7 +41,7 @@ func TestNobodySeesAnotherTenant(t *testing.T) {
 	must[apptest.Reply](t)(theirs.Expect(201, "POST", registrations, `{"endpointId":"their-registered","securityMode":"NO_SEC"}`))
 	token := textOf(t, string(must[apptest.Reply](t)(theirs.Expect(201, "POST", "/service/lwm2m-agent/tokens", `{}`)).Body), "id")
 	records := must[apptest.Reply](t)(theirs.Expect(200, "GET", "/audit/auditRecords", ""))
-	entry := textOf(t, string(must[platform.Collection](t)(platform.ParseCollection(records.Body, platform.AuditRecordsList)).Items[0]), "id")
+	entry := textOf(t, string(must[apptest.Page](t)(apptest.DecodePage(records.Body, platform.AuditRecordsList)).Items[0]), "id")
 	has := map[string]string{
 		"id": id.String(), "tenant": "theirs", "endpointId...": "their-secret", "type": platform.Serial, "externalId...": "their-device", "id...": "their-registered", "group": "1",
 		"/devicecontrol/operations/{id}": op.ID.String(), "/service/lwm2m-agent/tokens/{id}": token, "/audit/auditRecords/{id}": entry, "/tenant/tenants/{id}": "theirs",

@@ -30,7 +30,7 @@ func updatable(t *testing.T, n node, name string, o fota.Options) (id ids.Object
 	t.Cleanup(func() { <-done })
 	if err := apptest.Eventually(func() error {
 		r, err := n.api.Expect(http.StatusOK, http.MethodGet, platform.ExternalIDAddress(platform.Serial, name+"0"), "")
-		e, _ := platform.ParseExternalID(r.Body)
+		e, _ := apptest.DecodeExternalID(r.Body)
 		id = e.Object
 		return err
 	}); err != nil {

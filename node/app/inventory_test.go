@@ -29,8 +29,8 @@ func sameInventory(t *testing.T, nodes []node, age string) {
 		var got []string
 		for path := platform.ObjectsPath + "?" + sorted.Encode(); path != ""; {
 			c, names := n.page(t, path)
-			if c.TotalElements != int64(len(want)) {
-				t.Errorf("node %d: %d in all, want %d", i, c.TotalElements, len(want))
+			if c.Statistics.TotalElements != int64(len(want)) {
+				t.Errorf("node %d: %d in all, want %d", i, c.Statistics.TotalElements, len(want))
 			}
 			got, path = append(got, names...), c.Next
 		}
@@ -43,7 +43,7 @@ func sameInventory(t *testing.T, nodes []node, age string) {
 		}
 		for _, name := range want {
 			r := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, platform.ExternalIDAddress(platform.Serial, name), ""))
-			e := must[platform.ExternalID](t)(platform.ParseExternalID(r.Body))
+			e := must[platform.ExternalID](t)(apptest.DecodeExternalID(r.Body))
 			_, names := n.page(t, platform.ObjectsPath+"?"+url.Values{"query": {"lwm2mEndpoint eq '" + name + "'"}}.Encode())
 			if m := must[platform.ManagedObject](t)(n.api.Object(e.Object)); m.Name != name || !slices.Equal(names, []string{name}) {
 				t.Errorf("node %d: %s is %s, and listed as %q", i, name, m.Name, names)

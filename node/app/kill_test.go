@@ -88,7 +88,7 @@ func settle(api *apptest.API) (all map[string]platform.Operation, err error) {
 			if err != nil {
 				return err
 			}
-			list, err := platform.ParseCollection(r.Body, platform.Operations)
+			list, err := apptest.DecodePage(r.Body, platform.Operations)
 			if err != nil || len(list.Items) > 0 {
 				return errors.Join(err, fmt.Errorf("some operations are %s: %s", status, list.Items))
 			}

@@ -158,7 +158,7 @@ func (n node) names(t testing.TB) map[string]int {
 	t.Helper()
 	all := map[string]int{}
 	check(t, n.api.Each(platform.ObjectsPath+"?pageSize=2000", platform.ManagedObjects, func(item []byte) error {
-		m, err := platform.ParseManagedObject(item)
+		m, err := apptest.DecodeObject(item)
 		if !m.Has("com_cumulocity_model_Agent") { // the connector device, which the node makes
 			all[m.Name]++
 		}

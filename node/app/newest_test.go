@@ -27,7 +27,7 @@ func TestNewestMeasurementsInCluster(t *testing.T) {
 				if err != nil {
 					return err
 				}
-				source := must[platform.ManagedObject](t)(platform.ParseManagedObject(made.Body)).ID
+				source := must[platform.ManagedObject](t)(apptest.DecodeObject(made.Body)).ID
 				var list []string
 				for _, second := range []int{3, 1, 2, 2} {
 					at := begun.Add(time.Duration(2*round+second) * time.Second).Format(time.RFC3339)

@@ -96,8 +96,8 @@ func (n node) lastValues(t *testing.T, d *apptest.Device, m ids.Object) {
 	}
 	for path, pages := platform.ValuesPath(m.String())+"?pageSize=2&withTotalElements=true", 0; path != ""; pages++ {
 		r := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, path, ""))
-		page := must[platform.Collection](t)(platform.ParseCollection(r.Body, platform.Values))
-		if page.TotalElements != 4 || len(page.Items) != 2 || pages > 1 {
+		page := must[apptest.Page](t)(apptest.DecodePage(r.Body, platform.Values))
+		if page.Statistics.TotalElements != 4 || len(page.Items) != 2 || pages > 1 {
 			t.Errorf("values: %s", statistics(page))
 		}
 		path = page.Next
@@ -193,7 +193,7 @@ func TestIdempotencyKey(t *testing.T) {
 
 	create := func() platform.ManagedObject {
 		r := must[apptest.Reply](t)(n.api.Expect(http.StatusCreated, http.MethodPost, platform.ObjectsPath, `{"name":"group"}`, "Idempotency-Key", "key"))
-		return must[platform.ManagedObject](t)(platform.ParseManagedObject(r.Body))
+		return must[platform.ManagedObject](t)(apptest.DecodeObject(r.Body))
 	}
 	group := create()
 	if again := create(); again.ID != group.ID || n.names(t)["group"] != 1 {
@@ -235,10 +235,10 @@ func TestOperationLists(t *testing.T) {
 		for !time.Now().Truncate(time.Millisecond).After(op.Created) { // the next one is of another millisecond
 		}
 	}
-	cancelled := platform.OperationChange{Status: platform.Failed, Reason: "no longer wanted"}
+	cancelled := platform.OperationChangeJSON{Status: platform.Failed, FailureReason: "no longer wanted"}
 	path := platform.OperationsPath + "/" + all[2].ID.String()
-	r := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodPut, path, string(cancelled.Append(nil))))
-	if op := must[platform.Operation](t)(platform.ParseOperation(r.Body)); op.Status != platform.Failed || op.Failure != cancelled.Reason {
+	r := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodPut, path, string(platform.Encode(cancelled))))
+	if op := must[platform.Operation](t)(platform.ParseOperation(r.Body)); op.Status != platform.Failed || op.Failure != cancelled.FailureReason {
 		t.Errorf("cancelled: %+v", op)
 	}
 
@@ -273,9 +273,9 @@ func TestOperationLists(t *testing.T) {
 		}
 	}
 	first := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, platform.OperationsPath+"?pageSize=2&withTotalElements=true&revert=true", ""))
-	page := must[platform.Collection](t)(platform.ParseCollection(first.Body, platform.Operations))
+	page := must[apptest.Page](t)(apptest.DecodePage(first.Body, platform.Operations))
 	second := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, page.Next, ""))
-	if next := must[platform.Collection](t)(platform.ParseCollection(second.Body, platform.Operations)); next.TotalElements != 5 || len(next.Items) != 2 {
+	if next := must[apptest.Page](t)(apptest.DecodePage(second.Body, platform.Operations)); next.Statistics.TotalElements != 5 || len(next.Items) != 2 {
 		t.Errorf("the second page: %s", statistics(next))
 	}
 	n.changes(t, all)

@@ -106,7 +106,7 @@ func (s *sale) counts(tenant, query string) (counts [3]int64) {
 		{platform.MeasurementsPath, platform.MeasurementsList, "heat"}, {platform.EventsPath, platform.EventsList, "door"}, {platform.AlarmsPath, platform.AlarmsList, "smoke"},
 	} {
 		body := s.ask(tenant, 200, "GET", list[0]+"?withTotalElements=true&type="+list[2]+query, "")
-		counts[i] = must[platform.Collection](s.T)(platform.ParseCollection([]byte(body), list[1])).TotalElements
+		counts[i] = must[apptest.Page](s.T)(apptest.DecodePage([]byte(body), list[1])).Statistics.TotalElements
 	}
 	return counts
 }

@@ -48,19 +48,19 @@ func numbered(count int) (names []string) {
 }
 
 // page reads one page of managed objects, and the names on it.
-func (n node) page(t testing.TB, path string) (platform.Collection, []string) {
+func (n node) page(t testing.TB, path string) (apptest.Page, []string) {
 	t.Helper()
 	r := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, path, ""))
-	c := must[platform.Collection](t)(platform.ParseCollection(r.Body, platform.ManagedObjects))
+	c := must[apptest.Page](t)(apptest.DecodePage(r.Body, platform.ManagedObjects))
 	var names []string
 	for _, item := range c.Items {
-		names = append(names, must[platform.ManagedObject](t)(platform.ParseManagedObject(item)).Name)
+		names = append(names, must[platform.ManagedObject](t)(apptest.DecodeObject(item)).Name)
 	}
 	return c, names
 }
 
-func statistics(c platform.Collection) string {
-	return fmt.Sprintf("page %d of %d, size %d, %d in all", c.CurrentPage, c.TotalPages(), c.PageSize, c.TotalElements)
+func statistics(c apptest.Page) string {
+	return fmt.Sprintf("page %d of %d, size %d, %d in all", c.Statistics.CurrentPage, c.Statistics.TotalPages, c.Statistics.PageSize, c.Statistics.TotalElements)
 }
 
 func TestPages(t *testing.T) {
@@ -75,14 +75,14 @@ func TestPages(t *testing.T) {
 	list := func(query string) string { return platform.ObjectsPath + "?" + query }
 
 	first, names := n.page(t, list("pageSize=2000&withTotalPages=true&withTotalElements=true"))
-	if first.PageSize != 2000 || first.CurrentPage != 1 || first.TotalElements != devices || len(names) != 2000 || first.TotalPages() != 2 {
+	if first.Statistics.PageSize != 2000 || first.Statistics.CurrentPage != 1 || first.Statistics.TotalElements != devices || len(names) != 2000 || first.Statistics.TotalPages != 2 {
 		t.Errorf("the first page: %d items, %s", len(names), statistics(first))
 	}
 	if first.Prev != "" || !strings.Contains(first.Next, "currentPage=2") || !strings.Contains(first.Next, "pageSize=2000") {
 		t.Errorf("links of the first page: prev %q, next %q", first.Prev, first.Next)
 	}
 	second, rest := n.page(t, first.Next)
-	if second.CurrentPage != 2 || len(rest) != devices-2000 || second.Next != "" || second.TotalElements != devices {
+	if second.Statistics.CurrentPage != 2 || len(rest) != devices-2000 || second.Next != "" || second.Statistics.TotalElements != devices {
 		t.Errorf("the second page: %d items, %s, next %q", len(rest), statistics(second), second.Next)
 	}
 	_, byNumber := n.page(t, list("pageSize=2000&currentPage=2"))
@@ -97,14 +97,14 @@ func TestPages(t *testing.T) {
 	if !slices.Equal(all, every) {
 		t.Errorf("the pages hold %d names, some missing or twice", len(all))
 	}
-	if second.TotalPages() != 2 {
-		t.Errorf("the second page is of %d", second.TotalPages())
+	if second.Statistics.TotalPages != 2 {
+		t.Errorf("the second page is of %d", second.Statistics.TotalPages)
 	}
 	behind, none := n.page(t, list("pageSize=2000&currentPage=3"))
 	if len(none) != 0 || behind.Next != "" {
 		t.Errorf("behind the last page: %d items, next %q", len(none), behind.Next)
 	}
-	if some, names := n.page(t, platform.ObjectsPath); len(names) != platform.DefaultPageSize || some.Totals {
+	if some, names := n.page(t, platform.ObjectsPath); len(names) != platform.DefaultPageSize || some.Statistics.TotalElements != 0 {
 		t.Errorf("without parameters: %d items, %s", len(names), statistics(some))
 	}
 	t.Run("small pages", func(t *testing.T) {
@@ -133,7 +133,7 @@ func TestFilters(t *testing.T) {
 		t.Helper()
 		status := map[string]int{http.MethodPost: http.StatusCreated, http.MethodPut: http.StatusOK}[method]
 		r := must[apptest.Reply](t)(n.api.Expect(status, method, path, body))
-		return must[platform.ManagedObject](t)(platform.ParseManagedObject(r.Body))
+		return must[platform.ManagedObject](t)(apptest.DecodeObject(r.Body))
 	}
 	group := change(http.MethodPost, platform.ObjectsPath, `{"type":"group","name":"A group","owner":"Zoe","c8y_IsDeviceGroup":{}}`)
 	_, names := n.page(t, platform.ObjectsPath+"?text=other")
@@ -142,7 +142,7 @@ func TestFilters(t *testing.T) {
 	}
 	var other platform.ManagedObject
 	check(t, n.api.Each(platform.ObjectsPath+"?text=OTHER", platform.ManagedObjects, func(item []byte) (err error) {
-		other, err = platform.ParseManagedObject(item)
+		other, err = apptest.DecodeObject(item)
 		return err
 	}))
 	change(http.MethodPut, platform.ObjectsPath+"/"+other.ID.String(), `{"type":"meter","com_example_Place":{"floor":9007199254740993}}`)
@@ -168,8 +168,8 @@ func TestFilters(t *testing.T) {
 		"ids=" + group.ID.String() + "&type=meter":                                                0,
 	} {
 		c, names := n.page(t, platform.ObjectsPath+"?pageSize=1&withTotalPages=true&withTotalElements=true&"+query)
-		if c.TotalElements != int64(want) || len(names) != min(want, 1) || (c.Next != "") != (want > 1) {
-			t.Errorf("%s: %d objects, %d on a page of one, next %q, want %d", query, c.TotalElements, len(names), c.Next, want)
+		if c.Statistics.TotalElements != int64(want) || len(names) != min(want, 1) || (c.Next != "") != (want > 1) {
+			t.Errorf("%s: %d objects, %d on a page of one, next %q, want %d", query, c.Statistics.TotalElements, len(names), c.Next, want)
 		}
 		if u, err := url.Parse(c.Self); err != nil || u.Path != platform.ObjectsPath {
 			t.Errorf("%s: self %q", query, c.Self)

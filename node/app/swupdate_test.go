@@ -42,7 +42,7 @@ func startWithSoftware(t *testing.T, devices int) *softwareNode {
 	for i := range devices {
 		if err := apptest.Eventually(func() error {
 			r, err := n.api.Expect(http.StatusOK, http.MethodGet, platform.ExternalIDAddress(platform.Serial, fmt.Sprint("box", i)), "")
-			if e, _ := platform.ParseExternalID(r.Body); err == nil {
+			if e, _ := apptest.DecodeExternalID(r.Body); err == nil {
 				n.ids = append(n.ids, e.Object.String())
 			}
 			return err

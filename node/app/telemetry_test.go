@@ -35,7 +35,7 @@ func TestTelemetry(t *testing.T) {
 			sep = "&"
 		}
 		r := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, path+sep+"withTotalElements=true&pageSize=1", ""))
-		return must[platform.Collection](t)(platform.ParseCollection(r.Body, list)).TotalElements
+		return must[apptest.Page](t)(apptest.DecodePage(r.Body, list)).Statistics.TotalElements
 	}
 	// Nobody has defined object 3303 here, and an alarm says so.
 	check(t, apptest.Eventually(func() error {
@@ -52,7 +52,7 @@ func TestTelemetry(t *testing.T) {
 	r := must[apptest.Reply](t)(n.api.Expect(http.StatusCreated, http.MethodPost, platform.MeasurementsPath, body))
 	must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, r.Header.Get("Location")[strings.Index(r.Header.Get("Location"), "/measurement"):], ""))
 	group := must[apptest.Reply](t)(n.api.Expect(http.StatusCreated, http.MethodPost, platform.ObjectsPath, `{"name":"hall"}`))
-	hall := must[platform.ManagedObject](t)(platform.ParseManagedObject(group.Body)).ID
+	hall := must[platform.ManagedObject](t)(apptest.DecodeObject(group.Body)).ID
 	for i := range 3 {
 		body := fmt.Sprintf(`{"source":{"id":"%s"},"time":"%s","type":"t","c8y_T":{"T":{"value":%d}}}`, hall, now, i)
 		must[apptest.Reply](t)(n.api.Expect(http.StatusCreated, http.MethodPost, platform.MeasurementsPath, body))
@@ -64,7 +64,7 @@ func TestTelemetry(t *testing.T) {
 	n.refused(t, http.StatusUnprocessableEntity, "older", http.MethodPost, platform.MeasurementsPath, strings.Replace(body, now, "2020-01-01", 1))
 	raise := fmt.Sprintf(`{"source":{"id":"%s"},"time":"%s","type":"t","text":"x","severity":"MAJOR"}`, hall, now)
 	must[apptest.Reply](t)(n.api.Expect(http.StatusCreated, http.MethodPost, platform.AlarmsPath, raise))
-	gone := must[platform.ManagedObject](t)(platform.ParseManagedObject(must[apptest.Reply](t)(n.api.Expect(http.StatusCreated, http.MethodPost, platform.ObjectsPath, `{"name":"shed"}`)).Body)).ID
+	gone := must[platform.ManagedObject](t)(apptest.DecodeObject(must[apptest.Reply](t)(n.api.Expect(http.StatusCreated, http.MethodPost, platform.ObjectsPath, `{"name":"shed"}`)).Body)).ID
 	must[apptest.Reply](t)(n.api.Expect(http.StatusCreated, http.MethodPost, platform.AlarmsPath, strings.Replace(raise, hall.String(), gone.String(), 1)))
 	must[apptest.Reply](t)(n.api.Expect(http.StatusNoContent, http.MethodDelete, platform.ObjectsPath+"/"+gone.String(), ""))
 	if got := count(platform.AlarmsPath+"?type=t", platform.AlarmsList); got != 1 {

@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"iter"
@@ -28,11 +30,14 @@ type target struct {
 func (inv *invocation) findDevice(text string) (target, error) {
 	body, err := inv.api.do(http.MethodGet, platform.ExternalIDAddress(platform.Serial, text), nil)
 	if err == nil {
-		e, err := platform.ParseExternalID(body)
+		var e platform.ExternalIDJSON
+		err = json.Unmarshal(body, &e)
+		id, badID := ids.ParseObject(e.Object.ID)
+		err = cmp.Or(err, badID)
 		if err != nil {
 			return target{}, fmt.Errorf("cannot read the server's response: %w", err)
 		}
-		return target{e.Object, text}, nil
+		return target{id, text}, nil
 	}
 	if statusOf(err) != http.StatusNotFound {
 		return target{}, err

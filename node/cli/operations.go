@@ -249,7 +249,7 @@ func (o *operationsCommand) cancel() error {
 	}
 	var failed error
 	cancelled := 0
-	change := platform.OperationChange{Status: platform.Failed, Reason: "cancelled"}.Append(nil)
+	change := platform.Encode(platform.OperationChangeJSON{Status: platform.Failed, FailureReason: "cancelled"})
 	for _, id := range list {
 		op, err := o.fetchOperation(id)
 		if err == nil && hasEnded(op.Status) {

@@ -147,7 +147,7 @@ func (a *API) Object(id ids.Object) (platform.ManagedObject, error) {
 	if err != nil {
 		return platform.ManagedObject{}, err
 	}
-	return platform.ParseManagedObject(r.Body)
+	return DecodeObject(r.Body)
 }
 
 // DeviceAt is the managed object of the device with that location and name.
@@ -170,7 +170,7 @@ func (a *API) Each(path, list string, visit func(item []byte) error) error {
 		if err != nil {
 			return err
 		}
-		page, err := platform.ParseCollection(r.Body, list)
+		page, err := DecodePage(r.Body, list)
 		if err != nil {
 			return err
 		}

@@ -240,7 +240,7 @@ func Stamp(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
-	return t.UTC().Format("2006-01-02T15:04:05.000Z")
+	return string(platform.AppendTime(nil, t))
 }
 
 // raw returns the JSON encoding of v. It is only for values whose encoding cannot fail, and panics

@@ -102,8 +102,12 @@ func TestAllowedChange(t *testing.T) {
 	} {
 		change, _ := platform.ParseObjectChange([]byte(body))
 		allowed, err := allowedChange(device, change)
-		if want == forbidden && !errors.Is(err, api.ErrForbidden) || want != forbidden && string(allowed.Append(nil)) != want {
-			t.Errorf("%s: %s, %v", body, allowed.Append(nil), err)
+		got := string(allowed.Fragments.Append(nil))
+		if want == forbidden && !errors.Is(err, api.ErrForbidden) || want != forbidden && got != want {
+			t.Errorf("%s: %s, %v", body, got, err)
+		}
+		if want != forbidden && (allowed.Type != nil || allowed.Name != nil || allowed.Owner != nil) {
+			t.Errorf("%s changes more than fragments: %+v", body, allowed)
 		}
 	}
 }

@@ -26,7 +26,7 @@ func TestSoftwareUpdate(t *testing.T) {
 	var device platform.ExternalID
 	err := apptest.Eventually(func() error {
 		r, err := n.Expect(http.StatusOK, http.MethodGet, platform.ExternalIDAddress(platform.Serial, "box0"), "")
-		device, _ = platform.ParseExternalID(r.Body)
+		device, _ = apptest.DecodeExternalID(r.Body)
 		return err
 	})
 	for _, name := range fleet.Software.Components {

@@ -224,10 +224,10 @@ func (w *wanderer) trigger(what string) {
 }
 
 // told are the types of the events of the device, the newest first, and their texts.
-func (h handle) told() (list []platform.Event) {
+func (h handle) told() (list []platform.EventJSON) {
 	h.t.Helper()
 	check(h.t, h.node.api.Each(platform.EventsPath+"?source="+h.id.String(), platform.EventsList, func(item []byte) error {
-		e, err := platform.ParseEvent(item)
+		e, err := apptest.Decode[platform.EventJSON](item)
 		list = append(list, e)
 		return err
 	}))

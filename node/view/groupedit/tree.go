@@ -42,7 +42,7 @@ func Load(ctx context.Context, c *client.Client) (t Tree, err error) {
 // rejection returns an error that pages and commands show like one from the API.
 func rejection(status int, format string, args ...any) error {
 	message := fmt.Sprintf(format, args...)
-	body := platform.AppendFault(nil, platform.Fault{Error: "inventory/" + http.StatusText(status), Message: message})
+	body := platform.Encode(platform.Fault{Error: "inventory/" + http.StatusText(status), Message: message})
 	return &client.Error{Status: status, Message: message, Body: string(body)}
 }
 
