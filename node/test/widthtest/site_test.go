@@ -5,7 +5,10 @@ import (
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
+	"os"
+	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -49,6 +52,12 @@ type site struct {
 // startSite starts the nodes, and signs in to the web interface.
 func startSite(b *testing.B, nodeCount, size int) *site {
 	b.Setenv("DORMOUSE_PASSWORD", password)
+	// A backup fails if the only copy of the seal key is in the data directory. A cluster gets its key from StartNodes.
+	if nodeCount == 1 {
+		keyFile := filepath.Join(b.TempDir(), "seal.key")
+		check(b, os.WriteFile(keyFile, []byte(strings.Repeat("0123456789abcdef", 4)), 0o600))
+		b.Setenv("DORMOUSE_SEAL_KEY_FILE", keyFile)
+	}
 	nodes, err := server.StartNodes(b.Context(), server.NodesOptions{Program: *program, Count: nodeCount})
 	b.Cleanup(func() { check(b, nodes.Close()) })
 	check(b, err)
