@@ -32,7 +32,7 @@ prepare:
   - {run: dormouse groups add "Region 0/District 3", save: {district: '(\d+)'}}
   - {run: GET /cluster/self, save: {node: '"name":"([^"]+)"'}}
   - {run: 'dormouse bulk run --filter attr.half:1 --every 1us "read /3/0/9"', save: {bulk: '(\d+)'}}
-  - {run: 'GET /~/devices/count?q=waiting:%3E0', count: ':{{div .size 2}}', poll: true}
+  - {run: 'GET /~/devices/count?q=waiting:%3E0', count: '"total":{{div .size 2}}', poll: true}
   - {run: 'dormouse campaigns create --command "read /3/0/9" --filter attr.half:1 --canary 3 --start', save: {campaign: '(\d+)'}}
   - {run: dormouse rules add -, input: '{"name":"hot","path":"/3303/0/5700","levels":[{"severity":"MINOR","above":200}]}'}
 
@@ -212,8 +212,8 @@ jobs:
     input: &bulk '{"groupId":"{{.region}}","creationRamp":0.000001,"operationPrototype":{"c8y_Command":{"text":"read /3/0/9"}}}'
     <<: &queuesOperations
       items: "{{.batch}}"
-      until: [&allAreQueued {run: 'GET /~/devices/count?q=waiting:%3E0+groupid:{{.region}}', count: ":{{.batch}}", poll: true}]
-      after: [&cancelOperations {run: POST /~/operations/cancel, input: '{"q":"groupid:{{.region}}"}'}, &noneIsQueued {run: 'GET /~/devices/count?q=waiting:%3E0+groupid:{{.region}}', count: ":0", poll: true}]
+      until: [&allAreQueued {run: 'GET /~/devices/count?q=waiting:%3E0+groupid:{{.region}}', count: '"total":{{.batch}}', poll: true}]
+      after: [&cancelOperations {run: POST /~/operations/cancel, input: '{"q":"groupid:{{.region}}"}'}, &noneIsQueued {run: 'GET /~/devices/count?q=waiting:%3E0+groupid:{{.region}}', count: '"total":0', poll: true}]
   - {run: 'dormouse bulk run --group {{.region}} --every 1us "read /3/0/9"', <<: *queuesOperations}
   - {run: 'dormouse ask --group {{.region}} --no-wait "read /3/0/9"', <<: *queuesOperations}
   - run: dormouse campaigns create --group {{.region}} --canary 0 --waves 100 --start --command "read /3/0/9"
@@ -309,7 +309,7 @@ jobs:
   - run: dormouse groups move {{.id}} parent-{{.tag}}
     before: [*addGroup, *assign, {run: 'dormouse groups add parent-{{.tag}}'}]
     items: "{{.batch}}"
-    after: [{run: 'GET /~/devices/count?q=group:parent-{{.tag}}', count: ":{{.batch}}", poll: true}]
+    after: [{run: 'GET /~/devices/count?q=group:parent-{{.tag}}', count: '"total":{{.batch}}', poll: true}]
 
   # Imports and deletions of devices
   - run: dormouse devices import -
@@ -320,7 +320,7 @@ jobs:
       {{end}}
     <<: &addsDevices
       items: "{{.batch}}"
-      until: [&allAreAdded {run: 'GET /~/devices/count?q={{.tag}}-', count: ":{{.batch}}", poll: true}]
+      until: [&allAreAdded {run: 'GET /~/devices/count?q={{.tag}}-', count: '"total":{{.batch}}', poll: true}]
       after: [&removeDevices {run: dormouse devices remove-all -, input: *file}]
   - {run: POST /~/deviceRegistration/bulk, type: text/csv, input: *file, <<: *addsDevices}
   - run: dormouse devices import -
@@ -330,13 +330,13 @@ jobs:
   - run: dormouse devices import --update -
     input: "endpoint id,attr.tariff\n{{range .batch}}meter-{{.}},{{$.tag}}\n{{end}}"
     items: "{{.batch}}"
-    after: [{run: 'GET /~/devices/count?q=attr.tariff:{{.tag}}', count: ":{{.batch}}", poll: true}]
+    after: [{run: 'GET /~/devices/count?q=attr.tariff:{{.tag}}', count: '"total":{{.batch}}', poll: true}]
   - run: dormouse devices remove-all -
     input: *file
     <<: &removesDevices
       before: [&importDevices {run: dormouse devices import -, input: *file}, *allAreAdded]
       items: "{{.batch}}"
-      until: [{run: 'GET /~/devices/count?q={{.tag}}-', count: ":0", poll: true}]
+      until: [{run: 'GET /~/devices/count?q={{.tag}}-', count: '"total":0', poll: true}]
   - {run: DELETE /~/deviceRegistration/bulk, type: text/csv, input: *file, <<: *removesDevices}
   - {run: 'DELETE /inventory/managedObjects/{{.id}}?cascade=true', before: [*importDevices, *allAreAdded, *addGroup], <<: *removesDevices}
 
