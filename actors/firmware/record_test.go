@@ -42,7 +42,7 @@ const goldenResource, goldenGap, goldenCutOffs = "072f332f302f3139", "14", "15"
 
 func TestRecord(t *testing.T) {
 	for field, value := range reflect.ValueOf(*full()).Fields() {
-		if value.IsZero() && !slices.Contains([]string{"cause", "tookLate", "target", "list"}, field.Name) { // two are brief, two are in withList
+		if value.IsZero() && !slices.Contains([]string{"cause", "tookLate", "target", "list", "Sealed"}, field.Name) { // two are brief, two are in withList, and urls_test.go has the last
 			t.Errorf("%s has no value here: is it stored?", field.Name)
 		}
 	}

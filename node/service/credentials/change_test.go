@@ -46,8 +46,8 @@ func TestAddLookUpRemove(t *testing.T) {
 			}
 		}
 		n.disk.forgetMarks()
-		if left := n.disk.Count(); left != 0 {
-			t.Errorf("%d records are left", left)
+		if left := n.disk.Count(); left != 1 || n.disk.Count(wire.ClassDeletion) != 1 {
+			t.Errorf("%d records are left, instead of only that of the deletion", left)
 		}
 	})
 }

@@ -89,15 +89,15 @@ func TestRegister(t *testing.T) {
 		if err := n.Register(background, n.of(d.Endpoint), d, last, 0); err != nil {
 			t.Errorf("the same call: %v", err)
 		}
-		// Removed, nothing is left.
+		// Once the devices are removed, only the records of their deletion are left.
 		for _, name := range []string{"a", "b", "c", "d", "f"} {
 			if err := n.Delete(background, n.of(name), name); err != nil {
 				t.Error(err)
 			}
 		}
 		n.disk.forgetMarks()
-		if left := n.disk.Count(); left != 0 {
-			t.Errorf("%d records are left", left)
+		if left := n.disk.Count(); left != 4 || n.disk.Count(wire.ClassDeletion) != 4 {
+			t.Errorf("%d records are left, instead of one deletion for each device with a key", left)
 		}
 	})
 }
