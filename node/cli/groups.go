@@ -211,10 +211,10 @@ func (inv *invocation) removeGroup() error {
 // findDevices finds the devices that arguments name, each once. It fails if any argument names no device.
 func (inv *invocation) findDevices(arguments []string) (devices []target, err error) {
 	seen := map[string]bool{}
-	byName := groupedit.FindEndpoints(context.Background(), inv.api.client(), arguments)
+	found := groupedit.FindDevices(context.Background(), inv.api.client(), arguments)
 	for _, text := range arguments {
-		d := target{endpoint: text}
-		d.id, err = ids.ParseObject(byName[text])
+		d := target{endpoint: found[text].Endpoint}
+		d.id, err = ids.ParseObject(found[text].ID)
 		if err != nil {
 			d, err = inv.findDevice(text)
 		}

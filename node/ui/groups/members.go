@@ -29,10 +29,10 @@ func readDevices(v *web.Visit) (devices []namedDevice, err error) {
 		return nil, web.InvalidInput("Enter 1 to %d devices, one on each line. To assign more devices, import a file "+
 			"with the column PATH.", deviceview.MaxSelectedDevices)
 	}
-	byName := groupedit.FindEndpoints(v.Context(), v.API(), lines)
+	found := groupedit.FindDevices(v.Context(), v.API(), lines)
 	for _, line := range lines {
-		id, isFound := byName[line]
-		if !isFound {
+		id := found[line].ID
+		if id == "" {
 			id, err = findDevice(v, line)
 		}
 		if err != nil {
