@@ -65,16 +65,9 @@ func (f *Fleet) listByStatus(ctx context.Context, filter api.OperationFilter, be
 	if p.Cursor == "" {
 		skip = int(p.Skip)
 	}
-	parts, err := owner.AskLeaders(f.door, func(shard ids.Shard) ([]ids.Operation, error) {
-		return findOperations.Call(ctx, f, findOperationsArgs{shard, filter, behind, skip + size + 1})
-	})
+	found, err := f.gatherOperations(ctx, filter, behind, skip+size+1)
 	if err != nil {
 		return list, err
-	}
-	found := slices.Concat(parts...)
-	slices.SortFunc(found, compareOperations)
-	if filter.Revert {
-		slices.Reverse(found)
 	}
 	found = found[min(skip, len(found)):]
 	if len(found) > size {
@@ -105,6 +98,50 @@ func (f *Fleet) listByStatus(ctx context.Context, filter api.OperationFilter, be
 		return !list.Cut, nil
 	})
 	return list, err
+}
+
+// spareOperations is the number of IDs that a shard is asked for beyond its share of a page, so that one round usually
+// suffices.
+const spareOperations = 16
+
+// gatherOperations returns the IDs of the first count matching operations after the ID behind, in list order.
+//
+// Each shard is first asked for a little more than its share. Only a shard whose IDs end before the page does is asked
+// again, for more IDs. A page therefore examines about as many matching operations as it returns.
+func (f *Fleet) gatherOperations(ctx context.Context, filter api.OperationFilter, behind ids.Operation, count int) (found []ids.Operation, err error) {
+	order := compareOperations
+	if filter.Revert {
+		order = func(a, b ids.Operation) int { return compareOperations(b, a) }
+	}
+	cursors := map[ids.Shard]ids.Operation{} // of the shards that may have more IDs for the page
+	for shard := range ids.Shard(f.env.Shards) {
+		cursors[shard] = behind
+	}
+	for limit := count*5/4/len(cursors) + spareOperations; len(cursors) > 0; limit *= 2 {
+		limit = min(limit, count)
+		parts, err := owner.AskLeaders(f.door, func(shard ids.Shard) ([]ids.Operation, error) {
+			cursor, isAsked := cursors[shard]
+			if !isAsked {
+				return nil, nil
+			}
+			return findOperations.Call(ctx, f, findOperationsArgs{shard, filter, cursor, limit})
+		})
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, slices.Concat(parts...)...)
+		slices.SortFunc(found, order)
+		found = found[:min(len(found), count)]
+		for shard := range cursors {
+			part := parts[shard]
+			if len(part) < limit || len(found) == count && order(part[limit-1], found[count-1]) >= 0 {
+				delete(cursors, shard)
+			} else {
+				cursors[shard] = part[limit-1]
+			}
+		}
+	}
+	return found, nil
 }
 
 // operationSize estimates the bytes that an operation adds to a page.

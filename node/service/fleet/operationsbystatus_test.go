@@ -1,8 +1,10 @@
 package fleet
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
@@ -47,6 +49,42 @@ func TestPagesByStatus(t *testing.T) {
 					}
 				}
 			}
+		}
+	})
+}
+
+// The older half of the operations is spread over all shards, and the newer half belongs to one device.
+func TestAPageByStatusReadsInProportionToItsSize(t *testing.T) {
+	inTime(t, func(t *testing.T, n *node) {
+		const count, size = 6000, 200
+		var devices []ids.Endpoint
+		for i := range 64 {
+			devices = append(devices, n.device(fmt.Sprint("meter-", i), func(*endpoint.Registration, *endpoint.Contact) {}))
+		}
+		var want []ids.Operation
+		for i := range count {
+			e := devices[0]
+			if i < count/2 {
+				e = devices[i%len(devices)]
+			}
+			id := ids.NextOperation(n.env.Shards.Of(e), begin.Add(time.Duration(i-count)*time.Second), 0)
+			n.operation(id, e, operations.Failed)
+			want = append(want, id)
+		}
+		tally := &readTally{State: n.Store}
+		n.env.State = tally
+		for _, revert := range []bool{false, true} {
+			filter := api.OperationFilter{Status: platform.Failed, Revert: revert}
+			var behind ids.Operation
+			for page := range slices.Chunk(want, size) {
+				got, err := n.gatherOperations(t.Context(), filter, behind, size)
+				reads := tally.reads.Swap(0)
+				if err != nil || !slices.Equal(got, page) || reads > 5*size {
+					t.Fatalf("%+v after %v: %d reads returned %v, want %v: %v", filter, behind, reads, got, page, err)
+				}
+				behind = page[size-1]
+			}
+			slices.Reverse(want)
 		}
 	})
 }
