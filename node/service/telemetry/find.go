@@ -130,6 +130,8 @@ type finder struct {
 	latest *kind // the last entry that was added to shapes; the next device usually has an equal shape
 	list   ordered[item]
 	seen   int
+
+	isFutile bool // no measurement in the shard can match the filter
 }
 
 // shapeUse is the cache key for the shape (type and list of series) of a stored measurement. It consists of
@@ -164,7 +166,7 @@ func (f *finder) run() error {
 		return f.scanDevice(from, to)
 	}
 	first, last = series.BucketOf(from), series.BucketOf(to-1)
-	for i := 0; i <= int(last-first) && (f.args.Count || !f.list.full()); i++ {
+	for i := 0; i <= int(last-first) && !f.isFutile && (f.args.Count || !f.list.full()); i++ {
 		b := first + series.Bucket(i)
 		if f.args.Revert {
 			b = last - series.Bucket(i)
@@ -199,8 +201,11 @@ func (f *finder) bucket(b series.Bucket) error {
 	var failed error
 	err := f.all.PointsIn(b, &f.window, nil, func(device ids.Object, p *series.Point) bool {
 		failed = f.add(device, p)
+		if failed == nil {
+			failed = f.stopIfNothingCanMatch()
+		}
 		f.narrow()
-		return failed == nil
+		return failed == nil && !f.isFutile
 	})
 	f.list.end()
 	return cmp.Or(err, failed)
@@ -285,6 +290,5 @@ func (f *finder) kind(device ids.Object, p *series.Point) (*kind, error) {
 }
 
 func (f *finder) judge(s *series.Shape, stored []byte) *kind {
-	fits := (f.args.Type == "" || f.args.Type == s.Type) && hasSeries(s, f.args.Fragment, f.args.Series)
-	return &kind{stored, fits, -1, s}
+	return &kind{stored, f.args.matchesShape(s), -1, s}
 }
