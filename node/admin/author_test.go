@@ -34,6 +34,7 @@ var signed = map[string]string{
 	"POST /user/logout":                       "that of a session is one; who sends his password has none",
 	"PUT /service/lwm2m-agent/postOperations": "likewise",
 	"POST /service/lwm2m-agent/commands":      "it changes nothing",
+	"POST /identity/search":                   "it changes nothing",
 }
 
 // TestEveryChangeHasAnAuthor sends what the OpenAPI document shows to each route that changes

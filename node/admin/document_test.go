@@ -170,6 +170,9 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 		"/service/lwm2m-agent/tokens/{id}": token, "/audit/auditRecords/{id}": entry, "/event/events/{id}": event, "/retention/retentions/{id}": rule, "/event/events/{id}/binaries": event, "/measurement/measurements/{id}": measurement, "/alarm/alarms/{id}": alarm, "/cluster/shards/{id}/unsafe-recover": "system",
 		"/user/{tenant}/users/{id}": "ann", "/user/{tenant}/userByName/{id}": "ann", "/user/{tenant}/users/{id}/password": "ann", "/user/{tenant}/users/{id}/lock": "ann", "/user/{tenant}/groups/{group}/users/{id}": "ann",
 	}
+	if strings.HasPrefix(page, "DELETE "+platform.ObjectsPath+"/{id}/child") && !strings.HasSuffix(page, "/{child}") {
+		fill["body of "+page] = referencesTo(child) // the example names an object that is not a child
+	}
 	for kind, objectType := range map[string]string{"firmware": "c8y_Firmware", "software": "c8y_Software"} {
 		if pattern := "/service/lwm2m-agent/" + kind + "/{id}"; strings.HasSuffix(page, pattern) {
 			fill[pattern] = member(t, w.want(201, "POST", platform.ObjectsPath, `{"name":"a","type":"`+objectType+`"}`).body, "id")

@@ -30,6 +30,10 @@ type thermometers struct{ gaps api.Gaps }
 
 func (thermometers) Maintained(string, ids.Object) (bool, error) { return false, nil }
 
+func (thermometers) BeginRequest(context.Context, api.IdempotencyKey) (bool, error) {
+	return false, nil
+}
+
 func (thermometers) Source(string, ids.Object) (name string, device, found bool, err error) {
 	return "", false, true, nil
 }

@@ -40,7 +40,7 @@ func (s *site) getExternalID(_ http.ResponseWriter, r *http.Request) (answer, er
 // lookupsAtOnce is the number of external IDs that one request looks up concurrently, because each may be on another node.
 const lookupsAtOnce = 32
 
-// searchExternalIDs responds with the external IDs of the request that exist, in the same order.
+// searchExternalIDs responds with the external IDs of the request that exist, each once and in the same order.
 func (s *site) searchExternalIDs(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var wanted platform.ExternalIDSearch
 	if err := readStrictJSON(w, r, &wanted); err != nil {
@@ -49,6 +49,7 @@ func (s *site) searchExternalIDs(w http.ResponseWriter, r *http.Request) (answer
 	if len(wanted.IDs) > platform.MaxPageSize {
 		return answer{}, api.Refuse(api.ErrTooLarge, "The request has %d external IDs, but the limit is %d.", len(wanted.IDs), platform.MaxPageSize)
 	}
+	wanted.IDs = distinct(wanted.IDs)
 	inventory := s.in(r)
 	found := make([]platform.ExternalID, len(wanted.IDs))
 	lookups, ctx := errgroup.WithContext(r.Context())

@@ -62,3 +62,15 @@ func (s *site) changeOnce(r *http.Request, body []byte, change func() error) err
 
 // requestKeys returns the keys of the caller's tenant. They reveal no item, so a user's device groups do not limit them.
 func (s *site) requestKeys(r *http.Request) api.RequestKeys { return s.backend(callerOf(r).Tenant) }
+
+// distinct returns the first occurrence of each item, in the original order.
+func distinct[T comparable](items []T) (firsts []T) {
+	seen := make(map[T]bool, len(items))
+	for _, item := range items {
+		if !seen[item] {
+			seen[item] = true
+			firsts = append(firsts, item)
+		}
+	}
+	return firsts
+}

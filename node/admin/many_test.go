@@ -2,6 +2,7 @@ package admin_test
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,8 +36,8 @@ func TestManyChildrenAreAuditedLikeSingleOnes(t *testing.T) {
 	w := newWorld(t, func(o *admin.Options) { o.Access = audit })
 	path := platform.ObjectsPath + "/" + w.object("parent") + "/childAssets"
 	a, b, stranger := w.object("a"), w.object("b"), w.object("stranger")
-	w.want(201, "POST", path, referencesTo(a, b))
-	w.want(204, "DELETE", path, referencesTo(a, stranger))
+	w.want(201, "POST", path, referencesTo(a, b, a))
+	w.want(204, "DELETE", path, referencesTo(a, stranger, a))
 	w.want(404, "DELETE", platform.ObjectsPath+"/7/childAssets", referencesTo(b))
 
 	var got []string
@@ -62,6 +63,8 @@ func TestRepeatingARequestForManyMeasurements(t *testing.T) {
 	}
 	a, b := measurementOf(w.device("a")), measurementOf(w.object("b"))
 	collection := `{"measurements":[` + a + "," + b + "]}"
+	unknown := measurementOf("7")
+	tooOld := strings.Replace(a, at, "1960-01-01T00:00:00Z", 1)
 	deletion := platform.MeasurementsPath + "?dateFrom=" + at
 	for i, step := range []struct {
 		method, path, body, key string
@@ -70,10 +73,13 @@ func TestRepeatingARequestForManyMeasurements(t *testing.T) {
 		{"POST", platform.MeasurementsPath, collection, "", 201, 2},
 		{"POST", platform.MeasurementsPath, collection, "", 201, 2},
 		{"POST", platform.MeasurementsPath, a, "", 201, 3},
+		{"POST", platform.MeasurementsPath, unknown, "single", 422, 3}, // a rejected request does not use up its key
+		{"POST", platform.MeasurementsPath, tooOld, "single", 422, 3},
 		{"POST", platform.MeasurementsPath, a, "single", 201, 4},
 		{"POST", platform.MeasurementsPath, a, "single", 201, 4},
 		{"POST", platform.MeasurementsPath, b, "single", 422, 4},
 		{"DELETE", deletion, "", "deletion", 204, 0},
+		{"POST", platform.MeasurementsPath, `{"measurements":[` + a + "," + unknown + "]}", "both", 422, 0},
 		{"POST", platform.MeasurementsPath, collection, "both", 201, 2},
 		{"POST", platform.MeasurementsPath, collection, "both", 201, 2},
 		{"DELETE", deletion, "", "deletion", 204, 2},
@@ -90,13 +96,35 @@ func TestRepeatingARequestForManyMeasurements(t *testing.T) {
 	}
 }
 
-func TestSearchingForExternalIDsOmitsUnknownOnes(t *testing.T) {
+func TestSearchingForExternalIDsOmitsUnknownAndRepeatedOnes(t *testing.T) {
 	w := newWorld(t)
 	id := w.device("meter-1")
 	const known, unknown = `{"type":"c8y_Serial","externalId":"meter-1"}`, `{"type":"c8y_Serial","externalId":"nobody"}`
-	found := w.want(200, "POST", platform.IdentitySearchPath, `{"externalIds":[`+unknown+","+known+"]}").body
-	if !strings.Contains(found, `"id":"`+id+`"`) || strings.Contains(found, "nobody") {
+	found := w.want(200, "POST", platform.IdentitySearchPath, `{"externalIds":[`+unknown+","+known+","+known+"]}").body
+	if strings.Count(found, `"id":"`+id+`"`) != 1 || strings.Contains(found, "nobody") {
 		t.Error(found)
 	}
 	w.want(413, "POST", platform.IdentitySearchPath, `{"externalIds":[`+strings.Repeat(known+",", platform.MaxPageSize)+known+"]}")
+}
+
+func TestAnExportHasARepeatedSourceOnce(t *testing.T) {
+	node := fleettest.New(t)
+	w := newWorldOn(t, node, func(o *admin.Options) { o.Telemetry = node.Telemetry })
+	a, b := w.device("a"), w.device("b")
+	for _, source := range []string{a, b} {
+		w.want(201, "POST", platform.MeasurementsPath,
+			fmt.Sprintf(`{"source":{"id":%q},"time":%q,"type":"t","t":{"T":{"value":1}}}`, source, time.Now().UTC().Format(time.RFC3339)))
+	}
+	file := w.want(200, "GET", platform.MeasurementsPath+"/export?format=jsonl&sources="+b+","+a+","+b, "").body
+	var sources []string
+	for line := range strings.Lines(file) {
+		var m struct{ Source struct{ ID string } }
+		if err := json.Unmarshal([]byte(line), &m); err != nil {
+			t.Fatal(err)
+		}
+		sources = append(sources, m.Source.ID)
+	}
+	if want := []string{b, a}; !slices.Equal(sources, want) {
+		t.Errorf("the export has the sources %v, want %v", sources, want)
+	}
 }

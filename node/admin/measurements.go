@@ -68,8 +68,8 @@ func (p *parameters) source(name string) ids.Object {
 	return id
 }
 
-// objectIDs parses the named query parameter as a list of managed object IDs. It returns nil if the parameter is absent,
-// and records an error if the list is empty or has an invalid ID.
+// objectIDs parses the named query parameter as a list of managed object IDs, and drops repeated IDs. It returns nil if
+// the parameter is absent, and records an error if the list is empty or has an invalid ID.
 func (p *parameters) objectIDs(name string) (list []ids.Object) {
 	for _, text := range p.list(name) {
 		id, err := ids.ParseObject(text)
@@ -81,7 +81,7 @@ func (p *parameters) objectIDs(name string) (list []ids.Object) {
 	if list == nil && p.values.Has(name) {
 		p.fault("the query parameter %q must list at least one ID", name)
 	}
-	return list
+	return distinct(list)
 }
 
 // measurementFilter parses the query parameters that select measurements.
@@ -178,11 +178,6 @@ func (s *site) storeMeasurements(r *http.Request, body []byte, wanted []platform
 	}
 	if _, isTransient := data.(transient); isTransient || key.IsZero() && !isCollection {
 		return data.CreateMeasurements(r.Context(), wanted)
-	}
-	if !key.IsZero() { // the receipts of the sources say what is stored, so the request is never marked as completed
-		if _, err := s.requestKeys(r).BeginRequest(r.Context(), key); err != nil {
-			return nil, err
-		}
 	}
 	return data.CreateMeasurementsOnce(r.Context(), wanted, key)
 }

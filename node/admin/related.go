@@ -107,8 +107,8 @@ func (s *site) addChildren(relation platform.Relation) handler {
 		if !many {
 			return answer{status: http.StatusCreated, media: platform.MediaReference, body: shown[0]}, nil
 		}
-		for _, reference := range shown {
-			s.audit(r, access.Record{Activity: childAdded, What: r.URL.Path, After: reference})
+		for _, child := range distinct(children) {
+			s.audit(r, access.Record{Activity: childAdded, What: r.URL.Path, After: objects[child].reference})
 		}
 		self := baseOf(r) + platform.RelationAddress(id, relation)
 		return answer{status: http.StatusCreated, media: platform.MediaReferences, body: platform.AppendShown(nil, self, shown), signed: true}, nil
@@ -187,6 +187,7 @@ func (s *site) removeChildren(relation platform.Relation) handler {
 		if err != nil {
 			return answer{}, err
 		}
+		children = distinct(children)
 		if _, err := s.in(r).Object(r.Context(), id); err != nil {
 			return answer{}, err
 		}

@@ -132,6 +132,8 @@ func checkAnswer(t *testing.T, request *http.Request, r reply) {
 	case !found, pattern == "/" && request.URL.Path != "/", request.Header.Get("X-HTTP-METHOD") != "", !strings.Contains(r.header.Get("Content-Type"), "json"),
 		r.header.Get("Content-Encoding") != "", response.Content["*/*"] != nil, len(r.body) > 1<<20:
 		return
+	case response.Content["application/x-ndjson"] != nil && strings.HasPrefix(r.header.Get("Content-Type"), "application/x-ndjson"):
+		return // the document lists lines of JSON as text, without a schema
 	case !hasStatus && r.status >= 400:
 		place = ""
 	}

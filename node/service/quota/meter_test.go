@@ -33,6 +33,8 @@ type world struct {
 type anySource struct{}
 
 func (anySource) Maintained(string, ids.Object) (bool, error) { return false, nil }
+
+func (anySource) BeginRequest(context.Context, api.IdempotencyKey) (bool, error) { return false, nil }
 func (anySource) Source(string, ids.Object) (string, bool, bool, error) {
 	return "", false, true, nil
 }

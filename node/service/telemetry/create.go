@@ -44,13 +44,18 @@ func (s *Service) CreateMeasurements(ctx context.Context, all []platform.Measure
 	return s.createAll(ctx, all, newArgs{})
 }
 
-// CreateMeasurementsOnce is like CreateMeasurements, but is safe to repeat. It implements api.Telemetry.
+// CreateMeasurementsOnce is like CreateMeasurements, but is safe to repeat. Below format level 8, a call with a key
+// stores all measurements. It implements api.Telemetry.
 func (s *Service) CreateMeasurementsOnce(ctx context.Context, all []platform.Measurement, key api.IdempotencyKey) ([]platform.Measurement, error) {
 	isUpgraded := s.Env.FormatLevel() >= format.Eighth
-	if isUpgraded && !key.IsZero() {
+	switch {
+	case key.IsZero():
+		return s.createAll(ctx, all, newArgs{Resumes: true, isRepeatable: isUpgraded})
+	case isUpgraded:
 		return s.createAll(ctx, all, newArgs{Key: key, isRepeatable: true})
+	default: // the key cannot be remembered yet, and skipping measurements would lose them if the key is new
+		return s.CreateMeasurements(ctx, all)
 	}
-	return s.createAll(ctx, all, newArgs{Resumes: true, isRepeatable: isUpgraded})
 }
 
 // createAll stores the measurements of each source with one call, whose other arguments are those of template.
@@ -71,8 +76,16 @@ func (s *Service) createAll(ctx context.Context, all []platform.Measurement, tem
 		}
 		bySource[m.Source] = append(bySource[m.Source], m)
 	}
-	if len(sources) > 1 { // the leader checks a single source before it stores anything
+	hasKey := !template.Key.IsZero()
+	if len(sources) > 1 || hasKey { // the leader checks a single source too, but only after the key has been bound
 		if err := s.checkNewSources(ctx, sources); err != nil {
+			return nil, err
+		}
+	}
+	// The key is bound to the body only after the checks, so that a corrected request can use the same key. The request
+	// is never marked as completed, because the receipts of the sources say what is stored.
+	if hasKey {
+		if _, err := s.Sources.BeginRequest(ctx, template.Key); err != nil {
 			return nil, err
 		}
 	}

@@ -128,14 +128,14 @@ func TestAKeyContinuesAnInterruptedCollection(t *testing.T) {
 	}
 }
 
-func TestBeforeLevel8AKeyLeavesTheRuleForSequences(t *testing.T) {
+func TestBeforeLevel8ACollectionWithAKeyIsStoredWhole(t *testing.T) {
 	n := newNode()
 	n.Env.Level = func() format.Level { return format.Eighth - 1 }
 	for _, key := range []string{"first", "second"} {
 		must[[]platform.Measurement](t)(n.CreateMeasurementsOnce(t.Context(), digits(1, now, "1"), api.NewIdempotencyKey("measurements", key, nil)))
 	}
-	if got, _ := storedDigits(t, n, 1, "", now); got != "1" {
-		t.Errorf("%s is stored", got)
+	if got, _ := storedDigits(t, n, 1, "", now); got != "11" {
+		t.Errorf("%s is stored, want 11", got)
 	}
 }
 

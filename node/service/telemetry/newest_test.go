@@ -2,6 +2,7 @@ package telemetry_test
 
 import (
 	"cmp"
+	"context"
 	"math/rand/v2"
 	"slices"
 	"sync/atomic"
@@ -26,6 +27,8 @@ import (
 type owners map[ids.Object]string
 
 func (owners) Maintained(string, ids.Object) (bool, error) { return false, nil }
+
+func (owners) BeginRequest(context.Context, api.IdempotencyKey) (bool, error) { return false, nil }
 
 func (o owners) Source(tenant string, id ids.Object) (name string, device, found bool, err error) {
 	owner, found := o[id]

@@ -25,6 +25,8 @@ type Sources interface {
 	// Maintained reports whether the managed object is in maintenance, during which no alarms are
 	// raised for it.
 	Maintained(tenant string, id ids.Object) (bool, error)
+	// BeginRequest binds the key of a request that stores data to its body, as in [api.RequestKeys].
+	BeginRequest(ctx context.Context, key api.IdempotencyKey) (isCompleted bool, err error)
 }
 
 // Files stores the files that are attached to events, in the shard of each event's source.

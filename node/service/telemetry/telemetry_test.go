@@ -23,6 +23,8 @@ type things struct{}
 
 func (things) Maintained(_ string, id ids.Object) (bool, error) { return id == maintained, nil }
 
+func (things) BeginRequest(context.Context, api.IdempotencyKey) (bool, error) { return false, nil }
+
 func (things) Source(tenant string, id ids.Object) (name string, device, found bool, err error) {
 	n := id & 0xff
 	return fmt.Sprint("thing ", n), false, tenant == "" && n < 10 || tenant == "acme" && n == 10, nil
