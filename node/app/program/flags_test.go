@@ -46,7 +46,8 @@ func (o *outline) List(flags []cmdtree.Entry) { o.flags[o.section] = flags }
 
 // fillIn replaces the placeholders of a synopsis with values, and leaves out what is optional.
 func fillIn(synopsis string) string {
-	values := map[string]string{"FILE": "-", "MAPPING": "-", "DURATION": "1ms", "NAME=NUMBER...": "devices=1", "MODE": "report", "HOURS": "01:00-04:00"}
+	values := map[string]string{"FILE": "-", "MAPPING": "-", "DURATION": "1ms", "NAME=NUMBER...": "devices=1", "MODE": "report", "HOURS": "01:00-04:00",
+		"TIME": "2027-03-01T02:00:00Z"}
 	var words []string
 	for _, word := range strings.Fields(synopsis) {
 		switch {
