@@ -107,6 +107,8 @@ func TestDecoderScriptForms(t *testing.T) {
 	f.press("save", 422, tankScript)
 	f.values.Set("name", "tank")
 	f.press("save", 200, `"type": "fill"`)
+	f.press("save", 200, `"type": "fill"`) // a repetition gets the first response
+	f.values.Set("submission", "from another tab")
 	f.press("save", 409, tankScript)
 
 	n.expect(t, 201, "POST", "/tenant/tenants", `{"id":"acme"}`)

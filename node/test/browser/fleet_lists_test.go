@@ -41,6 +41,8 @@ func TestAlarmsOfAllDevices(t *testing.T) {
 	raise("newcomer", "leak", "MAJOR", "Water runs")
 	w.see("1 new")
 	w.press("Acknowledge all 100")
+	w.see("1 alarm was not acknowledged")
+	w.press("Continue")
 	w.see("101 of 102 open alarms")
 	w.see("1 is not acknowledged yet.")
 

@@ -214,6 +214,13 @@ func (e *profileEditor) readForm(form url.Values) {
 		p = p.Child(free)
 	}
 	e.set(p, "", value)
+	// The setting has become a row. Otherwise, a form that is refilled after an error would add it again.
+	form.Del("resource")
+	form.Del("value")
+	form.Add("path", p.String())
+	form.Add("chosen", p.String())
+	form.Del("type" + p.String())
+	form.Set("value"+p.String(), value)
 }
 
 // findResource returns the path of the resource that the user typed. The input is either a path,

@@ -60,7 +60,7 @@ func (h *health) addVerdict(now time.Time, v attemptOutcome, failing, accepted b
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if v.problem != "" {
-		h.lastError = &Problem{now.UTC().Truncate(time.Millisecond), v.problem}
+		h.lastError = &Problem{Time: now.UTC().Truncate(time.Millisecond), Message: v.problem}
 		if v.setAside {
 			h.figures.DeadLetters++
 		} else {

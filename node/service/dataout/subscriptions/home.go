@@ -44,7 +44,7 @@ func (h *health) setHomeState(now time.Time, problem string, failing bool) (chan
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if problem != "" {
-		h.lastError = &Problem{now.UTC().Truncate(time.Millisecond), problem}
+		h.lastError = &Problem{Time: now.UTC().Truncate(time.Millisecond), Message: problem}
 		h.figures.Failures++
 	}
 	changed = failing != h.homeFailing

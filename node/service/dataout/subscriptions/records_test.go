@@ -62,7 +62,7 @@ func TestGoldenJSON(t *testing.T) {
 		`{"shard":1,"reader":"2"}`:   readerArgs{inShard{1}, 2},
 		`{"shard":1,"reader":"2","generation":3,"gap":{"from":"4","to":"5","reason":"r"}}`: gapArgs{readerArgs{inShard{1}, 2}, 3, goldenLosses.last},
 		`{"lag":1,"delivered":2,"deadLetters":3,"gaps":4,"failing":true,"dropped":true,"warning":"w","lastError":{"time":"1970-01-01T00:00:01Z","message":"m"},"earlierLag":0}`: shardStatus{
-			1, 2, 3, 4, true, true, "w", &Problem{at, "m"}, new(0.0),
+			1, 2, 3, 4, true, true, "w", &Problem{Time: at, Message: "m"}, new(0.0),
 		},
 	} {
 		if got, err := json.Marshal(v); string(got) != want {
