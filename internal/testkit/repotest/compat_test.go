@@ -5,13 +5,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
-
-const apidiff = "golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f"
 
 // build is a source tree, and the directory of the programs that were built from it.
 type build struct{ source, programs string }
@@ -36,13 +33,6 @@ func TestCompatibleWithRelease(t *testing.T) {
 	release, current := build{filepath.Join(dir, "src"), dir}, build{".", bin}
 
 	accepted := readAcceptedBreaks(t)
-	t.Run("Go client", func(t *testing.T) {
-		for _, change := range listClientChanges(t, release.source) {
-			if !accepted[change] {
-				t.Error(change)
-			}
-		}
-	})
 	var currentCommands surface // a flag that this build accepts cannot be gone, so it need not be tried in the release
 	listCommandsOf := func(t *testing.T, b build) surface {
 		if b == current {
@@ -52,6 +42,7 @@ func TestCompatibleWithRelease(t *testing.T) {
 		return listCommands(t, b, release, currentCommands)
 	}
 	for name, list := range map[string]func(*testing.T, build) surface{
+		"client":   listClient,
 		"API":      listAPI,
 		"headers":  listHeaders,
 		"pages":    listPages,
@@ -101,27 +92,6 @@ func readAcceptedBreaks(t *testing.T) surface {
 		accepted.add(strings.TrimSpace(line))
 	}
 	return accepted
-}
-
-// listClientChanges returns the incompatible changes of the Go client since a release, and those of the types of
-// codec/platform that the client's signatures name.
-func listClientChanges(t *testing.T, release string) []string {
-	changes := listPackageChanges(t, release, "dormouse/node/client")
-	signatures := mustRun(t, release, "go", "doc", "-all", "./node/client")
-	changedName := regexp.MustCompile(`\w+`)
-	for _, change := range listPackageChanges(t, release, "dormouse/codec/platform") {
-		if regexp.MustCompile(`\bplatform\.` + changedName.FindString(change) + `\b`).MatchString(signatures) {
-			changes = append(changes, change)
-		}
-	}
-	return changes
-}
-
-func listPackageChanges(t *testing.T, release, importPath string) []string {
-	names := filepath.Join(t.TempDir(), "names")
-	mustRun(t, release, "go", "run", apidiff, "-w", names, importPath)
-	report := mustRun(t, ".", "go", "run", apidiff, "-incompatible", names, importPath)
-	return strings.FieldsFunc(report, func(r rune) bool { return r == '\n' })
 }
 
 func TestMissingReleaseIsAnError(t *testing.T) {
