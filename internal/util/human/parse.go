@@ -90,7 +90,7 @@ func findUnit(number, unit string) (typedUnit, error) {
 	case unit == "":
 		return typedUnit{}, fmt.Errorf("the number %.20s needs a unit, such as s, min, h or d", number)
 	case unit == "M":
-		return typedUnit{}, errors.New("M could mean minutes or months, so write min for minutes, or a number of days")
+		return typedUnit{}, errors.New("the unit M could mean minutes or months, so write min for minutes, or a number of days")
 	case calendarUnit.MatchString(unit):
 		return typedUnit{}, errors.New("months and years vary in length, so write a number of days, such as 30d")
 	}
