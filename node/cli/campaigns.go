@@ -32,7 +32,7 @@ type campaignsCommand struct {
 func init() { register(declareCampaigns) }
 
 func declareCampaigns(inv *invocation) command {
-	c := &campaignsCommand{invocation: inv, plan: planFlags{members: map[string]any{}}}
+	c := &campaignsCommand{invocation: inv}
 	withID := func(do func() error) func() error {
 		return func() (err error) {
 			c.id, err = strconv.ParseInt(c.arguments[0], 10, 64)
@@ -165,7 +165,11 @@ func (c *campaignsCommand) create() error {
 	if c.dryRun {
 		c.warnUnused("with --dry-run", "start")
 	}
-	plan, err := c.plan.merged(c.invocation, c.arguments)
+	file, err := c.readPlanFile(c.arguments)
+	if err != nil {
+		return err
+	}
+	plan, err := c.plan.changes(c.invocation, rollout.DefaultPlan(), file)
 	switch {
 	case err != nil:
 		return err
@@ -232,22 +236,20 @@ func (c *campaignsCommand) resume() error {
 
 // set updates a campaign's plan with the fields given in a file or by flags.
 func (c *campaignsCommand) set() error {
-	change, err := c.plan.merged(c.invocation, c.arguments[1:])
+	if len(c.arguments) == 1 && len(c.plan.edits) == 0 {
+		return wrong("no change was specified: pass a file or at least one flag")
+	}
+	file, err := c.readPlanFile(c.arguments[1:])
 	if err != nil {
 		return err
 	}
-	if len(change) == 0 {
-		return wrong("no change was specified: pass a file or at least one flag")
+	stored, err := c.get()
+	if err != nil {
+		return err
 	}
-	// The API replaces a window as a whole, so --window alone would lose its zone.
-	if window, byFlags := c.plan.members["window"].(map[string]any); byFlags && len(c.arguments) == 1 {
-		var present rollout.Campaign
-		if err := c.ask(http.MethodGet, c.path(""), nil, &present); err != nil {
-			return err
-		}
-		var kept map[string]any
-		_ = json.Unmarshal(platform.Encode(present.Window), &kept) // it is an object or null
-		change["window"] = mergeMembers(kept, window)
+	change, err := c.plan.changes(c.invocation, stored.Plan, file)
+	if err != nil {
+		return err
 	}
 	return c.report(c.call(http.MethodPut, c.path(""), change))
 }

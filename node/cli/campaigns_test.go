@@ -36,16 +36,17 @@ func TestCampaignFlagsAndFilesBecomeRequests(t *testing.T) {
 	const answer = `{"id":1,"state":"RUNNING","nextWave":2,"waitsForPerson":true,"window":{"from":"01:00","to":"04:00","zone":"Asia/Tokyo","covers":"all"}}`
 	for _, c := range []struct{ in, words, sent string }{
 		{"", "create|--firmware|meter|--version|4.10|--filter|*|--canary|010|--waves|10%, 100|--dynamic|--window|23:00–04:00|--zone|+02:00",
-			`POST  {"canary":{"devices":10},"firmware":{"name":"meter","version":"4.10"},"targets":{"dynamic":true,"filter":"*"},` +
-				`"waves":[{"percent":10},{"percent":100}],"window":{"from":"23:00","to":"04:00","zone":"+02:00"}}`},
+			`POST  {"canary":{"devices":10},"firmware":{"name":"meter","version":"4.10"},"targets":{"filter":"*","dynamic":true},` +
+				`"waves":[{"percent":10},{"percent":100}],"window":{"from":"23:00","to":"04:00","zone":"+02:00","covers":""}}`},
 		{"", "create|--command|read /3|--command|read /4|--filter|a|--dry-run|--start",
-			`POST /preview {"operationPrototype":{"c8y_Command":{"text":"read /3\nread /4"}},"targets":{"filter":"a"}}`},
-		{"", "create|--profile|b|--keep|report|--filter|a", `POST  {"profile":{"keep":"report","name":"b"},"targets":{"filter":"a"}}`},
+			`POST /preview {"operationPrototype":{"c8y_Command":{"text":"read /3\nread /4"}},"targets":{"filter":"a","dynamic":false}}`},
+		{"", "create|--profile|b|--keep|report|--filter|a", `POST  {"profile":{"name":"b","keep":"report"},"targets":{"filter":"a","dynamic":false}}`},
 		{"\ufefffirmware:\r\n  version: 4.10\r\nlimits: {running: 1, perCell: 2}\r\n", "create|-|--running|3",
 			`POST  {"firmware":{"version":"4.10"},"limits":{"perCell":2,"running":3}}`},
-		{`{"targets":{"groupId":18446744073709551615}}`, "create|-", `POST  {"targets":{"groupId":18446744073709551615}}`},
+		{`{"targets":{"groupId":18446744073709551615}}`, "create|-", `POST  {"targets":{"groupId":"18446744073709551615","dynamic":false}}`},
+		{"limits: {running: 1, perCell: 2}", "create|-|--running|500", `POST  {"limits":{"perCell":2}}`},
 		{"name: a", "create|-|--start", `POST /1/start {}`},
-		{"", "set|1|--window|02:00-03:00", `PUT /1 {"window":{"covers":"all","from":"02:00","to":"03:00","zone":"Asia/Tokyo"}}`},
+		{"", "set|1|--window|02:00-03:00", `PUT /1 {"window":{"from":"02:00","to":"03:00","zone":"Asia/Tokyo","covers":"all"}}`},
 		{"", "set|1|--window|off|--stop-percent|2.5", `PUT /1 {"stop":{"percent":2.5},"window":null}`},
 		{"", "resume|1", `POST /1/resume {}`},
 		{"", "resume|1|--rerun-operations", `POST /1/resume {"rerunOperations":true}`},
@@ -74,6 +75,8 @@ func TestCampaignCommandsRefuseBeforeTheySend(t *testing.T) {
 		{"", "create|--profile|a|--filter|a|--group|", Usage, "must not be empty"},
 		{"", "create|--profile|a|--filter|a|--start|2100-01-01", Failed, "cannot read the input file"},
 		{"", "create|--waves|10,group:Kiel", Usage, "use a plan file"},
+		{"", "create|--soak|24", Usage, "not a valid duration"},
+		{"sook: 1h", "create|-", Failed, "sook"},
 		{"", "create|--running|1.000", Usage, "must be a whole number"},
 		{"", "create|--stop-percent|NaN", Usage, "not a percentage"},
 		{"soak: 1h\nsoak: 2h", "create|-", Failed, `line 2: duplicate key "soak"`},

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/util/jsonobject"
 	"dormouse/node/service/campaigns/rollout"
 )
@@ -257,7 +258,7 @@ func (c *campaignsCommand) printCampaign(got *rollout.Campaign) error {
 
 // preview asks the node what a campaign plan would do, and prints the device counts, waves, forecast
 // and warnings.
-func (c *campaignsCommand) preview(plan map[string]any) error {
+func (c *campaignsCommand) preview(plan platform.Members) error {
 	var raw json.RawMessage
 	if err := c.ask(http.MethodPost, rollout.Path+"/preview", plan, &raw); err != nil {
 		return err

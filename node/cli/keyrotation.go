@@ -16,6 +16,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/human"
+	"dormouse/internal/util/jsonobject"
 	"dormouse/node/api"
 	"dormouse/node/client"
 	"dormouse/node/service/campaigns/rollout"
@@ -33,7 +34,7 @@ type keysCommand struct {
 }
 
 func keyVerbs(inv *invocation) []command {
-	k := &keysCommand{invocation: inv, plan: planFlags{members: map[string]any{}}}
+	k := &keysCommand{invocation: inv}
 	return []command{
 		{Use: "rotate [DEVICE...]", Short: "give devices new keys by bootstrap, and print the ID of the campaign that delivers them",
 			Long: "The command replaces the key for the LwM2M server and the bootstrap key. A device with a bootstrap key gets its new keys " +
@@ -72,9 +73,9 @@ func (k *keysCommand) rotateFlags(f *flagSet) {
 	k.selectionFlags(f)
 	f.BoolVar(&k.bootstrapKey, "bootstrap-key", true, "replace the bootstrap key too; with --bootstrap-key=false, whoever has that key can obtain the new one")
 	f.BoolVar(&k.withoutBackup, "without-backup", false, "deliver new bootstrap keys without waiting for a backup, after a confirmation")
-	k.plan.declare(f, "canary", "canary.devices", asCount, "start with `N` devices (default 1% of the devices, at least 3 and at most 50)")
-	k.plan.declare(f, "gate", "canary.gate", asText, "whether the other devices wait for your approval: `manual|auto` (default auto)")
-	k.plan.declare(f, "silent-after", "silentAfter", asText, "the `DURATION` within which a device must come back (default 30m)")
+	declareField(f, &k.plan.edits, "canary", &k.plan.Canary.Devices, asOptionalCount, "start with `N` devices (default 1% of the devices, at least 3 and at most 50)")
+	declareField(f, &k.plan.edits, "gate", &k.plan.Canary.Gate, asText, "whether the other devices wait for your approval: `manual|auto` (default auto)")
+	declareField(f, &k.plan.edits, "silent-after", &k.plan.SilentAfter, jsonobject.ParseDuration, "the `DURATION` within which a device must come back (default 30m)")
 }
 
 // selections converts the arguments and flags. Without any, the result selects all devices.
@@ -186,14 +187,13 @@ func (k *keysCommand) printCampaigns() {
 }
 
 // checkedPlan rejects invalid flags before any key has changed.
-func (k *keysCommand) checkedPlan() (map[string]any, error) {
-	plan := mergeMembers(credentials.PlanRotation(), k.plan.members)
-	plan["targets"] = rollout.Targets{Filter: platform.AllDevices} // the real targets are known after the rotation
-	body, err := json.Marshal(plan)
-	if err == nil {
-		_, err = rollout.ParsePlan(body)
+func (k *keysCommand) checkedPlan() (rollout.Plan, error) {
+	plan, err := k.plan.appliedTo(credentials.PlanRotation())
+	if err != nil {
+		return plan, err
 	}
-	return plan, err
+	plan.Targets.Filter = platform.AllDevices // the real targets are known after the rotation
+	return rollout.ParsePlan(platform.Encode(plan.ChangesFrom(rollout.DefaultPlan())))
 }
 
 func (k *keysCommand) rotate() error {

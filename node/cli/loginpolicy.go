@@ -3,10 +3,10 @@ package cli
 import (
 	"fmt"
 	"net/http"
-	"strconv"
 	"strings"
 
 	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/jsonobject"
 	"dormouse/node/api/access"
 	"dormouse/node/service/login"
 )
@@ -14,13 +14,14 @@ import (
 // policyCommand holds the flags of `dormouse login-policy`.
 type policyCommand struct {
 	*invocation
-	change planFlags
+	change login.PolicyChange
+	edits  flagEdits
 }
 
 func init() { register(declareLoginPolicy) }
 
 func declareLoginPolicy(inv *invocation) command {
-	c := &policyCommand{invocation: inv, change: planFlags{members: map[string]any{}}}
+	c := &policyCommand{invocation: inv}
 	return command{
 		Use: "login-policy", Short: "set a tenant's rules for second factors, passwords and sessions", Topic: cmdtree.Access,
 		Flags: func(f *flagSet) {
@@ -34,14 +35,13 @@ func declareLoginPolicy(inv *invocation) command {
 }
 
 func (c *policyCommand) setFlags(f *flagSet) {
-	f.BoolFunc("require-second-factor", "let users without a second factor do nothing but set one up; add =false to turn this off",
-		func(text string) (err error) {
-			c.change.members["requireSecondFactor"], err = strconv.ParseBool(text)
-			return err
-		})
-	c.change.declare(f, "min-password-length", "minPasswordLength", asCount, "require `N` characters in new passwords (default 8)")
-	c.change.declare(f, "session-idle-time", "sessionIdleTime", asText, "end a session that is not used for this `DURATION`; 0s means never")
-	c.change.declare(f, "session-max-age", "sessionMaxAge", asText, "end every session after this `DURATION`; 0s means the default of 7d")
+	declareSwitch(f, &c.edits, "require-second-factor", &c.change.RequireSecondFactor,
+		"let users without a second factor do nothing but set one up; add =false to turn this off")
+	declareField(f, &c.edits, "min-password-length", &c.change.MinPasswordLength, asCount, "require `N` characters in new passwords (default 8)")
+	declareField(f, &c.edits, "session-idle-time", &c.change.SessionIdleTime, jsonobject.ParseDuration,
+		"end a session that is not used for this `DURATION`; 0s means never")
+	declareField(f, &c.edits, "session-max-age", &c.change.SessionMaxAge, jsonobject.ParseDuration,
+		"end every session after this `DURATION`; 0s means the default of 7d")
 	f.BoolVar(&c.yes, "yes", false, "accept that a required second factor stops the programs that use passwords; "+
 		"the same as --confirm "+login.RequireFactorEffect)
 }
@@ -76,18 +76,17 @@ func (c *policyCommand) print(p login.Policy) {
 }
 
 func (c *policyCommand) set() error {
-	change := c.change.members
-	if len(change) == 0 {
+	if len(c.edits) == 0 {
 		return wrong("specify at least one rule to change")
 	}
 	p, err := c.read()
 	if err != nil {
 		return err
 	}
-	if c.yes {
-		change["confirm"] = true
-	}
-	err = c.ask(http.MethodPut, login.PolicyPath(c.tenant), change, &p)
+	stored := login.PolicyChange{Policy: p}
+	c.change = login.PolicyChange{Policy: p, Confirm: c.yes}
+	c.edits.apply()
+	err = c.ask(http.MethodPut, login.PolicyPath(c.tenant), jsonobject.Changes(stored, c.change), &p)
 	if err == nil {
 		c.print(p)
 	}

@@ -140,22 +140,26 @@ func (c RotationClient) changePage(ctx context.Context, path string, request any
 // PlanRotation returns the default plan of the campaign that delivers keys, without its targets. A device proves its success by
 // using the key, so the waves need no monitoring period and no approval. A delivery takes a few kilobytes, so radio cells need
 // no limit of their own, which would make many sleeping devices keep a leaked key until a later contact.
-func PlanRotation() map[string]any {
-	type object = map[string]any
-	return object{
-		"name": "Key rotation", "operationPrototype": object{"c8y_Command": object{"text": command.DeliverKeys.String()}},
-		"canary": object{"gate": rollout.Auto}, "waves": []any{object{"percent": 10}}, "soak": "0s", "watch": "0s",
-		"limits": object{"startsPerMinute": 12_000, "running": 2000, "perCell": 0},
-	}
+func PlanRotation() rollout.Plan {
+	p := rollout.DefaultPlan()
+	p.Name = "Key rotation"
+	p.Prototype = platform.Encode(platform.NewOperationJSON{Command: platform.Command{Text: command.DeliverKeys.String()}})
+	p.Canary.Gate = rollout.Auto
+	p.Waves = []rollout.Wave{{Percent: 10}}
+	p.Soak, p.Watch = 0, 0
+	p.Limits.StartsPerMinute = 12_000
+	p.Limits.Running = 2000
+	p.Limits.PerCell = 0
+	return p
 }
 
 // Deliver starts the campaigns for the devices of a rotation, usually one, and returns their IDs. It sets the targets of
 // the plan. After an error, it returns the campaigns that it has started.
-func (c RotationClient) Deliver(ctx context.Context, plan map[string]any, rotated RotationOutcome) (started []int64, err error) {
+func (c RotationClient) Deliver(ctx context.Context, plan rollout.Plan, rotated RotationOutcome) (started []int64, err error) {
 	for _, targets := range c.targets(rotated) {
-		plan["targets"] = targets
-		var made struct{ ID int64 }
-		err := c.API.Do(ctx, http.MethodPost, rollout.Path, plan, &made)
+		plan.Targets = targets
+		var made rollout.Campaign
+		err := c.API.Do(ctx, http.MethodPost, rollout.Path, plan.ChangesFrom(rollout.DefaultPlan()), &made)
 		if err != nil {
 			return started, err
 		}
@@ -170,15 +174,15 @@ func (c RotationClient) Deliver(ctx context.Context, plan map[string]any, rotate
 
 // targets returns the targets of each campaign. A campaign can list only platform.MaxBulkDevices devices. For more, a
 // stable filter is used again, whereas the devices of any other selection are divided among several campaigns.
-func (c RotationClient) targets(rotated RotationOutcome) (list []map[string]any) {
+func (c RotationClient) targets(rotated RotationOutcome) (list []rollout.Targets) {
 	filter := c.Selections[0].Filter
 	if len(rotated.Deliverable) > platform.MaxBulkDevices && filter != "" && c.isStable() {
 		search, _ := search.ParseSelection(filter) // the server has accepted it
 		search = search.Unsorted()
-		return []map[string]any{{"filter": "key:old -key:noBootstrap " + search.String()}}
+		return []rollout.Targets{{Filter: "key:old -key:noBootstrap " + search.String()}}
 	}
 	for devices := range slices.Chunk(rotated.Deliverable, platform.MaxBulkDevices) {
-		list = append(list, map[string]any{"deviceIds": devices})
+		list = append(list, rollout.Targets{Devices: rollout.ParseIDs(devices...)})
 	}
 	return list
 }

@@ -15,7 +15,7 @@ import (
 func TestCampaignsReachExactlyTheRotatedDevices(t *testing.T) {
 	var rotated RotationOutcome
 	for i := range platform.MaxBulkDevices + 1 {
-		rotated.Deliverable = append(rotated.Deliverable, strconv.Itoa(i))
+		rotated.Deliverable = append(rotated.Deliverable, strconv.Itoa(i+1))
 	}
 	for filter, want := range map[string]string{
 		"*":                      "key:old -key:noBootstrap *",
@@ -25,15 +25,16 @@ func TestCampaignsReachExactlyTheRotatedDevices(t *testing.T) {
 	} {
 		targets := RotationClient{Selections: []RotationSelection{{Filter: filter}}}.targets(rotated)
 		if want != "" {
-			if len(targets) != 1 || targets[0]["filter"] != want {
-				t.Errorf("%s: the filter is %q, want %q", filter, targets[0]["filter"], want)
+			if len(targets) != 1 || targets[0].Filter != want {
+				t.Errorf("%s: the filter is %q, want %q", filter, targets[0].Filter, want)
 			}
 			continue
 		}
 		var listed []string
 		for _, one := range targets {
-			devices, _ := one["deviceIds"].([]string)
-			listed = append(listed, devices...)
+			for _, id := range one.Devices {
+				listed = append(listed, id.String())
+			}
 		}
 		if len(targets) != 2 || !slices.Equal(listed, rotated.Deliverable) {
 			t.Errorf("%s: %d campaigns list %d devices", filter, len(targets), len(listed))

@@ -45,8 +45,7 @@ func ParsePlan(body []byte) (Plan, error) { return DefaultPlan().Changed(body, f
 // If the argument started is true, only the plan's [Rules], name and note may change. Any other change
 // returns api.ErrConflict.
 func (p Plan) Changed(body []byte, started bool) (Plan, error) {
-	next := p
-	err := readBody(body, next.read)
+	next, err := p.Overlaid(body)
 	switch {
 	case err != nil:
 	case started:
@@ -67,6 +66,18 @@ func (p Plan) Changed(body []byte, started bool) (Plan, error) {
 		next.Name = next.defaultName()
 	}
 	return next, nil
+}
+
+// Overlaid is like Changed for a plan that is still being put together: it does not validate the result.
+func (p Plan) Overlaid(body []byte) (Plan, error) {
+	err := readBody(body, p.read)
+	return p, err
+}
+
+// ChangesFrom returns the request body with which Changed turns the plan old into p. For a new campaign, old is the
+// DefaultPlan.
+func (p Plan) ChangesFrom(old Plan) platform.Members {
+	return jsonobject.Changes(&old, &p, "stop", "limits", "canary")
 }
 
 // withRulesOf returns p with the fields that may change in a started campaign (the name, the note and the

@@ -42,6 +42,15 @@ func (id *ObjectID) UnmarshalJSON(raw []byte) error {
 	return nil
 }
 
+// ParseIDs converts IDs that the API has returned. A malformed ID becomes 0, which the API rejects in a plan.
+func ParseIDs(texts ...string) (list []ObjectID) {
+	for _, text := range texts {
+		id, _ := ids.ParseObject(text)
+		list = append(list, ObjectID(id))
+	}
+	return list
+}
+
 func objectIDs(list []ObjectID) (objects []ids.Object) {
 	for _, id := range list {
 		objects = append(objects, ids.Object(id))
