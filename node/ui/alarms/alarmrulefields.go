@@ -20,7 +20,7 @@ import (
 
 // ruleFields describes the form fields of an alarm rule. Each key is the name of the JSON field, as it appears in
 // the API's error messages. The fields of a level are listed without their levelPrefix.
-var ruleFields = map[string]web.FieldSpec{
+var ruleFields = map[string]web.Input{
 	"name":  {Label: "Name", Hint: "Use only letters, digits and hyphens."},
 	"group": fleetview.GroupField,
 	"filter": {
@@ -54,7 +54,7 @@ var ruleFields = map[string]web.FieldSpec{
 	"area.lng":    {Label: "Longitude", Kind: web.NumberValue},
 	"area.radius": {Label: "Radius in metres", Kind: web.NumberValue},
 	"area.polygon": {
-		Label: "Corners", Lines: true, Kind: web.ListValue,
+		Label: "Corners", Type: "textarea", Kind: web.ListValue,
 		Hint: "Enter one corner per line as latitude, longitude (such as 54.32, 10.13), in order around the area.",
 	},
 	"hysteresis": {
@@ -88,7 +88,7 @@ var ruleFields = map[string]web.FieldSpec{
 			"radio cell or overall, the rule raises one alarm instead of one per device. 0 turns this off.",
 	},
 	"text": {
-		Label: "Text", Lines: true,
+		Label: "Text", Type: "textarea",
 		Hint: "You can use the placeholders {value}, {limit} and {path}. " +
 			"If you leave this empty, the server generates a text such as “Battery level is 9 %, below 10 %”.",
 	},

@@ -38,7 +38,7 @@ type ruleFormPart struct {
 // fieldRow is a group of fields. They are laid out side by side if the row has a legend, and stacked otherwise.
 type fieldRow struct {
 	Legend string
-	Fields []web.FieldView
+	Fields []web.Input
 }
 
 // saveRule creates or replaces a rule.
@@ -189,9 +189,7 @@ func (p *ruleFormPage) row(legend, prefix, names string) fieldRow {
 	row := fieldRow{Legend: legend}
 	for name := range strings.FieldsSeq(names) {
 		// Numbers use text inputs too, because the numeric keypads of phones have no minus sign.
-		f := web.FieldView{
-			FieldSpec: ruleFields[name], Name: prefix + name, Value: p.typed.Get(prefix + name), Type: "text",
-		}
+		f := ruleFields[name].Filled(prefix+name, p.typed.Get(prefix+name))
 		if f.Kind == web.SwitchValue {
 			f.Type = "checkbox"
 		}

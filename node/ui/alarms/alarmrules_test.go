@@ -26,7 +26,7 @@ func parseTestRule(text string) (string, error) {
 	return words.EncodeJSON(d), cmp.Or(malformed, err)
 }
 
-func fieldsOfRuleForm(p ruleFormPage) (fields []web.FieldView) {
+func fieldsOfRuleForm(p ruleFormPage) (fields []web.Input) {
 	p.addFields(true)
 	for _, part := range p.Parts {
 		for _, row := range part.Rows {

@@ -86,8 +86,7 @@ func readCampaignDraft(v *web.Visit) (d *campaignDraft, err error) {
 	}
 	d.tab = chooseCampaignKind(params.Get("kind"), &plan)
 	d.chooseFields()
-	d.shown = planTexts(*withGroupNames(v, plan), d.names, d.zone)
-	setSoftwareTexts(d.shown, &plan)
+	d.shown = planTexts(*withGroupNames(v, plan), d.zone)
 	splitTargets(v, d.shown)
 	if v.Method == http.MethodPost {
 		d.typed = v.PostForm
@@ -139,28 +138,76 @@ func (d *campaignDraft) keepsTargets() bool { return d.stored != nil && d.stored
 
 // body returns the body of the API request: the plan for a new campaign, or the changes for a stored
 // campaign.
-func (d *campaignDraft) body() (map[string]any, error) {
-	body, err := planChanges(d.names, d.shown, d.typed, d.zone)
+func (d *campaignDraft) body() (platform.Members, error) {
+	base := rollout.DefaultPlan()
+	if d.stored != nil {
+		base = d.stored.Plan
+	}
+	plan, err := d.edited(base)
 	err = cmp.Or(d.groupErr, err)
 	if err != nil || d.rulesOnly {
-		return body, err
+		return plan.ChangesFrom(base), err
 	}
-	if web.NormalizeText(d.typed.Get(d.main[0])) == "" {
+	if d.text(d.main[0]) == "" {
 		return nil, web.InvalidField(d.main[0], "specify what the campaign sends to the devices.")
 	}
-	if body["software"] != nil {
-		delete(body, "software")
-		body["operationPrototype"] = softwarePrototype(d.typed)
+	if slices.ContainsFunc(strings.Fields(d.tab.fields), d.isChanged) {
+		d.setChange(&plan)
 	}
-	if d.stored == nil || body["targets"] != nil {
-		body["targets"], err = d.targets()
+	if d.stored == nil || slices.ContainsFunc([]string{"targets.filter", groupField, "targets.dynamic"}, d.isChanged) {
+		plan.Targets, err = d.targets()
 	}
-	if d.stored != nil && d.stored.Profile != nil && body["profile"] != nil &&
-		d.typed.Get("profile.name") == d.stored.Profile.Name {
-		// Keep the revision. Otherwise the campaign would switch to the profile's current values.
-		setPlanField(body, "profile.revision", d.stored.Profile.Revision)
+	return plan.ChangesFrom(base), err
+}
+
+func (d *campaignDraft) text(name string) string { return web.NormalizeText(d.typed.Get(name)) }
+
+func (d *campaignDraft) isChanged(name string) bool {
+	return d.text(name) != web.NormalizeText(d.shown.Get(name))
+}
+
+// edited returns a plan with those of the planFields that the user has changed. The others keep their exact values,
+// which the form may show rounded or reworded.
+func (d *campaignDraft) edited(base rollout.Plan) (rollout.Plan, error) {
+	plan := withOwnWindow(base, d.zone)
+	fields := planFields(plan)
+	defaults := planTexts(rollout.DefaultPlan(), time.UTC)
+	for _, name := range d.names {
+		if fields[name] == nil || !d.isChanged(name) {
+			continue
+		}
+		err := parsePlanField(fields[name], d.text(name), defaults.Get(name), d.zone)
+		if err != nil {
+			return base, web.InvalidField(name, "%s.", err)
+		}
 	}
-	return body, err
+	if plan.Window.From+plan.Window.To == "" {
+		plan.Window = nil
+	}
+	return *plan, nil
+}
+
+// setChange replaces what a plan sends with what the fields of the chosen tab specify.
+func (d *campaignDraft) setChange(p *rollout.Plan) {
+	former := p.Profile
+	p.Firmware, p.Profile, p.Prototype = nil, nil, nil
+	switch d.tab.kind {
+	case campaign.Firmware:
+		chosen, _ := url.ParseQuery(d.text("firmware")) // the API rejects a malformed value
+		p.Firmware = &rollout.Firmware{Name: chosen.Get("name"), Version: chosen.Get("version"), URL: chosen.Get("url")}
+	case campaignview.SoftwareKind:
+		p.Prototype = platform.Encode(softwarePrototype(d.typed))
+	case campaign.Command:
+		lines := web.CommandLines(d.text("operationPrototype"))
+		p.Prototype = platform.Encode(platform.NewOperationJSON{Command: platform.Command{Text: strings.Join(lines, "\n")}})
+	case campaign.Profile:
+		keep := max(0, slices.Index(keepTexts, d.text("profile.keep")))
+		p.Profile = &rollout.Profile{Name: d.text("profile.name"), Keep: rollout.KeepMode(keep)}
+		if former != nil && former.Name == p.Profile.Name {
+			// Keep the revision. Otherwise the campaign would switch to the profile's current values.
+			p.Profile.Revision = former.Revision
+		}
+	}
 }
 
 // targets returns the value of the plan's field "targets".
@@ -168,7 +215,7 @@ func (d *campaignDraft) targets() (rollout.Targets, error) {
 	if len(d.ticked) > 0 {
 		return campaignview.DeviceTargets(d.ticked)
 	}
-	t := rollout.Targets{Filter: web.NormalizeText(d.typed.Get("targets.filter"))}
+	t := rollout.Targets{Filter: d.text("targets.filter")}
 	if d.groupFilter != "" && t.Filter == platform.AllDevices {
 		t.Filter = ""
 	}
@@ -187,7 +234,7 @@ func (d *campaignDraft) targets() (rollout.Targets, error) {
 }
 
 // postedPlan returns the state of a posted form, and the body of the API request for it.
-func postedPlan(v *web.Visit) (*campaignDraft, map[string]any, error) {
+func postedPlan(v *web.Visit) (*campaignDraft, platform.Members, error) {
 	d, err := readCampaignDraft(v)
 	if err != nil {
 		return nil, nil, err

@@ -36,7 +36,7 @@ func TestEditedDraft(t *testing.T) {
 		stored, want := mustParsePlan(t, test.stored), mustParsePlan(t, test.want)
 		d := &campaignDraft{stored: &rollout.Campaign{Plan: stored}, tab: chooseCampaignKind(test.tab, &stored), zone: berlin}
 		d.chooseFields()
-		d.shown = planTexts(stored, d.names, berlin)
+		d.shown = planTexts(stored, berlin)
 		d.typed = maps.Clone(d.shown)
 		field, text, _ := strings.Cut(test.typed, "=")
 		d.typed.Set(field, text)

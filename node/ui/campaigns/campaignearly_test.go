@@ -10,8 +10,8 @@ import (
 )
 
 func TestFormSendsTheEarlyStopAsItIsShown(t *testing.T) {
-	names, plan := foldedCampaignFields(), rollout.DefaultPlan()
-	shown := planTexts(plan, names, time.UTC)
+	plan := rollout.DefaultPlan()
+	shown := planTexts(plan, time.UTC)
 	for _, c := range []struct{ field, text, want string }{
 		{"stop.least", "3", `{}`},
 		{"stop.least", "9", `{"stop":{"least":9}}`},
@@ -19,7 +19,7 @@ func TestFormSendsTheEarlyStopAsItIsShown(t *testing.T) {
 	} {
 		typed := maps.Clone(shown)
 		typed.Set(c.field, c.text)
-		if body, err := planChanges(names, shown, typed, time.UTC); err != nil || words.EncodeJSON(body) != c.want {
+		if body, err := changesOf(plan, shown, typed, time.UTC); err != nil || words.EncodeJSON(body) != c.want {
 			t.Errorf("%s = %q gives %s (%v), want %s", c.field, c.text, words.EncodeJSON(body), err, c.want)
 		}
 	}

@@ -1,9 +1,10 @@
 package campaigns
 
 import (
-	"encoding/json"
+	"cmp"
 	"fmt"
 	"net/url"
+	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/util/human"
+	"dormouse/internal/util/jsonobject"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
@@ -24,7 +26,7 @@ const groupField = "targets.within"
 
 // campaignFields describes the fields of a campaign's form. Each key is the path of the corresponding
 // JSON field in the plan, except for groupField and the fields of the Software tab.
-var campaignFields = map[string]web.FieldSpec{
+var campaignFields = map[string]web.Input{
 	"software.version": {Label: "Component or package"},
 	"software.type": {
 		Label: "Install it as", Hint: "A device that cannot install it in this way is skipped.",
@@ -36,7 +38,7 @@ var campaignFields = map[string]web.FieldSpec{
 	},
 	"firmware": {Label: "Package"},
 	"operationPrototype": {
-		Label: "Commands, one per line", Lines: true,
+		Label: "Commands, one per line", Type: "textarea",
 		Hint: "Use the same commands as in a device's shell, such as write /1/0/1 3600.",
 	},
 	"profile.name": {Label: "Profile"},
@@ -46,7 +48,7 @@ var campaignFields = map[string]web.FieldSpec{
 	}},
 	groupField:        fleetview.GroupField,
 	"targets.filter":  deviceview.FilterField,
-	"targets.dynamic": {Label: "Also include devices that match later", Kind: web.SwitchValue},
+	"targets.dynamic": {Label: "Also include devices that match later", Type: "checkbox"},
 	"requires": {
 		Label: "Requirements",
 		Hint: "A search filter, such as hw:A,B -battery:<30. " +
@@ -56,7 +58,7 @@ var campaignFields = map[string]web.FieldSpec{
 	"note": {Label: "Note", Hint: "Tell other users what this campaign is for."},
 
 	"canary.devices": {
-		Label: "Devices in the canary", Kind: web.NumberValue,
+		Label: "Devices in the canary", Type: "number",
 		Hint: "The canary is a small group of devices that gets the change first. " +
 			"The default is 1 % of the devices (at least 3, at most 50). Enter 0 for no canary.",
 	},
@@ -66,7 +68,7 @@ var campaignFields = map[string]web.FieldSpec{
 			{Value: "manual", Label: "Open wave 1 manually"}, {Value: "auto", Label: "Open wave 1 automatically"},
 		},
 	},
-	"waves": {Label: "Waves, one per line", Lines: true, Kind: web.WavesValue,
+	"waves": {Label: "Waves, one per line", Type: "textarea",
 		Hint: "Each line is a cumulative percentage of all devices, such as 50 %, or a search filter. " +
 			"A final wave covers the remaining devices. " +
 			"To open the following wave manually, end a line with “" + manualGateMark + "”."},
@@ -85,16 +87,16 @@ var campaignFields = map[string]web.FieldSpec{
 	},
 
 	"stop.least": {
-		Label: "Failed or silent devices that cause a pause", Kind: web.NumberValue,
+		Label: "Failed or silent devices that cause a pause", Type: "number",
 		Hint: "The campaign pauses when this many devices in a wave, plus the percentage below, " +
 			"have failed or are silent.",
 	},
 	"stop.percent": {
-		Label: "Plus this percentage of devices with a result", Kind: web.PercentValue,
-		Hint: "This percentage is added to the number above. The resulting limit applies to each wave.",
+		Label: "Plus this percentage of devices with a result",
+		Hint:  "This percentage is added to the number above. The resulting limit applies to each wave.",
 	},
 	"stop.early": {
-		Label: "Pause early", Kind: web.SwitchValue,
+		Label: "Pause early", Type: "checkbox",
 		Hint: "Also apply the limit to all waves combined, and pause if the failed devices share a model or hardware " +
 			"revision on which almost no device succeeds.",
 	},
@@ -106,15 +108,15 @@ var campaignFields = map[string]web.FieldSpec{
 		Label: "Failed after",
 		Hint:  "A device that was told to install counts as failed if it sends no message for this long.",
 	},
-	"retries": {Label: "Retries after an interrupted download", Kind: web.NumberValue},
+	"retries": {Label: "Retries after an interrupted download", Type: "number"},
 
-	"limits.startsPerMinute": {Label: "Starts per minute", Kind: web.NumberValue},
-	"limits.running":         {Label: "Transfers at once", Kind: web.NumberValue},
+	"limits.startsPerMinute": {Label: "Starts per minute", Type: "number"},
+	"limits.running":         {Label: "Transfers at once", Type: "number"},
 	"limits.perCell": {
-		Label: "Transfers in one radio cell", Kind: web.NumberValue, Hint: "Enter 0 for no limit.",
+		Label: "Transfers in one radio cell", Type: "number", Hint: "Enter 0 for no limit.",
 	},
-	"limits.bytesPerSecond": {Label: "Bytes per second", Kind: web.NumberValue, Hint: "Enter 0 for no limit."},
-	"limits.unheard": {Label: "Unconfirmed installations", Kind: web.NumberValue,
+	"limits.bytesPerSecond": {Label: "Bytes per second", Type: "number", Hint: "Enter 0 for no limit."},
+	"limits.unheard": {Label: "Unconfirmed installations", Type: "number",
 		Hint: "The maximum number of devices that were told to install and have not sent a message since. " +
 			"This limits the damage from a release " +
 			"that leaves devices unable to connect. The limit grows to a tenth of the devices that have passed their " +
@@ -131,11 +133,11 @@ var campaignFields = map[string]web.FieldSpec{
 		{Value: rollout.CoversAll, Label: "The download and the installation"},
 	}},
 	"start": {
-		Label: "Start", Kind: web.TimeValue,
+		Label: "Start", Type: "datetime-local",
 		Hint: "In your time zone. If empty, the campaign begins as soon as you start it.",
 	},
 	"end": {
-		Label: "End", Kind: web.TimeValue,
+		Label: "End", Type: "datetime-local",
 		Hint: "The campaign stops at this time, even if it is not finished. The default is " +
 			human.Duration(rollout.DefaultLifetime) + " after its start.",
 	},
@@ -163,44 +165,71 @@ func isRuleField(name string) bool {
 	return slices.Contains([]string{"name", "note", "stop", "limits", "window", "end"}, member)
 }
 
-// minuteLayout is the time format of an HTML input of type datetime-local.
-const minuteLayout = "2006-01-02T15:04"
-
-// planTexts returns the values of a plan as texts for the named form fields.
-func planTexts(p rollout.Plan, names []string, zone *time.Location) url.Values {
-	if p.Window == nil {
-		p.Window = &rollout.Window{Zone: zone.String(), Covers: rollout.CoversInstall}
+// planFields returns the addresses of a plan's values, by the names of their form fields. It leaves out what the campaign
+// sends. The plan must have a window.
+func planFields(p *rollout.Plan) map[string]any {
+	return map[string]any{
+		"name": &p.Name, "note": &p.Note, "requires": &p.Requires,
+		"targets.filter": &p.Targets.Filter, "targets.dynamic": &p.Targets.Dynamic,
+		"canary.devices": &p.Canary.Devices, "canary.gate": (*string)(&p.Canary.Gate), "waves": &p.Waves, "soak": &p.Soak,
+		"watch": &p.Watch, "watchAlarms": (*string)(&p.WatchAlarms),
+		"stop.least": &p.Stop.Least, "stop.percent": &p.Stop.Percent, "stop.early": &p.Stop.Early,
+		"silentAfter": &p.SilentAfter, "failAfter": &p.FailAfter, "retries": &p.Retries,
+		"limits.startsPerMinute": &p.Limits.StartsPerMinute, "limits.running": &p.Limits.Running,
+		"limits.perCell": &p.Limits.PerCell, "limits.bytesPerSecond": &p.Limits.BytesPerSecond,
+		"limits.unheard": &p.Limits.Unheard,
+		"window.from":    &p.Window.From, "window.to": &p.Window.To, "window.zone": &p.Window.Zone,
+		"window.covers": &p.Window.Covers, "start": &p.Start, "end": &p.End,
 	}
-	var members map[string]any
-	raw, _ := json.Marshal(&p) // cannot fail, because the plan was decoded from JSON
-	_ = json.Unmarshal(raw, &members)
-	texts := url.Values{}
-	for _, name := range names {
-		outer, inner, nested := strings.Cut(name, ".")
-		value := members[outer]
-		if object, _ := value.(map[string]any); nested {
-			value = object[inner]
-		}
-		text := web.FieldText(value)
-		switch kind := campaignFields[name].Kind; {
-		case value == false:
-			text = ""
-		case name == "firmware" && p.Firmware != nil:
-			text = campaignview.PackageChoice(p.Firmware.Name, &platform.FirmwareVersion{
-				Version: p.Firmware.Version, URL: p.Firmware.URL,
-			})
-		case name == "operationPrototype":
-			text = p.Commands()
-		case kind == web.TimeValue:
-			if t, err := time.Parse(time.RFC3339, text); err == nil {
-				text = t.In(zone).Format(minuteLayout)
-			}
-		case kind == web.WavesValue:
-			text = formatWaves(p.Waves)
-		}
-		texts.Set(name, text)
+}
+
+// withOwnWindow returns a plan with a copy of its window. A plan without a window gets one without hours.
+func withOwnWindow(p rollout.Plan, zone *time.Location) *rollout.Plan {
+	p.Window = new(*cmp.Or(p.Window, &rollout.Window{Zone: zone.String(), Covers: rollout.CoversInstall}))
+	return &p
+}
+
+// keepTexts holds the values of the field "profile.keep".
+var keepTexts = []string{rollout.WriteOnce: "", rollout.KeepRepaired: "true", rollout.KeepReported: "report"}
+
+// planTexts returns the values of a plan as texts for the form's fields.
+func planTexts(p rollout.Plan, zone *time.Location) url.Values {
+	texts := url.Values{"operationPrototype": {p.Commands()}}
+	if f := p.Firmware; f != nil {
+		texts.Set("firmware", campaignview.PackageChoice(f.Name, &platform.FirmwareVersion{Version: f.Version, URL: f.URL}))
+	}
+	if p.Profile != nil {
+		texts.Set("profile.name", p.Profile.Name)
+		texts.Set("profile.keep", keepTexts[p.Profile.Keep])
+	}
+	setSoftwareTexts(texts, &p)
+	for name, field := range planFields(withOwnWindow(p, zone)) {
+		texts.Set(name, formatPlanField(field, zone))
 	}
 	return texts
+}
+
+// formatPlanField returns the text for a field from planFields.
+func formatPlanField(field any, zone *time.Location) string {
+	switch value := reflect.ValueOf(field).Elem().Interface().(type) {
+	case bool:
+		if value {
+			return "true"
+		}
+	case *int:
+		if value != nil {
+			return strconv.Itoa(*value)
+		}
+	case time.Time:
+		if !value.IsZero() {
+			return web.FormTime(value, zone)
+		}
+	case []rollout.Wave:
+		return formatWaves(value)
+	default:
+		return web.FieldText(value)
+	}
+	return ""
 }
 
 // manualGateMark ends the line of a wave after which a user must open the next wave manually.
@@ -255,86 +284,38 @@ func parsePercent(text string) (float64, error) {
 	return strconv.ParseFloat(found[1], 64)
 }
 
-// parseCampaignField returns the JSON value of a field. An empty field becomes null, which selects the
-// default.
-func parseCampaignField(name, text string, zone *time.Location) (any, error) {
-	field := campaignFields[name]
-	switch {
-	case text == "":
-		return nil, nil
-	case field.Kind == web.PercentValue:
-		return parsePercent(text)
-	case field.Kind == web.WavesValue:
-		return parseWaves(text)
-	case field.Kind == web.TimeValue:
-		t, err := time.ParseInLocation(minuteLayout, text, zone)
-		if err != nil || t.Format(minuteLayout) != text {
-			return nil, fmt.Errorf("“%s” is not a valid time in the time zone %s", human.Clip(text, 40), zone)
-		}
-		return t.Format(time.RFC3339), nil
-	case field.Kind == web.NumberValue:
-		n, err := strconv.ParseUint(strings.Join(strings.Fields(text), ""), 10, 63)
-		if err != nil {
-			return nil, fmt.Errorf("“%s” is not a whole number. Use digits only", human.Clip(text, 40))
-		}
-		return n, nil
-	case name == "firmware":
-		chosen, _ := url.ParseQuery(text) // the API rejects a malformed value
-		return rollout.Firmware{Name: chosen.Get("name"), Version: chosen.Get("version"), URL: chosen.Get("url")}, nil
-	case name == "operationPrototype":
-		return platform.NewOperationJSON{Command: platform.Command{Text: strings.Join(web.CommandLines(text), "\n")}}, nil
-	case field.Kind == web.SwitchValue, name == "profile.keep" && text == "true":
-		return true, nil
+// parsePlanField sets a field from planFields. An empty text selects the field's default, whose text is byDefault.
+func parsePlanField(field any, text, byDefault string, zone *time.Location) (err error) {
+	if on, isSwitch := field.(*bool); isSwitch {
+		*on = text != ""
+		return nil
 	}
-	return text, nil
-}
-
-// planChanges returns the fields of the plan that the user changed, by comparing typed with shown.
-// The other fields keep their stored values or their defaults.
-// Errors begin with the field's name, like the errors of the API.
-func planChanges(names []string, shown, typed url.Values, zone *time.Location) (map[string]any, error) {
-	text := func(of url.Values, name string) string { return web.NormalizeText(of.Get(name)) }
-	changed := map[string]bool{}
-	for _, name := range names {
-		if text(shown, name) != text(typed, name) {
-			changed[changeUnit(name)] = true
+	text = cmp.Or(text, byDefault)
+	if text == "" {
+		reflect.ValueOf(field).Elem().SetZero()
+		return nil
+	}
+	switch field := field.(type) {
+	case *string:
+		*field = text
+	case *int:
+		*field, err = web.ParseWhole[int](text)
+	case *int64:
+		*field, err = web.ParseWhole[int64](text)
+	case **int:
+		*field = new(int)
+		**field, err = web.ParseWhole[int](text)
+	case *float64:
+		*field, err = parsePercent(text)
+	case *rollout.Duration:
+		*field, err = jsonobject.ParseDuration(text)
+	case *[]rollout.Wave:
+		*field, err = parseWaves(text)
+	case *time.Time:
+		*field, _ = web.ParseFormTime(text, zone)
+		if web.FormTime(*field, zone) != text { // malformed, or skipped when daylight saving time begins
+			err = fmt.Errorf("“%s” is not a valid time in the time zone %s", human.Clip(text, 40), zone)
 		}
 	}
-	body := map[string]any{}
-	for _, name := range names {
-		if !changed[changeUnit(name)] {
-			continue
-		}
-		value, err := parseCampaignField(name, text(typed, name), zone)
-		if err != nil {
-			return nil, web.InvalidField(name, "%s.", err)
-		}
-		setPlanField(body, name, value)
-	}
-	if changed["window"] && text(typed, "window.from")+text(typed, "window.to") == "" {
-		body["window"] = nil
-	}
-	return body, nil
-}
-
-// changeUnit returns the name of the JSON field that must be sent when the named form field changes.
-// The API accepts the objects "window", "profile" and "targets" only as a whole.
-func changeUnit(name string) string {
-	if outer, _, _ := strings.Cut(name, "."); outer == "window" || outer == "profile" || outer == "targets" {
-		return outer
-	}
-	return name
-}
-
-// setPlanField sets a top-level field of body, such as "soak", or a nested one, such as "stop.least".
-func setPlanField(body map[string]any, name string, value any) {
-	outer, inner, nested := strings.Cut(name, ".")
-	if !nested {
-		body[name] = value
-		return
-	}
-	if body[outer] == nil {
-		body[outer] = map[string]any{}
-	}
-	body[outer].(map[string]any)[inner] = value
+	return err
 }

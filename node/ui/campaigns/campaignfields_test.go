@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -23,15 +24,24 @@ func foldedCampaignFields() (names []string) {
 	return names
 }
 
+// changesOf returns the request for what was typed into the folded fields.
+func changesOf(base rollout.Plan, shown, typed url.Values, zone *time.Location) (platform.Members, error) {
+	d := campaignDraft{names: foldedCampaignFields(), shown: shown, typed: typed, zone: zone}
+	plan, err := d.edited(base)
+	return plan.ChangesFrom(base), err
+}
+
 // What people type into the form gives the right plan, or an error at its field.
 func TestPlanChanges(t *testing.T) {
 	names, base := foldedCampaignFields(), rollout.DefaultPlan()
 	base.Firmware, base.Targets.Filter = &rollout.Firmware{Name: "meter", Version: "2", URL: "https://example.com/2.bin"}, "*"
-	shown := planTexts(base, names, berlin)
+	base.Watch = rollout.Duration(time.Minute)
+	shown := planTexts(base, berlin)
 	for _, test := range []struct{ field, text, want string }{
 		{"soak", " 24h ", `{}`},
 		{"waves", "10 %\r\n50 %\r\n100 %\r\n", `{}`},
-		{"soak", "", `{"soak":null}`},
+		{"soak", "", `{}`},
+		{"watch", "", `{"watch":"1h"}`},
 		{"soak", "24", "soak: "},
 		{"limits.running", "10\u202f000", `{"limits":{"running":10000}}`},
 		{"limits.running", "1.000", "limits.running: “1.000” is not a whole number"},
@@ -44,14 +54,14 @@ func TestPlanChanges(t *testing.T) {
 		{"waves", "10, 50, 100", "waves: “10, 50, 100” is not a valid percentage"},
 		{"waves", "up to 10 %", "waves: “up to 10 %” is not a valid percentage"},
 		{"waves", "50 %\n10 %", "waves: 10 must be greater than"},
-		{"window.zone", "UTC", `{"window":null}`},
+		{"window.zone", "UTC", `{}`},
 		{"window.from", "01:00", "window.to: "},
 		{"end", "2027-07-01T12:00", `{"end":"2027-07-01T12:00:00+02:00"}`},
 		{"end", "2027-03-28T02:30", "end: “2027-03-28T02:30” is not a valid time in the time zone Europe/Berlin"},
 	} {
 		typed := maps.Clone(shown)
 		typed.Set(test.field, test.text)
-		body, err := planChanges(names, shown, typed, berlin)
+		body, err := changesOf(base, shown, typed, berlin)
 		got := words.EncodeJSON(body)
 		if err == nil {
 			_, err = base.Changed([]byte(got), false)
@@ -77,8 +87,7 @@ func TestPlanTextsAreReadBack(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	names := foldedCampaignFields()
-	body, err := planChanges(names, url.Values{}, planTexts(want, names, time.UTC), time.UTC)
+	body, err := changesOf(plain, planTexts(plain, time.UTC), planTexts(want, time.UTC), time.UTC)
 	if err != nil {
 		t.Fatal(err)
 	}

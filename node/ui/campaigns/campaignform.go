@@ -18,9 +18,8 @@ import (
 // checkFingerprint returns an error if the package or profile of a previewed plan has been replaced
 // since the preview. The error message begins with outcome, which tells the user what was or was not
 // done.
-func checkFingerprint(v *web.Visit, body map[string]any, outcome string) error {
-	prototype, hasPrototype := body["operationPrototype"].(platform.NewOperationJSON)
-	if web.DigestOf(body) != v.FormText("previewed") || prototype.Command.Text != "" || web.WantsCommand(v) {
+func checkFingerprint(v *web.Visit, kind campaign.Kind, body platform.Members, outcome string) error {
+	if web.DigestOf(body) != v.FormText("previewed") || kind == campaign.Command || web.WantsCommand(v) {
 		return nil
 	}
 	var preview rollout.Preview
@@ -31,7 +30,7 @@ func checkFingerprint(v *web.Visit, body map[string]any, outcome string) error {
 	what := "firmware package"
 	if preview.Plan.Profile != nil {
 		what = "profile"
-	} else if hasPrototype {
+	} else if kind == campaignview.SoftwareKind {
 		what = "software package"
 	}
 	return &web.Error{
@@ -57,7 +56,7 @@ func saveCampaign(v *web.Visit) (string, error) {
 		// user goes back in the browser and submits the form after either has changed, a new campaign
 		// is created.
 		v.PostForm.Set("once", v.FormText("form")+web.DigestOf(body)+v.FormText("fingerprint"))
-		if err := checkFingerprint(v, body, "Nothing was saved or started"); err != nil {
+		if err := checkFingerprint(v, d.tab.kind, body, "Nothing was saved or started"); err != nil {
 			return "", err
 		}
 	}
@@ -67,11 +66,11 @@ func saveCampaign(v *web.Visit) (string, error) {
 // startNewCampaign creates a draft and starts it, provided that the user has seen the preview of
 // exactly this plan. Both steps are idempotent, so a double click creates only one campaign.
 func startNewCampaign(v *web.Visit) (string, error) {
-	_, body, err := postedPlan(v)
+	d, body, err := postedPlan(v)
 	if err != nil {
 		return "", err
 	}
-	plan, err := rollout.ParsePlan([]byte(words.EncodeJSON(body)))
+	plan, err := rollout.ParsePlan(platform.Encode(body))
 	if err != nil {
 		return "", err
 	}
@@ -91,7 +90,7 @@ func startNewCampaign(v *web.Visit) (string, error) {
 	}
 	// Check again, because the package or profile may have been replaced while the draft was being
 	// saved.
-	if err := checkFingerprint(v, body, "The campaign was saved as a draft but not started"); err != nil {
+	if err := checkFingerprint(v, d.tab.kind, body, "The campaign was saved as a draft but not started"); err != nil {
 		return "", err
 	}
 	if err := v.Do(http.MethodPost, rollout.Path+strings.TrimPrefix(address, campaignview.ListAddress)+"/start", nil,
@@ -112,10 +111,10 @@ type campaignFormPage struct {
 	Lacks           *missingChoice
 	Ticked          string
 	Hidden          []web.Input
-	Main            []web.FieldView
+	Main            []web.Input
 	Folds           []web.FieldFold
 	Preview         *campaignPreview
-	Confirm         []web.FieldView
+	Confirm         []web.Input
 }
 
 // missingChoice tells the user that there is no package or profile to send yet, and links to the page
@@ -245,9 +244,7 @@ func (p *campaignFormPage) addPreview(v *web.Visit, d *campaignDraft) *rollout.P
 		if in.Type == "hidden" {
 			p.Hidden = append(p.Hidden, in)
 		} else {
-			p.Confirm = append(p.Confirm, web.FieldView{
-				FieldSpec: web.FieldSpec{Label: in.Label, Hint: in.Hint}, Name: in.Name, Type: in.Type,
-			})
+			p.Confirm = append(p.Confirm, in)
 		}
 	}
 	return &preview.Plan
@@ -256,13 +253,9 @@ func (p *campaignFormPage) addPreview(v *web.Visit, d *campaignDraft) *rollout.P
 // addFields adds the fields with the user's input. Each collapsible group gets a summary of its part
 // of the plan, unless plan is nil.
 func (p *campaignFormPage) addFields(v *web.Visit, d *campaignDraft, choices []web.InputOption, plan *rollout.Plan) {
-	views := func(names []string) (list []web.FieldView) {
+	views := func(names []string) (list []web.Input) {
 		for _, name := range names {
-			f := web.FieldView{FieldSpec: campaignFields[name], Name: name, Value: d.typed.Get(name)}
-			f.Type = map[web.ValueKind]string{
-				web.SwitchValue: "checkbox", web.NumberValue: "number", web.TimeValue: "datetime-local",
-			}[f.Kind]
-			f.Type = cmp.Or(f.Type, "text")
+			f := campaignFields[name].Filled(name, d.typed.Get(name))
 			if name == "targets.filter" && d.keepsTargets() {
 				f.Hint = "A search filter as in the device list. If empty, the campaign still targets " +
 					describeTargets(v, &d.stored.Targets).Name + "."

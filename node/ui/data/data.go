@@ -173,8 +173,8 @@ func (p *dataPage) load(v *web.Visit, search search.Search, q url.Values) error 
 func (p *dataPage) addTimeControls(q, apiQuery url.Values, c words.Clock) {
 	p.Ranges = web.RangeLinksWithFit(q, p.Span, p.Span.Range == web.FitRange && !q.Has("from"))
 	p.Kept = web.HiddenFields(q, append([]string{"range"}, web.DataParameters...)...)
-	p.From = p.Span.FormValue(p.Span.From, web.ZoneOf(c))
-	p.To = p.Span.FormValue(p.Span.To, web.ZoneOf(c))
+	p.From = web.FormTime(p.Span.From, web.ZoneOf(c))
+	p.To = web.FormTime(p.Span.To, web.ZoneOf(c))
 	p.Earlier = p.Span.ShiftedQuery(-1, q)
 	p.Later = p.Span.ShiftedQuery(1, q)
 	file := fleetseries.ChartPath + "?" + apiQuery.Encode()

@@ -51,9 +51,9 @@ type subscriptionFormPage struct {
 	Back            web.Link
 	Types           []web.Tab // nil when an existing subscription is edited
 	LacksMail       bool      // the target needs a mail server, and the node has none
-	Main            []web.FieldView
-	Kinds           *web.FieldView // nil for mail, which is only for alarms
-	Filter          web.FieldView
+	Main            []web.Input
+	Kinds           *web.Input // nil for mail, which is only for alarms
+	Filter          web.Input
 	Folds           []web.FieldFold
 	Test            *testOutcome
 	Unsigned        bool // the test was signed with a secret that the receiver cannot know
@@ -102,7 +102,7 @@ func (d *subscriptionDraft) isMail() bool { return d.form.Type == "mail" }
 
 // page builds the form.
 func (d *subscriptionDraft) page() subscriptionFormPage {
-	views := func(names string) (list []web.FieldView) {
+	views := func(names string) (list []web.Input) {
 		for name := range strings.FieldsSeq(names) {
 			if slices.Contains(d.fieldNames(), name) {
 				list = append(list, d.fieldView(name))
@@ -119,7 +119,7 @@ func (d *subscriptionDraft) page() subscriptionFormPage {
 		{Name: "Commands from the broker", Fields: views(d.form.commands)},
 		{Name: "More options", Fields: views(d.form.more + " rateLimit")},
 	} {
-		fold.Open = slices.ContainsFunc(fold.Fields, func(f web.FieldView) bool {
+		fold.Open = slices.ContainsFunc(fold.Fields, func(f web.Input) bool {
 			return f.Value != "" || d.hasSecret(f.Name)
 		})
 		if fold.Fields != nil {
@@ -150,8 +150,8 @@ func (d *subscriptionDraft) hasSecret(name string) bool {
 
 // fieldView returns a form field with the user's input. The input includes a secret that has not been saved
 // yet, because pressing "Try it" would otherwise lose that secret. The API never returns a stored secret.
-func (d *subscriptionDraft) fieldView(name string) web.FieldView {
-	f := web.FieldView{FieldSpec: d.form.field(name), Name: name, Value: d.typed.Get(name), Type: "text"}
+func (d *subscriptionDraft) fieldView(name string) web.Input {
+	f := d.form.field(name).Filled(name, d.typed.Get(name))
 	if slices.Contains(d.form.fieldNames(), name) {
 		f.Field = "target." + name
 	}
@@ -163,7 +163,7 @@ func (d *subscriptionDraft) fieldView(name string) web.FieldView {
 		for _, kind := range d.typed[name] {
 			f.Chosen[kind] = true
 		}
-	case f.Secret:
+	case f.Secret && f.Type != "textarea":
 		f.Type = "password"
 	case f.Kind == web.SwitchValue && f.Options == nil:
 		f.Type = "checkbox"

@@ -95,14 +95,14 @@ func (f *targetForm) fieldNames() []string {
 	return strings.Fields(f.main + " " + f.tls + " " + f.more + " " + f.commands)
 }
 
-var subscriptionFields = map[string]web.FieldSpec{
+var subscriptionFields = map[string]web.Input{
 	"name": {
 		Label: "Name", Hint: "Use letters, digits, dots, hyphens and underscores. The name cannot be changed later.",
 	},
 	"kinds": {Label: "What to send"},
 	"filter": {
 		Label:       "Filter",
-		Lines:       true,
+		Type:        "textarea",
 		Placeholder: "endpoint eq 'meter-*'",
 		Hint: "A condition on the message's data, endpoint, deviceId, kind or action. " +
 			"Leave empty to send all messages.",
@@ -134,7 +134,7 @@ var subscriptionFields = map[string]web.FieldSpec{
 	},
 	"headers": {
 		Label:       "Headers",
-		Lines:       true,
+		Type:        "textarea",
 		Kind:        web.HeadersValue,
 		Secret:      true,
 		Placeholder: "Authorization: Bearer …",
@@ -154,13 +154,13 @@ var subscriptionFields = map[string]web.FieldSpec{
 	"token": {Label: "Token", Secret: true, Hint: "An alternative to user and password."},
 	"credentials": {
 		Label:  "Credentials",
-		Lines:  true,
+		Type:   "textarea",
 		Secret: true,
 		Hint:   "The contents of a .creds file, as an alternative to user and password.",
 	},
 	"brokers": {
 		Label:       "More brokers",
-		Lines:       true,
+		Type:        "textarea",
 		Kind:        web.ListValue,
 		Placeholder: "kafka-2.example.com:9092",
 		Hint:        "One broker per line. They are used if the first broker is down.",
@@ -179,7 +179,7 @@ var subscriptionFields = map[string]web.FieldSpec{
 	},
 	"to": {
 		Label:       "Recipients",
-		Lines:       true,
+		Type:        "textarea",
 		Kind:        web.ListValue,
 		Placeholder: "ops@example.com",
 		Hint: "Up to 20 addresses, one per line, in domains that the server's operator allows. " +
@@ -206,7 +206,7 @@ var subscriptionFields = map[string]web.FieldSpec{
 		{Label: "If credentials go to another machine, or the address says so"}, {Value: "true", Label: "Always"},
 		{Value: "false", Label: "Only if the address says so, even with credentials"},
 	}},
-	"ca": {Label: "Own CA", Lines: true, Hint: "In PEM format. This CA is trusted instead of the system's CAs."},
+	"ca": {Label: "Own CA", Type: "textarea", Hint: "In PEM format. This CA is trusted instead of the system's CAs."},
 	"verify": {
 		Label: "Check of the server's certificate",
 		Hint:  "Skip the host name check only if the CA is dedicated to this server, as with Cloud SQL.",
@@ -214,13 +214,13 @@ var subscriptionFields = map[string]web.FieldSpec{
 			{Label: "CA and host name"}, {Value: "ca", Label: "CA only"},
 		},
 	},
-	"certificate": {Label: "Client certificate", Lines: true, Hint: "In PEM format."},
-	"key":         {Label: "Key of the client certificate", Lines: true, Secret: true, Hint: "In PEM format."},
+	"certificate": {Label: "Client certificate", Type: "textarea", Hint: "In PEM format."},
+	"key":         {Label: "Key of the client certificate", Type: "textarea", Secret: true, Hint: "In PEM format."},
 }
 
 // field returns the specification of a form field, with its label, hint and placeholder adapted to this type
 // of target.
-func (f *targetForm) field(name string) web.FieldSpec {
+func (f *targetForm) field(name string) web.Input {
 	field := subscriptionFields[name]
 	switch name {
 	case "url":
@@ -251,7 +251,7 @@ var kindOptions = []web.InputOption{
 
 // parseField converts the non-empty text of a form field into its JSON value. Its errors never contain a
 // secret.
-func parseField(f *web.FieldSpec, text string) (any, error) {
+func parseField(f *web.Input, text string) (any, error) {
 	switch f.Kind {
 	case web.NumberValue:
 		return parseWholeNumber(text)

@@ -127,8 +127,8 @@ func (p *locationPage) loadTrack(v *web.Visit) error {
 	}
 	p.Custom = q.Get("from") != ""
 	p.Zone = v.Clock.Zone.String()
-	p.From = span.FormValue(span.From, v.Clock.Zone)
-	p.To = span.FormValue(span.To, v.Clock.Zone)
+	p.From = web.FormTime(span.From, v.Clock.Zone)
+	p.To = web.FormTime(span.To, v.Clock.Zone)
 	p.Ranges = []web.RangeLink{{Name: "Latest", Query: v.URL.Path, Here: !limited}}
 	for _, link := range web.RangeLinks(q, span) {
 		link.Here = link.Here && limited

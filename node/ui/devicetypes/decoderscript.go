@@ -23,11 +23,11 @@ const maxScriptForm = 2 << 20
 
 // scriptFields describes the form fields of a script's page. Each has the name of its JSON field, which is
 // also the name that the API's errors use.
-var scriptFields = map[string]web.FieldSpec{
+var scriptFields = map[string]web.Input{
 	"name": {Label: "Name", Hint: "Mappings refer to the decoder by this name. You cannot change it later."},
 	"script": {
 		Label:       "Script",
-		Lines:       true,
+		Type:        "textarea",
 		Placeholder: "function decodeUplink(input) {\n  return {data: {level: input.bytes[0]}};\n}",
 		Hint: "Paste the vendor's JavaScript unchanged. It must define a function named decodeUplink, " +
 			"Decoder or Decode.",
@@ -39,7 +39,7 @@ var scriptFields = map[string]web.FieldSpec{
 	},
 	"output": {
 		Label: "Output",
-		Lines: true,
+		Type:  "textarea",
 		Placeholder: "{\"fields\": {\"level\": {\"measurement\":\n  {\"type\": \"fill\", \"series\": \"fill.L\", " +
 			"\"unit\": \"cm\"}}}}",
 		Hint: "Defines how decoded fields are stored, in JSON or YAML. If empty, " +
@@ -53,8 +53,8 @@ var scriptFields = map[string]web.FieldSpec{
 	"value":        {Label: "Bytes in hex", Placeholder: "00 64 01 00"},
 	"device":       {Label: "Device", Placeholder: "endpoint name"},
 	"resourcePath": {Label: "Resource", Placeholder: "the newest payload"},
-	"dateFrom":     {Label: "From"},
-	"dateTo":       {Label: "Up to and including"},
+	"dateFrom":     {Type: "date", Label: "From"},
+	"dateTo":       {Type: "date", Label: "Up to and including"},
 	"onlyDevice":   {Label: "Only the device", Placeholder: "all"},
 }
 
@@ -75,12 +75,8 @@ type scriptPage struct {
 }
 
 // Field returns the named form field with its current value.
-func (p *scriptPage) Field(name string) web.FieldView {
-	f := web.FieldView{FieldSpec: scriptFields[name], Name: name, Value: p.Typed.Get(name), Type: "text"}
-	if strings.HasPrefix(name, "date") {
-		f.Type = "date"
-	}
-	return f
+func (p *scriptPage) Field(name string) web.Input {
+	return scriptFields[name].Filled(name, p.Typed.Get(name))
 }
 
 func showNewScript(v *web.Visit) (web.View, error) {

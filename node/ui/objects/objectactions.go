@@ -145,8 +145,8 @@ func commandValue(kind, text string, c words.Clock) (string, error) {
 	case "String", "":
 		return text, nil
 	case "Time":
-		at, err := time.ParseInLocation("2006-01-02T15:04:05", withSeconds(text), web.ZoneOf(c))
-		if err != nil {
+		at, isValid := web.ParseFormTime(text, web.ZoneOf(c))
+		if !isValid {
 			return "", web.InvalidInput("%q is not a valid date and time.", text)
 		}
 		return at.UTC().Format(time.RFC3339), nil
@@ -157,14 +157,6 @@ func commandValue(kind, text string, c words.Clock) (string, error) {
 		return "", web.InvalidInput("%s.", strings.TrimPrefix(err.Error(), "command: "))
 	}
 	return text, nil
-}
-
-// withSeconds adds the seconds that browsers omit from a time.
-func withSeconds(text string) string {
-	if len(text) == len("2006-01-02T15:04") {
-		return text + ":00"
-	}
-	return text
 }
 
 // localTime converts an RFC 3339 time to the user's zone, for a date field. It returns "" if the

@@ -151,8 +151,8 @@ func startBulk(v *web.Visit) (c web.APIChange, err error) {
 	}
 	start := v.Clock.Now
 	if typed := v.FormText("start"); typed != "" {
-		start, err = time.ParseInLocation("2006-01-02T15:04", typed, v.Clock.Zone)
-		if err != nil || start.Before(v.Clock.Now.Add(-5*time.Minute)) {
+		start, _ = web.ParseFormTime(typed, web.ZoneOf(v.Clock)) // an invalid time is zero, and thus in the past
+		if start.Before(v.Clock.Now.Add(-5 * time.Minute)) {
 			return c, web.InvalidField("start",
 				"The start time “%s” is not a valid time in the future. Leave it empty to start now.", typed)
 		}

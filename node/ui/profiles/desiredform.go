@@ -31,7 +31,7 @@ type desiredForm struct {
 	Selection       deviceview.Selection
 	Ticked, OnlyOne bool // whether the devices are selected by ID, and whether there is exactly one ID
 	Editor          *profileEditor
-	Fields          []web.FieldView
+	Fields          []web.Input
 	Hidden          []web.Input
 	Source          string // the profile that the form was filled with
 	ChooseNone      string

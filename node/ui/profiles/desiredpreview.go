@@ -28,7 +28,7 @@ type desiredPreview struct {
 	Unchecked string
 	Warnings  []string
 	Button    string
-	Confirm   []web.FieldView
+	Confirm   []web.Input
 }
 
 // showDesiredForm shows the form that sets a desired state. It adds the preview if the form was posted
@@ -51,26 +51,18 @@ func showDesiredForm(v *web.Visit) (web.View, error) {
 		if !v.PostForm.Has("q") {
 			group, rest = fleetview.SplitGroup(v, v.URL.Query().Get("q"))
 		}
-		f.Fields = []web.FieldView{
-			{FieldSpec: deviceview.FilterField, Name: "q", Type: "text", Value: rest},
-			{FieldSpec: fleetview.GroupField, Name: "group", Type: "text", Value: group},
-		}
+		f.Fields = []web.Input{deviceview.FilterField.Filled("q", rest), fleetview.GroupField.Filled("group", group)}
 	}
-	drift := web.FieldView{Name: "keep",
-		FieldSpec: web.FieldSpec{Label: "If a device differs", Options: []web.InputOption{
-			{Value: "true", Label: "Write it, and repair later drift"},
-			{Value: "report", Label: "Write nothing, and report drift"},
-		}}}
+	drift := web.Input{Name: "keep", Label: "If a device differs", Options: []web.InputOption{
+		{Value: "true", Label: "Write it, and repair later drift"},
+		{Value: "report", Label: "Write nothing, and report drift"},
+	}}
 	if f.reportOnly {
 		drift.Value = "report"
 	}
-	f.Fields = append(f.Fields, drift, web.FieldView{
-		Name: "name", Type: "text", Value: v.FormText("name"),
-		FieldSpec: web.FieldSpec{
-			Label: "Name of the profile",
-			Hint: "The settings are saved as a profile with this name. " +
-				"If empty, a name is generated from the settings.",
-		},
+	f.Fields = append(f.Fields, drift, web.Input{
+		Name: "name", Label: "Name of the profile", Value: v.FormText("name"),
+		Hint: "The settings are saved as a profile with this name. If empty, a name is generated from the settings.",
 	})
 	return web.View{Template: "desired-form", Title: "Set and keep values", Section: "devices", Data: f}, nil
 }
@@ -134,9 +126,7 @@ func (f *desiredForm) addPreview(v *web.Visit) error {
 		if in.Type == "hidden" {
 			f.Hidden = append(f.Hidden, in)
 		} else {
-			p.Confirm = append(p.Confirm, web.FieldView{
-				FieldSpec: web.FieldSpec{Label: in.Label, Hint: in.Hint}, Name: in.Name, Type: in.Type,
-			})
+			p.Confirm = append(p.Confirm, in)
 		}
 	}
 	return nil

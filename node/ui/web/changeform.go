@@ -26,7 +26,8 @@ type ChangeForm struct {
 	Edit   string // tells the form from the others on its page if it edits something; see NewEditForm
 }
 
-// Input is a field of a ChangeForm.
+// Input is a field of a form. The template "change-form" shows those of a ChangeForm, and "form-field" shows one field
+// of a long form, such as that of a subscription or a campaign.
 type Input struct {
 	Name, Label, Value, Hint string
 	Type                     string // an HTML input type, or textarea, select, radio, group, groups or series; "" means text
@@ -38,6 +39,20 @@ type Input struct {
 	// Within narrows the suggestions. For groups it is their tenant, and for series the name of the form's field with
 	// the search filter.
 	Within string
+
+	// Only long forms use the following fields.
+	Placeholder string
+	Kind        ValueKind
+	Secret      bool            // the API never returns the field's value
+	Chosen      map[string]bool // the checked options of a group of checkboxes
+	Removable   bool            // the field offers to remove the stored headers
+	Remove      bool            // the user has chosen to remove them
+}
+
+// Filled returns the field with a name and a value.
+func (in Input) Filled(name, value string) Input {
+	in.Name, in.Value = name, value
+	return in
 }
 
 // Choices returns the address of the field's suggestions, or "" if it has none.
@@ -169,14 +184,23 @@ func (c *APIChange) Curl(v *Visit) string {
 	return line + " \\\n  -H 'Content-Type: application/json' -d " + SingleQuoted(words.EncodeJSON(body))
 }
 
-// ParseNumber parses a field of the posted form as a whole number. It accepts spaces between digits,
-// because pages write large numbers that way.
-func ParseNumber(v *Visit, name, label string) (int64, error) {
-	n, err := strconv.ParseUint(strings.Join(strings.Fields(v.FormText(name)), ""), 10, 63)
+// ParseWhole parses a whole number that is not negative. It accepts spaces between digits, because pages write large
+// numbers that way.
+func ParseWhole[T int | int64](text string) (T, error) {
+	n, err := strconv.ParseUint(strings.Join(strings.Fields(text), ""), 10, 63)
 	if err != nil {
-		return 0, InvalidInput("%s: “%s” is not a whole number. Use digits only.", label, v.FormText(name))
+		return 0, fmt.Errorf("“%s” is not a whole number. Use digits only", words.ClipForSentence(text))
 	}
-	return int64(n), nil
+	return T(n), nil
+}
+
+// ParseNumber is ParseWhole for a field of the posted form.
+func ParseNumber(v *Visit, name, label string) (int64, error) {
+	n, err := ParseWhole[int64](v.FormText(name))
+	if err != nil {
+		return 0, InvalidInput("%s: %v.", label, err)
+	}
+	return n, nil
 }
 
 // OptionLabel returns the label of the option with that value, or the value itself if there is

@@ -17,7 +17,7 @@
 // only what its user has changed (edit.go). A rejected form keeps its input, and shows the reasons beside its fields
 // (rejectedform.go). These rules work on the rendered page, so they apply to the forms of all templates.
 //
-// [ChangeForm] is a short form that sends one API request, and [FieldSpec] describes a field of a long form.
+// [ChangeForm] is a short form that sends one API request, and [Input] describes a field of any form.
 // [Confirmation] is a confirmation page, and [HazardWarning] warns about a hazardous device command. A form can
 // also show its request as a curl command.
 //

@@ -97,8 +97,8 @@ func ParseFormTime(text string, zone *time.Location) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// FormValue formats a time for a date field of the browser.
-func (s TimeRange) FormValue(t time.Time, zone *time.Location) string {
+// FormTime formats a time for a date field of the browser.
+func FormTime(t time.Time, zone *time.Location) string {
 	return t.In(zone).Format("2006-01-02T15:04")
 }
 

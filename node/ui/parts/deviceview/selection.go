@@ -145,7 +145,7 @@ func (p *Selection) add(id, name string) {
 }
 
 // FilterField describes the field in which a form asks for a search filter.
-var FilterField = web.FieldSpec{
+var FilterField = web.Input{
 	Label: "Which devices",
 	Hint:  "A search filter as in the device list, such as group:North fw:<4.2.1. Leave empty for all devices.",
 }

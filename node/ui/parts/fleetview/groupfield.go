@@ -10,9 +10,9 @@ import (
 
 // GroupField is the field beside a search filter in which the user chooses a group by its path. The filter that is stored
 // has the group's ID, so it survives a renaming. See SplitGroup and JoinGroup.
-var GroupField = web.FieldSpec{
+var GroupField = web.Input{
 	Label: "Only in the group", Placeholder: "any group", Hint: "The devices of its subgroups are included.",
-	Choices: web.Input{Type: "group"}.Choices(),
+	Type: "group",
 }
 
 // SplitGroup divides a search filter into the value of a GroupField and the other terms. It leaves the filter whole

@@ -17,20 +17,7 @@ const (
 	SwitchValue            // a JSON Boolean
 	ListValue              // a list of texts, separated by line breaks or commas
 	HeadersValue           // HTTP headers, with one line "Name: value" for each
-	PercentValue           // a percentage
-	TimeValue              // a time in the user's time zone
-	WavesValue             // a percentage or a search filter on each line
 )
-
-// FieldSpec describes one field of a long form, such as that of a subscription or a campaign.
-type FieldSpec struct {
-	Label, Hint, Placeholder string
-	Lines                    bool // the field is a text area
-	Options                  []InputOption
-	Kind                     ValueKind
-	Secret                   bool   // the API never returns the field's value
-	Choices                  string // the address of the field's suggestions; see Input.Choices
-}
 
 // FieldFold is a collapsible group of form fields. The group starts collapsed, unless one of its fields has an error, or
 // Open is set.
@@ -38,19 +25,7 @@ type FieldFold struct {
 	Name    string
 	Summary string // a summary of the fields' values, shown while the group is closed
 	Open    bool
-	Fields  []FieldView
-}
-
-// FieldView is a field as the template "form-field" shows it.
-type FieldView struct {
-	FieldSpec
-	Name, Value string
-	Field       string          // see Input.Field
-	Type        string          // the type of the HTML input
-	Together    string          // see Input.Together
-	Chosen      map[string]bool // the checked options of a group of checkboxes
-	Removable   bool            // the field offers to remove the stored headers
-	Remove      bool            // the user has chosen to remove them
+	Fields  []Input
 }
 
 // NewChoices builds a list of choices. The argument pairs holds the value and then the label of each choice. A choice
