@@ -139,6 +139,29 @@ func (j *Job) Progress() int {
 // BulkName is the fragment of an operation that tells how far a file is.
 const BulkName = "dormouse_BulkRegistration"
 
+// BulkProgress is the content of the fragment BulkName.
+type BulkProgress struct {
+	Progress int   `json:"progress"` // in percent
+	Bytes    int64 `json:"bytes"`
+	Lines    int64 `json:"lines"`
+
+	// The numbers of lines with each Result.
+	Created   int64 `json:"created,omitempty"`
+	Duplicate int64 `json:"duplicate,omitempty"`
+	Deleted   int64 `json:"deleted,omitempty"`
+	Missing   int64 `json:"missing,omitempty"`
+	Migrated  int64 `json:"migrated,omitempty"`
+	Current   int64 `json:"current,omitempty"`
+	Error     int64 `json:"error,omitempty"`
+	Updated   int64 `json:"updated,omitempty"`
+
+	Differing      int64    `json:"differing,omitempty"` // the duplicates that an update would change
+	UnknownColumns []string `json:"unknownColumns,omitempty"`
+	Warnings       []string `json:"warnings,omitempty"`
+	File           string   `json:"file,omitempty"`
+	Results        string   `json:"results"` // the address of the results of all lines
+}
+
 // Show writes into the operation of a file what is known of it. address is where the
 // results are.
 func (j *Job) Show(op *operations.Operation, now time.Time, address string) {
@@ -164,36 +187,13 @@ func (j *Job) Show(op *operations.Operation, now time.Time, address string) {
 
 // fragment is one JSON object with BulkName.
 func (j *Job) fragment(address string) []byte {
-	b := fmt.Appendf(nil, `{"progress":%d,"bytes":%d,"lines":%d`, j.Progress(), j.Size, j.Lines())
-	for r := range results {
-		if n := j.Counts[r]; n > 0 {
-			b = strconv.AppendUint(jsontext.AppendMember(b, r.String()), n, 10)
-		}
-	}
-	if j.Differing > 0 {
-		b = strconv.AppendUint(jsontext.AppendMember(b, "differing"), j.Differing, 10)
-	}
-	b = appendTexts(appendTexts(b, "unknownColumns", j.Unknown), "warnings", j.Warnings)
-	if j.File != "" {
-		b = jsontext.AppendString(jsontext.AppendMember(b, "file"), j.File)
-	}
-	b = jsontext.AppendString(jsontext.AppendMember(b, "results"), address)
-	return platform.Fragments{{Name: BulkName, Raw: append(b, '}')}}.Append(nil)
-}
-
-// appendTexts appends a member with a list, unless that is empty.
-func appendTexts(b []byte, name string, list []string) []byte {
-	if len(list) == 0 {
-		return b
-	}
-	b = append(jsontext.AppendMember(b, name), '[')
-	for i, text := range list {
-		if i > 0 {
-			b = append(b, ',')
-		}
-		b = jsontext.AppendString(b, text)
-	}
-	return append(b, ']')
+	count := func(r Result) int64 { return int64(j.Counts[r]) }
+	return platform.Fragments{{Name: BulkName, Raw: platform.Encode(BulkProgress{
+		Progress: j.Progress(), Bytes: int64(j.Size), Lines: int64(j.Lines()),
+		Created: count(Created), Duplicate: count(Duplicate), Deleted: count(Deleted), Missing: count(Missing),
+		Migrated: count(Migrated), Current: count(Current), Error: count(Fault), Updated: count(Updated),
+		Differing: int64(j.Differing), UnknownColumns: j.Unknown, Warnings: j.Warnings, File: j.File, Results: address,
+	})}}.Append(nil)
 }
 
 // faults is a JSON array of the first ones, nil for none.

@@ -29,6 +29,18 @@ const PackagesPath = "/service/lwm2m-agent/firmware"
 // SoftwarePath is the API path that returns the whole software repository in one response.
 const SoftwarePath = "/service/lwm2m-agent/software"
 
+// PackageFilter is the fragment c8y_Filter of a package's managed object.
+type PackageFilter struct {
+	DeviceType string `json:"type"` // see FirmwarePackage.DeviceType
+}
+
+// VersionFragment is the fragment c8y_Firmware or c8y_Software of a version's managed object.
+type VersionFragment struct {
+	URL             string `json:"url"`
+	Version         string `json:"version"`
+	VersionResource string `json:"versionResource,omitempty"`
+}
+
 // FirmwarePackages lists the firmware repository. Truncated is set if the list is incomplete.
 type FirmwarePackages struct {
 	Packages  []FirmwarePackage `json:"packages"`

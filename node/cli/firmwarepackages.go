@@ -211,16 +211,13 @@ func (f *firmwareCommand) addVersion(packageID string, u platform.FirmwareUpdate
 	if packageID == "" {
 		object := platform.ObjectChangeJSON{Type: &f.repository.packageType, Name: &u.Name, Members: platform.Members{}}
 		if f.deviceType != "" {
-			object.Members["c8y_Filter"] = platform.Encode(map[string]string{"type": f.deviceType})
+			object.Members["c8y_Filter"] = platform.Encode(platform.PackageFilter{DeviceType: f.deviceType})
 		}
 		packageID = create(platform.ObjectsPath, object)
 	}
-	members := map[string]string{"version": u.Version, "url": u.URL}
-	if u.VersionResource != "" {
-		members["versionResource"] = u.VersionResource
-	}
+	fragment := platform.VersionFragment{URL: u.URL, Version: u.Version, VersionResource: u.VersionResource}
 	version := create(childAdditionsPath(packageID), platform.ObjectChangeJSON{
-		Type: &f.repository.versionType, Members: platform.Members{f.repository.packageType: platform.Encode(members)},
+		Type: &f.repository.versionType, Members: platform.Members{f.repository.packageType: platform.Encode(fragment)},
 	})
 	if err == nil && file.ID != "" {
 		err = f.ask(http.MethodPost, childAdditionsPath(version), platform.ReferenceTo[platform.Source]{Object: platform.Source{ID: file.ID}}, nil)

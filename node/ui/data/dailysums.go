@@ -116,9 +116,9 @@ func loadDailySums(v *web.Visit, q url.Values, s web.TimeRange) (*seriesTable, e
 		t.rows[i].at = hourOf(row.at, 12)
 		for _, c := range row.cells {
 			if c != nil {
-				c.Min = c.Sum
-				c.Avg = c.Sum
-				c.Max = c.Sum
+				c["min"] = c["sum"]
+				c["avg"] = c["sum"]
+				c["max"] = c["sum"]
 			}
 		}
 	}

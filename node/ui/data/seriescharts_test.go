@@ -25,7 +25,7 @@ func TestGroupSeries(t *testing.T) {
 	for _, name := range names {
 		unit := map[bool]string{false: "Cel", true: "K"}[name == "t.v_2"]
 		table.Series = append(table.Series, platform.SeriesName{Unit: unit})
-		table.rows[0].cells = append(table.rows[0].cells, &seriesCell{Min: new(1.0), Max: new(1.0)})
+		table.rows[0].cells = append(table.rows[0].cells, map[string]json.Number{"min": "1", "max": "1"})
 	}
 	var got []string
 	for _, row := range groupSeries(origins, names, table) {

@@ -2,6 +2,7 @@ package data
 
 import (
 	"cmp"
+	"encoding/json"
 	"iter"
 	"net/http"
 	"net/url"
@@ -18,9 +19,7 @@ import (
 
 // seriesTable is the API's response to a series query, with its rows sorted by time.
 type seriesTable struct {
-	Values    map[string][]*seriesCell
-	Series    []platform.SeriesName
-	Truncated bool
+	platform.SeriesTableJSON
 
 	names    []string // "fragment.series" for each column
 	rows     []seriesLine
@@ -28,11 +27,9 @@ type seriesTable struct {
 	query    url.Values    // the query that produced this table
 }
 
-type seriesCell struct{ Min, Avg, Max, Sum *float64 }
-
 type seriesLine struct {
 	at    time.Time
-	cells []*seriesCell
+	cells []map[string]json.Number // for each column, the result of each aggregation function
 }
 
 // loadSeries reads the values of a device's series in a time range. If they are too many to draw,
@@ -80,7 +77,7 @@ const maxIntervalsPerPage = 1200
 // querySeries sends a series query, and sorts the rows of the response by time.
 func querySeries(v *web.Visit, q url.Values) (*seriesTable, error) {
 	t := &seriesTable{query: q}
-	if err := v.Get(platform.MeasurementsPath+"/series", q, t); err != nil {
+	if err := v.Get(platform.MeasurementsPath+"/series", q, &t.SeriesTableJSON); err != nil {
 		return nil, err
 	}
 	for _, s := range t.Series {
@@ -128,16 +125,18 @@ func (t *seriesTable) count() (n int) {
 // points returns the chart points of one column, and skips its empty cells.
 func (t *seriesTable) points(column int) (points []chart.Point) {
 	for _, row := range t.rows {
-		if column >= len(row.cells) || row.cells[column] == nil {
+		if column >= len(row.cells) {
 			continue
 		}
 		c := row.cells[column]
-		if c.Min == nil || c.Max == nil {
+		low, lowErr := c["min"].Float64()
+		high, highErr := c["max"].Float64()
+		if lowErr != nil || highErr != nil {
 			continue
 		}
-		p := chart.Point{At: row.at, Low: *c.Min, High: *c.Max, Value: (*c.Min + *c.Max) / 2}
-		if c.Avg != nil {
-			p.Value = *c.Avg
+		p := chart.Point{At: row.at, Low: low, High: high, Value: (low + high) / 2}
+		if mean, err := c["avg"].Float64(); err == nil {
+			p.Value = mean
 		}
 		points = append(points, p)
 	}

@@ -93,7 +93,7 @@ func showPackage(v *web.Visit) (web.View, error) {
 func packageFields(form url.Values) platform.Members {
 	return platform.Members{
 		"description": platform.Encode(strings.TrimSpace(form.Get("description"))),
-		"c8y_Filter":  platform.Encode(map[string]string{"type": strings.TrimSpace(form.Get("type"))}),
+		"c8y_Filter":  platform.Encode(platform.PackageFilter{DeviceType: strings.TrimSpace(form.Get("type"))}),
 	}
 }
 

@@ -127,7 +127,7 @@ func addVersion(v *web.Visit, all []platform.FirmwarePackage, file *multipart.Pa
 	}
 	err = v.Do(http.MethodPost, platform.ObjectsPath, platform.ObjectChangeJSON{Type: &r.VersionType, Members: platform.Members{
 		"c8y_Global":  platform.Encode(struct{}{}),
-		r.PackageType: platform.Encode(map[string]string{"version": update.Version, "url": update.URL}),
+		r.PackageType: platform.Encode(platform.VersionFragment{Version: update.Version, URL: update.URL}),
 	}}, &version)
 	if err == nil && file != nil {
 		err = addChildAddition(v, version.ID, binary.ID)

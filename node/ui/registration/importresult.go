@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"dormouse/actors/connector"
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/operationview"
@@ -39,15 +40,6 @@ type failureGroup struct {
 	Count, Column, Says string
 }
 
-// importProgress is the fragment dormouse_BulkRegistration of the operation that imports a file.
-type importProgress struct {
-	Progress, Lines           int64
-	Created, Duplicate, Error int64
-	Updated, Differing        int64
-	UnknownColumns, Warnings  []string
-	File, Results             string
-}
-
 // showImportResult shows the progress or the result of an import. It responds with 404 if the operation
 // is not an import.
 func showImportResult(v *web.Visit) (web.View, error) {
@@ -56,10 +48,10 @@ func showImportResult(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	var progress *importProgress
+	var progress *connector.BulkProgress
 	var failed []api.FileFault
-	_ = json.Unmarshal(op.Members["dormouse_BulkRegistration"], &progress) // it stays nil for other operations
-	_ = json.Unmarshal(op.Members["dormouse_Results"], &failed)            // absent if no line failed
+	_ = json.Unmarshal(op.Members[connector.BulkName], &progress) // it stays nil for other operations
+	_ = json.Unmarshal(op.Members["dormouse_Results"], &failed)   // absent if no line failed
 	if progress == nil {
 		return web.View{}, &web.Error{Status: 404, Message: "Operation " + id + " is not a device import."}
 	}
@@ -70,7 +62,7 @@ func showImportResult(v *web.Visit) (web.View, error) {
 // newImportResultPage describes the progress or the result of an import. The argument failed holds only
 // the first failed lines of the file.
 func newImportResultPage(
-	op *operationview.Operation, done *importProgress, failed []api.FileFault, c words.Clock,
+	op *operationview.Operation, done *connector.BulkProgress, failed []api.FileFault, c words.Clock,
 ) importResultPage {
 	p := importResultPage{
 		When: c.Moment(op.Created), Results: done.Results, Ended: op.Ended(),
@@ -89,7 +81,7 @@ func newImportResultPage(
 	case !p.Ended && done.Lines == 0:
 		p.Sentence = "The file is queued for import"
 	case !p.Ended:
-		p.Sentence = words.Number(done.Lines) + " lines done, " + strconv.FormatInt(done.Progress, 10) + " % of the file"
+		p.Sentence = words.Number(done.Lines) + " lines done, " + strconv.Itoa(done.Progress) + " % of the file"
 		if done.Error > 0 {
 			p.Sentence += ", " + words.Count(done.Error, "error") + " so far"
 		}
@@ -123,7 +115,7 @@ func newImportResultPage(
 	if done.Differing > 0 {
 		p.Differing = words.Count(done.Differing, "existing device")
 	}
-	p.Bar = importBar(done.Created+done.Updated, done.Duplicate, done.Error, done.Progress)
+	p.Bar = importBar(done.Created+done.Updated, done.Duplicate, done.Error, int64(done.Progress))
 	p.Reasons = groupFailures(failed)
 	p.Lines = failed
 	if n := int64(len(failed)); n < done.Error {

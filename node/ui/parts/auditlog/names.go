@@ -20,21 +20,11 @@ import (
 // Audit entries refer to objects by ID, but the sentences on a page should show names. A name is taken from the entry
 // itself, from the object's current state, or from other audit entries if the object has been deleted.
 
-// auditedObject is a managed object that an audit entry refers to.
-type auditedObject struct {
-	ID, Name, Type  string
-	Endpoint        string                   `json:"lwm2mEndpoint"`
-	Group           json.RawMessage          `json:"c8y_IsDeviceGroup"`
-	Firmware        struct{ Version string } `json:"c8y_Firmware"`
-	Software        struct{ Version string } `json:"c8y_Software"`
-	AdditionParents struct{ References []objectReference }
-}
-
-type objectReference struct{ ManagedObject auditedObject }
-
-// label returns the object's name, or a description if it has no name. It returns "" if nothing is known.
-func (o *auditedObject) label() string {
-	switch version := cmp.Or(o.Firmware.Version, o.Software.Version); {
+// objectLabel returns an object's name, or a description if it has no name. It returns "" if nothing is known.
+func objectLabel(o *platform.ManagedObjectJSON) string {
+	var software platform.VersionFragment
+	_ = json.Unmarshal(o.Members[platform.SoftwarePackageType], &software) // most objects lack the fragment
+	switch version := cmp.Or(o.Firmware.Version, software.Version); {
 	case o.Name != "" || o.Endpoint != "":
 		return cmp.Or(o.Name, o.Endpoint)
 	case version != "":
@@ -48,10 +38,10 @@ func (o *auditedObject) label() string {
 }
 
 // object returns what an entry itself says about the managed object that it created, changed or deleted.
-func (r *Record) object() auditedObject {
-	o := auditedObject{ID: r.Value("id"), Name: cmp.Or(r.Value("name"), r.Value("endpointId")), Type: r.Value("type")}
-	_ = json.Unmarshal([]byte(r.Value("c8y_Firmware")), &o.Firmware) // most objects lack both fragments
-	_ = json.Unmarshal([]byte(r.Value("c8y_Software")), &o.Software)
+func (r *Record) object() platform.ManagedObjectJSON {
+	o := platform.ManagedObjectJSON{ID: r.Value("id"), Name: cmp.Or(r.Value("name"), r.Value("endpointId")), Type: r.Value("type")}
+	_ = json.Unmarshal([]byte(r.Value("c8y_Firmware")), &o.Firmware) // most objects lack the fragment
+	o.Members = platform.Members{platform.SoftwarePackageType: json.RawMessage(r.Value(platform.SoftwarePackageType))}
 	return o
 }
 
@@ -59,13 +49,13 @@ func (r *Record) object() auditedObject {
 // object from the API only once.
 type nameResolver struct {
 	request func(path string, query url.Values, result any) error
-	outage  error                     // see get
-	current map[string]*auditedObject // by ID
-	former  map[string]string         // the labels of deleted objects, by ID
+	outage  error                                  // see get
+	current map[string]*platform.ManagedObjectJSON // by ID
+	former  map[string]string                      // the labels of deleted objects, by ID
 }
 
 func newNameResolver(get func(path string, query url.Values, result any) error) *nameResolver {
-	return &nameResolver{request: get, current: map[string]*auditedObject{"": {}}, former: map[string]string{"": ""}}
+	return &nameResolver{request: get, current: map[string]*platform.ManagedObjectJSON{"": {}}, former: map[string]string{"": ""}}
 }
 
 // get reads from the API. After the cluster has once been unavailable, it makes no further requests, because each of
@@ -102,7 +92,7 @@ func (n *nameResolver) loadSources(records []Record) {
 	}
 	slices.Sort(sources)
 	for some := range slices.Chunk(slices.Compact(sources), filter.MaxIDs) {
-		var list platform.Page[*auditedObject]
+		var list platform.Page[*platform.ManagedObjectJSON]
 		_ = n.get(platform.ObjectsPath, url.Values{
 			"ids": {strings.Join(some, ",")}, "pageSize": {strconv.Itoa(len(some))},
 			"withChildren": {"false"}, "withParents": {"true"},
@@ -114,9 +104,9 @@ func (n *nameResolver) loadSources(records []Record) {
 }
 
 // object returns a managed object as it is now. The result is empty if the object cannot be read.
-func (n *nameResolver) object(id string) *auditedObject {
+func (n *nameResolver) object(id string) *platform.ManagedObjectJSON {
 	if n.current[id] == nil {
-		n.current[id] = &auditedObject{}
+		n.current[id] = &platform.ManagedObjectJSON{}
 		_ = n.get(platform.ObjectsPath+"/"+url.PathEscape(id), url.Values{
 			"withChildren": {"false"}, "withParents": {"true"},
 		}, n.current[id]) // this fails if the object has been deleted
@@ -127,7 +117,7 @@ func (n *nameResolver) object(id string) *auditedObject {
 // knownLabel returns the label of a managed object, even if the object has been deleted. It returns "" if no label can
 // be found.
 func (n *nameResolver) knownLabel(id string) string {
-	if label := n.object(id).label(); label != "" {
+	if label := objectLabel(n.object(id)); label != "" {
 		return label
 	}
 	if _, searched := n.former[id]; !searched {
@@ -147,7 +137,7 @@ func (n *nameResolver) formerLabel(id string) (label string) {
 			return o.Name
 		}
 		if o.ID == id {
-			label = cmp.Or(label, o.label())
+			label = cmp.Or(label, objectLabel(&o))
 		}
 	}
 	return label
@@ -206,7 +196,7 @@ func (n *nameResolver) addNames(r *Record, line *Line) {
 // sourceLabel returns the label of the managed object that an entry is about.
 func (n *nameResolver) sourceLabel(r *Record) string {
 	if o := r.object(); o.ID == r.Source.ID {
-		return words.ClipForSentence(o.label())
+		return words.ClipForSentence(objectLabel(&o))
 	}
 	return n.label(r.Source.ID)
 }
@@ -218,7 +208,7 @@ func (n *nameResolver) nameChildren(r *Record, line *Line) {
 		if r.Value("name") == "" {
 			line.Did = "added"
 			if parents := n.object(r.Source.ID).AdditionParents.References; len(parents) == 1 {
-				line.Did, line.What = "added "+line.What+" to", n.label(parents[0].ManagedObject.ID)
+				line.Did, line.What = "added "+line.What+" to", n.label(parents[0].Object.ID)
 			}
 		}
 		return
@@ -228,15 +218,15 @@ func (n *nameResolver) nameChildren(r *Record, line *Line) {
 		line.Did = "removed " + n.label(child) + " from"
 		return
 	}
-	var children []objectReference
+	var children []platform.ReferenceTo[platform.ManagedObjectJSON]
 	if json.Unmarshal([]byte(r.Value("references")), &children) != nil {
-		children = make([]objectReference, 1)
+		children = make([]platform.ReferenceTo[platform.ManagedObjectJSON], 1)
 		// The entry lacks this field if the request was too large to be recorded in full.
-		_ = json.Unmarshal([]byte(r.Value("managedObject")), &children[0].ManagedObject)
+		_ = json.Unmarshal([]byte(r.Value("managedObject")), &children[0].Object)
 	}
 	var labels []string
 	for _, c := range children {
-		labels = append(labels, c.ManagedObject.label())
+		labels = append(labels, objectLabel(&c.Object))
 	}
 	if list := strings.Join(labels, ", "); list != "" {
 		line.Did = "added " + words.ClipForSentence(list) + " to"

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -70,7 +71,7 @@ func (s *Search) Matches(r *Record) bool {
 	if len(s.words) == 0 {
 		return true
 	}
-	var object auditedObject
+	var object platform.ManagedObjectJSON
 	if r.Source.ID != "" && r.Value("type") == "" && !strings.HasPrefix(s.names[r.Source.ID], "group ") {
 		object.Endpoint = r.Source.ID // an object that the entry does not describe is most likely a device
 	}

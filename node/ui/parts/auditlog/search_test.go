@@ -1,6 +1,7 @@
 package auditlog
 
 import (
+	"dormouse/codec/platform"
 	"encoding/json"
 	"testing"
 )
@@ -19,7 +20,7 @@ func parseRecord(t *testing.T, entry string) *Record {
 }
 
 func TestFailedLoginsHaveTheirCountAndAddresses(t *testing.T) {
-	line := parseRecord(t, failedLogins).sentence(nil, "acme", &auditedObject{})
+	line := parseRecord(t, failedLogins).sentence(nil, "acme", &platform.ManagedObjectJSON{})
 	if line.Detail != "3 wrong passwords" || line.From != "192.0.2.1, 192.0.2.2" {
 		t.Errorf("the line is %+v", line)
 	}

@@ -51,12 +51,12 @@ func Sentences(v *web.Visit, all Vocabulary, records []Record) (lines []Line) {
 
 // rewordChild names both the parent and the child in the sentence of an entry about a relation, such as the membership
 // in a group.
-func (r *Record) rewordChild(line *Line, parent *auditedObject) {
+func (r *Record) rewordChild(line *Line, parent *platform.ManagedObjectJSON) {
 	if r.Details.Relation == "" { // the request has created the child, so the entry is about the child
 		line.Did = "created and added the member"
 		return
 	}
-	var child auditedObject
+	var child platform.ManagedObjectJSON
 	if json.Unmarshal([]byte(r.Value("managedObject")), &child) == nil && child.Name != "" {
 		line.Did = "added " + words.ClipForSentence(child.Name) + " to"
 	}
@@ -120,7 +120,7 @@ var auditPages = map[string]string{
 
 // sentence turns an entry into a sentence, with a link to the entry's subject if the subject still has a page. The
 // argument o is the current state of the managed object that the entry is about, and is empty if there is none.
-func (r *Record) sentence(all Vocabulary, tenant string, o *auditedObject) Line {
+func (r *Record) sentence(all Vocabulary, tenant string, o *platform.ManagedObjectJSON) Line {
 	kind, verb, _ := strings.Cut(r.Activity, ".")
 	line := Line{
 		At: r.Time.Time, Who: strings.TrimPrefix(r.User, tenant+"/"), From: r.origin(), Did: r.phrase(all, kind, verb, o),
@@ -170,7 +170,7 @@ func (r *Record) origin() string {
 }
 
 // phrase returns what the user did, such as "deleted the group". The default is "verb the noun".
-func (r *Record) phrase(all Vocabulary, kind, verb string, o *auditedObject) string {
+func (r *Record) phrase(all Vocabulary, kind, verb string, o *platform.ManagedObjectJSON) string {
 	switch {
 	case all.phrase(r.Activity) != "":
 		return all.phrase(r.Activity)
@@ -182,7 +182,7 @@ func (r *Record) phrase(all Vocabulary, kind, verb string, o *auditedObject) str
 		return map[string]string{"created": "signed in.", "revoked": "signed out."}[verb]
 	case kind == "object" && (o.Endpoint != "" || r.Value("c8y_IsDevice") != ""):
 		kind = "device"
-	case kind == "object" && (o.Group != nil || r.Value("c8y_IsDeviceGroup") != ""):
+	case kind == "object" && (o.Members["c8y_IsDeviceGroup"] != nil || r.Value("c8y_IsDeviceGroup") != ""):
 		kind = "group"
 	}
 	return strings.Replace(verb, "removed", "deleted", 1) + " the " + cmp.Or(auditNouns[kind], splitCamelCase(kind))

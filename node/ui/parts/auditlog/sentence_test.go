@@ -41,7 +41,7 @@ func TestAuditSentences(t *testing.T) {
 		if err := json.Unmarshal([]byte("["+c.changes+"]"), &r.Changes); err != nil {
 			t.Fatal(err)
 		}
-		l := r.sentence(nil, "acme", &auditedObject{})
+		l := r.sentence(nil, "acme", &platform.ManagedObjectJSON{})
 		got := strings.Join([]string{l.Did, l.What, l.Detail, l.Address}, "|")
 		if got != c.want || l.Who != "admin" || l.From != "192.0.2.1 by token 2af3" {
 			t.Errorf("%s: %+v, want %s", c.activity, l, c.want)
@@ -56,7 +56,7 @@ func TestAuditNamesMemberAndGroup(t *testing.T) {
 	if err := json.Unmarshal([]byte(entry), &r); err != nil {
 		t.Fatal(err)
 	}
-	if l := r.sentence(nil, "acme", &auditedObject{Name: "Harbour"}); l.Did+" "+l.What != "added meter-1 to Harbour" {
+	if l := r.sentence(nil, "acme", &platform.ManagedObjectJSON{Name: "Harbour"}); l.Did+" "+l.What != "added meter-1 to Harbour" {
 		t.Errorf("%+v", l)
 	}
 }

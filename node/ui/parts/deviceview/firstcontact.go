@@ -2,9 +2,11 @@ package deviceview
 
 import (
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
+	"encoding/json"
 )
 
 // FirstContact holds the server address and key identity that a device needs to connect, and its
@@ -20,30 +22,16 @@ type FirstContact struct {
 	Attempts []api.Refusal // the API entries from which Refusals was built
 }
 
-// registrationSecurity is the part of a device configuration that determines how the device connects.
-type registrationSecurity struct {
-	EndpointID     string `json:"endpointId"`
-	ServerSecurity struct {
-		SecurityMode string
-		PskID        string `json:"lwm2mPskId"`
-	}
-	BootstrapSecurity struct {
-		SecurityMode string `json:"bootstrapSecurityMode"`
-		PskID        string `json:"bootstrapPskId"`
-	}
-	LwM2MServerURI string `json:"lwm2mServerUri"`
-	Servers        []struct{ URI string }
-}
-
 // LoadFirstContact determines how a device must connect. It also searches the rejected attempts for those of
 // this device, and for those whose endpoint name or key identity is almost the same as this device's.
 func LoadFirstContact(v *web.Visit, d *Device) (*FirstContact, error) {
-	var registration registrationSecurity
-	if err := v.Get(platform.RegistrationAddress(d.ID), nil, &registration); err != nil && !web.IsNotFound(err) {
+	var raw json.RawMessage
+	if err := v.Get(platform.RegistrationAddress(d.ID), nil, &raw); err != nil && !web.IsNotFound(err) {
 		return nil, err
 	}
-	if registration.EndpointID == "" { // the device has no device configuration, but may have a key
-		registration.ServerSecurity.SecurityMode = d.Registration.SecurityMode
+	registration := provision.Device{}.Draft(raw) // a draft, because the API omits the keys
+	if registration.Endpoint == "" {              // the device has no device configuration, but may have a key
+		registration.Mode = provision.SecurityMode(d.Registration.SecurityMode)
 	}
 	f := newFirstContact(&registration, v.Site.Devices(web.HostOf(v.Host)))
 	var refused api.Refusals
@@ -75,18 +63,17 @@ func LoadFirstContact(v *web.Visit, d *Device) (*FirstContact, error) {
 
 // newFirstContact picks the address and identity that a device uses first: those of the bootstrap
 // server if it bootstraps, and those of the LwM2M server otherwise.
-func newFirstContact(registration *registrationSecurity, addresses web.Addresses) *FirstContact {
-	bootstrap := registration.LwM2MServerURI != "" || len(registration.Servers) > 0 ||
-		registration.ServerSecurity.SecurityMode == "EST"
-	mode := registration.ServerSecurity.SecurityMode
-	identity := registration.ServerSecurity.PskID
+func newFirstContact(registration *provision.Device, addresses web.Addresses) *FirstContact {
+	bootstrap := registration.ServerURI != "" || len(registration.Servers) > 0 || registration.Mode == provision.EST
+	mode := string(registration.Mode)
+	identity := registration.PSKID
 	f := &FirstContact{What: "LwM2M server", Server: addresses.CoAP}
 	if bootstrap {
 		f.What = "Bootstrap server"
 		f.Server = addresses.Bootstrap
-		if security := registration.BootstrapSecurity; security.SecurityMode != "" {
-			mode = security.SecurityMode
-			identity = security.PskID
+		if registration.BootstrapMode != "" {
+			mode = string(registration.BootstrapMode)
+			identity = registration.BootstrapPSKID
 		} else if mode == "PSK_GENERATED" {
 			mode = "NO_SEC"
 		}

@@ -39,9 +39,10 @@ func LoadSeriesSources(v *web.Visit, d *Device) (*SeriesSources, error) {
 	for _, t := range objectview.ParseRegisteredObjects(d.Registration.Objects) {
 		q := web.NonEmptyQuery("version", t.Version)
 		path := api.ProtocolsPath + "/" + strconv.Itoa(t.Object)
-		err := v.Get(path, q, &t)
+		var stored objectview.DeviceType
+		err := v.Get(path, q, &stored)
 		if web.IsNotFound(err) && len(q) > 0 {
-			err = v.Get(path, nil, &t)
+			err = v.Get(path, nil, &stored)
 		}
 		if web.IsNotFound(err) {
 			if t.Object > 2 && len(t.Instances) > 0 { // objects 0 to 2 configure servers, and need no type
@@ -52,6 +53,7 @@ func LoadSeriesSources(v *web.Visit, d *Device) (*SeriesSources, error) {
 		if err != nil {
 			return nil, err
 		}
+		t.Version, t.Name, t.Resources = stored.Version, stored.Name, stored.Resources
 		s.Add(t)
 	}
 	return s, nil

@@ -11,12 +11,12 @@ import (
 
 // ObjectType is an object that a device has registered, with its device type.
 type ObjectType struct {
-	Object    int    `json:"objectId"`
-	Version   string `json:"version"`
-	Name      string `json:"name"`
+	Object    int
+	Version   string
+	Name      string
 	Resources []TypeResource
 
-	Instances []string `json:"-"` // paths such as /3303/0
+	Instances []string // paths such as /3303/0
 }
 
 // IsMeasured reports whether the resource's values are stored as measurements.
