@@ -163,7 +163,7 @@ func TestSettingsOfADevice(t *testing.T) {
 		w.fill("Time for an answer", "5")
 		w.fill("Values are written as", "TLV")
 		w.press("Save")
-		w.within("say-lwm2mRequestTimeout", "10000")
+		w.within("wrong-lwm2mRequestTimeout", "10000")
 		w.expected("422")
 		w.fill("Time for an answer", "20000")
 		w.press("Save")

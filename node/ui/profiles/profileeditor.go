@@ -38,22 +38,23 @@ const (
 // for each setting, and two fields (resource and value) that add another setting. The template
 // "profile-editor" renders it.
 type profileEditor struct {
-	Rows                     []profileRow // sorted by path
-	Resource, Value, Problem string       // the input and the error of the fields that add a setting
-	Offers                   []string     // the suggested resources, each as a path followed by a name
+	Rows            []profileRow // sorted by path
+	Resource, Value string       // the input of the fields that add a setting
+	Offers          []string     // the suggested resources, each as a path followed by a name
 
+	problem     string // why Resource was rejected
 	definitions *model.Registry
 	devices     []registeredInstances // the object instances of the first selected devices
 }
 
 // profileRow is a resource, or one instance of a multiple resource.
 type profileRow struct {
-	Path                lwm2m.Path
-	Name, Hint, Problem string
-	Type                string // a data type or quotedType; "" if the type is inferred from Text
-	Text                string
-	Range               string // the range from the resource's definition
-	Chosen              bool
+	Path       lwm2m.Path
+	Name, Hint string
+	Type       string // a data type or quotedType; "" if the type is inferred from Text
+	Text       string
+	Range      string // the range from the resource's definition
+	Chosen     bool
 }
 
 // newProfileEditor returns an editor without rows. It suggests the settings of the Server and Device
@@ -203,7 +204,7 @@ func (e *profileEditor) readForm(form url.Values) {
 	if problem != "" {
 		e.Resource = resource
 		e.Value = value
-		e.Problem = problem
+		e.problem = problem
 		return
 	}
 	if r := e.definitions.Resource(p.Object(), lwm2m.Version{}, p.Resource()); r != nil && r.Multiple && p.IsResource() {
@@ -243,31 +244,35 @@ func (e *profileEditor) findResource(typed string) (p lwm2m.Path, problem string
 	return p, campaignview.WhyNotKept(p, e.definitions)
 }
 
-// values returns the values of the selected rows. It sets Problem in each invalid row, and the returned
-// error names the first invalid field.
+// values returns the values of the selected rows. The error lists all invalid fields, and its message describes the first.
 func (e *profileEditor) values() (list []profile.Setting, err error) {
-	if e.Problem != "" {
-		err = web.InvalidInput("Nothing was changed. Correct the field “Resource”.")
+	var message string
+	var rejected []platform.FieldError
+	reject := func(field, label, reason string) {
+		message = cmp.Or(message, "“"+label+"”: "+strings.TrimSuffix(reason, ".")+".")
+		rejected = append(rejected, platform.FieldError{Field: field, Reason: reason})
 	}
-	for i := range e.Rows {
-		row := &e.Rows[i]
+	if e.problem != "" {
+		reject("resource", "Resource", e.problem)
+	}
+	for _, row := range e.Rows {
 		if !row.Chosen {
 			continue
 		}
-		value, wrong := row.parse()
-		rangeErr := row.checkRange(value)
-		wrong = cmp.Or(wrong, rangeErr)
-		if wrong != nil {
-			row.Problem = strings.TrimPrefix(wrong.Error(), "command: ") + "."
-			err = cmp.Or(err,
-				error(web.InvalidInput("Nothing was changed. Correct the value of %s %s.", row.Name, row.Path)))
+		value, err := row.parse()
+		err = cmp.Or(err, row.checkRange(value))
+		if err != nil {
+			reject("value"+row.Path.String(), row.Name+" "+row.Path.String(), strings.TrimPrefix(err.Error(), "command: "))
 		}
 		list = append(list, profile.Setting{Path: row.Path, Value: value})
 	}
-	if err == nil && list == nil {
-		err = web.InvalidInput("Choose at least one setting.")
+	switch {
+	case rejected != nil:
+		return nil, web.InvalidFields(message, rejected)
+	case list == nil:
+		return nil, web.InvalidInput("Choose at least one setting.")
 	}
-	return list, err
+	return list, nil
 }
 
 // parse converts the row's text to a value. If the row has no data type, it uses the first of these

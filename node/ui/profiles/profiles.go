@@ -105,7 +105,6 @@ func showProfile(v *web.Visit) (_ web.View, err error) {
 		p.Editor = editorForFleet(v)
 		if v.Method == http.MethodPost {
 			p.Editor.readForm(v.PostForm)
-			_, _ = p.Editor.values() // called only to mark the invalid fields
 		} else {
 			err = p.Editor.setProfile(stored)
 		}

@@ -174,7 +174,7 @@ func showDeviceSettings(v *web.Visit, top *deviceview.Header) (web.View, error) 
 		}
 		row := newSettingRow(&f, own, defaults[f.Name])
 		if refused {
-			row.restoreInput(v.PostForm, v.FormError.FieldErrors())
+			row.Value = v.PostForm.Get(f.Name) // web does not restore keys and their identities
 		}
 		row.Saved = slices.Contains(params["saved"], f.Name)
 		if row.Saved {

@@ -129,17 +129,3 @@ func saveDeviceSettings(v *web.Visit) (string, error) {
 	saved := url.Values{"saved": slices.Sorted(maps.Keys(changed))}
 	return v.URL.Path + "?" + saved.Encode(), v.Do(http.MethodPut, path, body, nil)
 }
-
-// restoreInput puts the user's input back into a row after the API rejected the form. If the row's
-// field is among the rejected fields, the reason becomes the row's error.
-func (r *settingRow) restoreInput(form url.Values, rejected []platform.FieldError) {
-	r.Value = form.Get(r.Name)
-	for i := range r.Choices {
-		r.Choices[i].Chosen = r.Choices[i].Value == r.Value
-	}
-	for _, e := range rejected {
-		if e.Field == r.Name {
-			r.Problem = describeFieldError(e.Reason, "", &r.formField)
-		}
-	}
-}

@@ -16,6 +16,13 @@ func InvalidField(field, format string, args ...any) *Error {
 	return e
 }
 
+// InvalidFields returns a status 422 error about several fields of a form, each of which shows its reason.
+func InvalidFields(message string, fields []platform.FieldError) *Error {
+	e := InvalidInput("%s", message)
+	e.Body = fieldErrorsBody(fields)
+	return e
+}
+
 // FirstFieldError returns the first rejected field of an error. The result is empty if e is nil or names no field.
 func FirstFieldError(e *Error) platform.FieldError {
 	if e != nil {

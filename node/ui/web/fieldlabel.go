@@ -9,14 +9,11 @@ import (
 	"dormouse/node/ui/web/words"
 )
 
-// commonLabels holds the form labels of those JSON fields of the API that are not listed in [RegistrationLabels].
+// commonLabels holds labels for JSON fields of the API that an error can name although the posted form has no such field.
+// [RegistrationLabels] holds those of a device configuration.
 var commonLabels = map[string]string{
-	"userName": "User name", "firstName": "First name", "lastName": "Last name", "email": "Email", "password": "Password",
-	"label": "Purpose", "name": "Name", "url": "Address", "hosts": "Hosts", "secret": "Secret",
-	"authorization": "Authorization header", "timeout": "Response timeout in seconds",
-	"maximumAge": "Days to keep", "dataType": "Data", "fragmentType": "Only with the fragment",
-	"c8y_Command.text": "Commands", "certInPemFormat": "Certificate", "autoRegistrationEnabled": "Auto-registration",
-	"dateFrom": "From", "dateTo": "To", "creationRamp": "Seconds between two devices", "startDate": "Start",
+	"userName": "User name", "email": "Email", "password": "Password", "url": "Address",
+	"c8y_Command.text": "Commands", "certInPemFormat": "Certificate", "dateFrom": "From", "dateTo": "To",
 }
 
 var (
