@@ -91,7 +91,7 @@ func (d *subscriptionDraft) body() (body subscriptionBody, err error) {
 		return body, fieldError("kinds", "choose at least one kind of data")
 	}
 	if text := web.NormalizeText(d.typed.Get("rateLimit")); text != d.storedFields().Get("rateLimit") {
-		limit, err := parseWholeNumber(cmp.Or(text, "0"))
+		limit, err := web.ParseWhole[int](cmp.Or(text, "0"))
 		if err != nil {
 			return body, fieldError("rateLimit", err)
 		}

@@ -39,7 +39,7 @@ func TestSubscriptionDraftBody(t *testing.T) {
 		"": `{"kinds":["alarms"],"target":{"brokers":["b:1","c:2"],` + rest + `"tls":true,"type":"kafka","url":"kafka://k","user":"u"}}`,
 		"brokers=d:3,+e:4&tls=&user=&password=+p+&filter=&rateLimit=": `{"kinds":["alarms"],"filter":"","target":{"brokers":["d:3","e:4"],` +
 			rest + `"password":" p ","type":"kafka","url":"kafka://k"},"rateLimit":0}`,
-		"rateLimit=1.5": "rateLimit: “1.5” is not valid: it must be a whole number",
+		"rateLimit=1.5": "rateLimit: “1.5” is not a whole number",
 	} {
 		d := subscriptionDraft{stored: new(client.Subscription)}
 		if err := json.Unmarshal([]byte(stored), d.stored); err != nil {

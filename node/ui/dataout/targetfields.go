@@ -3,10 +3,8 @@ package dataout
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
-	"dormouse/internal/util/human"
 	"dormouse/node/client"
 	"dormouse/node/ui/web"
 )
@@ -254,7 +252,7 @@ var kindOptions = []web.InputOption{
 func parseField(f *web.Input, text string) (any, error) {
 	switch f.Kind {
 	case web.NumberValue:
-		return parseWholeNumber(text)
+		return web.ParseWhole[int](text)
 	case web.SwitchValue:
 		return text != "false", nil
 	case web.ListValue:
@@ -264,14 +262,6 @@ func parseField(f *web.Input, text string) (any, error) {
 		return parseHeaders(text)
 	}
 	return text, nil
-}
-
-func parseWholeNumber(text string) (int, error) {
-	n, err := strconv.ParseUint(strings.Join(strings.Fields(text), ""), 10, 31)
-	if err != nil {
-		return 0, fmt.Errorf("“%s” is not valid: it must be a whole number of at most two billion", human.Clip(text, 40))
-	}
-	return int(n), nil
 }
 
 func parseHeaders(text string) (map[string]string, error) {

@@ -3,7 +3,6 @@ package devicetypes
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -161,23 +160,17 @@ func formToScript(form url.Values) (body api.DecoderChange, err error) {
 		case name == "output":
 			body.Output, err = decoders.ReadOutput([]byte(form.Get(name)))
 		case name == "fPort":
-			body.FPort, err = parseWholeNumber(cmp.Or(text, scriptFields[name].Placeholder))
+			body.FPort = new(0)
+			*body.FPort, err = web.ParseWhole[int](cmp.Or(text, scriptFields[name].Placeholder))
 		default:
-			body.KeepDays, err = parseWholeNumber(cmp.Or(text, scriptFields[name].Placeholder))
+			body.KeepDays = new(0)
+			*body.KeepDays, err = web.ParseWhole[int](cmp.Or(text, scriptFields[name].Placeholder))
 		}
 		if err != nil {
 			return body, web.InvalidField(name, "%v", err)
 		}
 	}
 	return body, nil
-}
-
-func parseWholeNumber(text string) (*int, error) {
-	n, err := strconv.Atoi(text)
-	if err != nil {
-		return nil, fmt.Errorf("“%s” is not a whole number", words.ClipForSentence(text))
-	}
-	return &n, nil
 }
 
 // maxCarriedText limits the length, in bytes, of a test input that is carried in the URL so that it is still

@@ -68,7 +68,7 @@ func (o *instanceView) openForm(v *web.Visit, object *devicetype.ListedJSON, val
 			case q.Get("when"):
 				row.Form = notificationForm(row.Name, row.Path, row.Conditions, row.Observed)
 			}
-			row.Form.restoreInput(v)
+			row.Form.returnTo(v.URL.Path)
 		}
 	}
 	switch {
@@ -88,20 +88,13 @@ func (o *instanceView) openForm(v *web.Visit, object *devicetype.ListedJSON, val
 	case q.Get("when") == "all":
 		o.Form = notificationForm(o.Name, o.Path, o.Conditions, o.Observed)
 	}
-	o.Form.restoreInput(v)
+	o.Form.returnTo(v.URL.Path)
 }
 
-// restoreInput sets the URL to which the form returns, and restores the user's input if posting the form
-// failed. The form may be nil.
-func (f *objectForm) restoreInput(v *web.Visit) {
-	if f == nil {
-		return
-	}
-	f.Back = v.URL.Path
-	for i := range f.Fields {
-		if typed, is := v.PostForm[f.Fields[i].Name]; is && v.FormError != nil && v.PostFormValue("path") == f.Path {
-			f.Fields[i].Value = typed[0]
-		}
+// returnTo sets the URL to which the form returns. The form may be nil.
+func (f *objectForm) returnTo(address string) {
+	if f != nil {
+		f.Back = address
 	}
 }
 
