@@ -87,24 +87,16 @@ func (p Plan) withRulesOf(next *Plan) (Plan, error) {
 	if p.Profile != nil && next.Profile != nil && next.Profile.Revision == 0 {
 		next.Profile.Revision = p.Profile.Revision
 	}
-	is := membersOf(&p)
-	wanted := membersOf(next)
-	for _, m := range slices.Concat(wanted, is) {
-		if !SameJSON(is.Get(m.Name), wanted.Get(m.Name)) {
-			return p, api.Refuse(api.ErrConflict, "%s cannot be changed after the campaign has started. Only the fields \"name\", \"note\", \"stop\", \"limits\", \"window\" and \"end\" can still be changed.", m.Name)
+	changes := next.ChangesFrom(p)
+	if SameJSON(p.Prototype, next.Prototype) {
+		delete(changes, "operationPrototype")
+	}
+	for _, name := range memberNames(reflect.TypeFor[Plan]()) {
+		if changes[name] != nil {
+			return p, api.Refuse(api.ErrConflict, "%s cannot be changed after the campaign has started. Only the fields \"name\", \"note\", \"stop\", \"limits\", \"window\" and \"end\" can still be changed.", name)
 		}
 	}
 	return p, nil
-}
-
-func membersOf(p *Plan) (members platform.Fragments) {
-	raw, _ := json.Marshal(p) // cannot fail: the plan was parsed from JSON
-	var byName map[string]json.RawMessage
-	_ = json.Unmarshal(raw, &byName)
-	for _, name := range memberNames(reflect.TypeFor[Plan]()) {
-		members = append(members, platform.Fragment{Name: name, Raw: byName[name]})
-	}
-	return members
 }
 
 // memberNames returns the JSON names of a struct type's fields. The fields of embedded structs are not
