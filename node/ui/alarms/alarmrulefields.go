@@ -20,6 +20,7 @@ import (
 
 // ruleFields describes the form fields of an alarm rule. Each key is the name of the JSON field, as it appears in
 // the API's error messages. The fields of a level are listed without their levelPrefix.
+// Numbers use text inputs, because the numeric keypads of phones have no minus sign.
 var ruleFields = map[string]web.Input{
 	"name":  {Label: "Name", Hint: "Use only letters, digits and hyphens."},
 	"group": fleetview.GroupField,
@@ -42,23 +43,23 @@ var ruleFields = map[string]web.Input{
 		Hint: "The difference between two readings is converted to a rate of change per this period.",
 	},
 	"counter": {
-		Label: "The value is a counter", Kind: web.SwitchValue,
+		Label: "The value is a counter", Type: "checkbox",
 		Hint: "Select this for a running total. " +
 			"A single drop, a reset or a rollover of the counter then does not affect the alarm.",
 	},
 	"rollover": {
-		Label: "The counter rolls over at", Kind: web.NumberValue,
-		Hint: "Optional. The value at which the counter wraps to 0, such as 100000 for five digits.",
+		Label: "The counter rolls over at",
+		Hint:  "Optional. The value at which the counter wraps to 0, such as 100000 for five digits.",
 	},
-	"area.lat":    {Label: "Latitude", Kind: web.NumberValue},
-	"area.lng":    {Label: "Longitude", Kind: web.NumberValue},
-	"area.radius": {Label: "Radius in metres", Kind: web.NumberValue},
+	"area.lat":    {Label: "Latitude"},
+	"area.lng":    {Label: "Longitude"},
+	"area.radius": {Label: "Radius in metres"},
 	"area.polygon": {
-		Label: "Corners", Type: "textarea", Kind: web.ListValue,
+		Label: "Corners", Type: "list",
 		Hint: "Enter one corner per line as latitude, longitude (such as 54.32, 10.13), in order around the area.",
 	},
 	"hysteresis": {
-		Label: "Hysteresis", Placeholder: "0", Kind: web.NumberValue,
+		Label: "Hysteresis", Placeholder: "0",
 		Hint: "How far the value must return past the limit. " +
 			"With an upper limit of 30 and a hysteresis of 2, the alarm clears at 28.",
 	},
@@ -71,19 +72,19 @@ var ruleFields = map[string]web.Input{
 		Hint:  "Optional. After a longer gap, such as 3h, a level's duration and its count of readings start again.",
 	},
 	"hold": {
-		Label: "A value lasts until the next one", Kind: web.SwitchValue,
+		Label: "A value lasts until the next one", Type: "checkbox",
 		Hint: "Select this for sensors that report only changes, such as door contacts. " +
 			"Otherwise the rule needs another reading to confirm that a condition has lasted.",
 	},
 	"observed": {
-		Label: "Observe the resource", Kind: web.SwitchValue,
+		Label: "Observe the resource", Type: "checkbox",
 		Hint: "The server asks the devices to report the value of this resource.",
 	},
 	"observe": {
 		Label: "With the attributes", Hint: "Notification attributes for the observation, such as pmin=60&pmax=3600.",
 	},
 	"flood": {
-		Label: "Flood threshold", Placeholder: strconv.Itoa(alarmrule.DefaultFlood), Kind: web.NumberValue,
+		Label: "Flood threshold", Placeholder: strconv.Itoa(alarmrule.DefaultFlood),
 		Hint: "If at least this many devices are silent, and they are more than half of the rule's devices in one " +
 			"radio cell or overall, the rule raises one alarm instead of one per device. 0 turns this off.",
 	},
@@ -102,10 +103,10 @@ var ruleFields = map[string]web.Input{
 			{Value: "CRITICAL", Label: "Critical"},
 		},
 	},
-	"above":       {Label: "Above", Kind: web.NumberValue},
-	"below":       {Label: "Below", Kind: web.NumberValue},
+	"above":       {Label: "Above"},
+	"below":       {Label: "Below"},
 	"for":         {Label: "For"},
-	"times":       {Label: "Readings", Kind: web.NumberValue},
+	"times":       {Label: "Readings"},
 	"above.field": {Label: "Field for Above"},
 	"below.field": {Label: "Field for Below"},
 }

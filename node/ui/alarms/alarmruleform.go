@@ -188,11 +188,7 @@ func (p *ruleFormPage) addFields(isNew bool) {
 func (p *ruleFormPage) row(legend, prefix, names string) fieldRow {
 	row := fieldRow{Legend: legend}
 	for name := range strings.FieldsSeq(names) {
-		// Numbers use text inputs too, because the numeric keypads of phones have no minus sign.
 		f := ruleFields[name].Filled(prefix+name, p.typed.Get(prefix+name))
-		if f.Kind == web.SwitchValue {
-			f.Type = "checkbox"
-		}
 		if prefix != "" { // removing a level moves the later ones to other fields
 			f.Together = "levels"
 		}
@@ -215,9 +211,9 @@ func newRuleFormPart(name, hint string, rows []fieldRow) ruleFormPart {
 			case f.Name == "observed" && f.Value == "":
 				set = append(set, "Not observed")
 			case f.Name == "observed", f.Value == "", f.Options != nil:
-			case f.Kind == web.ListValue:
+			case f.Type == "list":
 				part.Open = true
-			case f.Kind == web.SwitchValue:
+			case f.Type == "checkbox":
 				set = append(set, f.Label)
 			default:
 				set = append(set, f.Label+": "+words.ClipForSentence(f.Value))

@@ -2,6 +2,7 @@ package campaigns
 
 import (
 	"cmp"
+	"crypto/rand"
 	"net/http"
 	"slices"
 	"strings"
@@ -146,7 +147,7 @@ func showCampaignForm(v *web.Visit) (web.View, error) {
 		Effect: "A few devices get the change first, and the rest follow in waves. " +
 			"The campaign pauses automatically if too many devices fail or go silent.",
 		Hidden: []web.Input{
-			web.HiddenInput("form", cmp.Or(v.FormText("form"), web.IdempotencyInput().Value)),
+			web.HiddenInput("form", cmp.Or(v.FormText("form"), rand.Text())),
 		},
 	}
 	choices, err := p.offerChanges(v, d)

@@ -47,7 +47,7 @@ func (d *subscriptionDraft) target() (map[string]any, error) {
 			text = d.typed.Get(name) // spaces may be part of it
 		}
 		switch {
-		case text == "" && field.Kind == web.HeadersValue && d.typed.Has("remove-"+name):
+		case text == "" && field.Type == "headers" && d.typed.Has("remove-"+name):
 			target[name] = map[string]string{}
 		case text == web.NormalizeText(web.FieldText(target[name])):
 		case text == "":

@@ -163,12 +163,8 @@ func (d *subscriptionDraft) fieldView(name string) web.Input {
 		for _, kind := range d.typed[name] {
 			f.Chosen[kind] = true
 		}
-	case f.Secret && f.Type != "textarea":
+	case f.Secret && f.Type == "":
 		f.Type = "password"
-	case f.Kind == web.SwitchValue && f.Options == nil:
-		f.Type = "checkbox"
-	case f.Kind == web.NumberValue:
-		f.Type = "number"
 	case f.Options != nil && !slices.ContainsFunc(f.Options, isCurrent):
 		// The API accepts more spellings than the form offers, so add the current value as an option.
 		f.Options = append(slices.Clip(f.Options), web.InputOption{Value: f.Value, Label: f.Value})
@@ -176,7 +172,7 @@ func (d *subscriptionDraft) fieldView(name string) web.Input {
 	if d.hasSecret(name) {
 		f.Placeholder = ""
 		f.Hint = strings.TrimSpace("A value is stored. Leave this field empty to keep it. " + f.Hint)
-		f.Removable = f.Kind == web.HeadersValue
+		f.Removable = f.Type == "headers"
 		f.Remove = d.typed.Has("remove-" + name)
 	} else if name == "secret" {
 		f.Hint = "If you leave this empty, a secret is generated and shown once."

@@ -22,7 +22,7 @@ func TestTargetFormsAreComplete(t *testing.T) {
 		}
 		for _, member := range form.fieldNames() {
 			field := form.field(member)
-			value, _ := parseField(&field, map[web.ValueKind]string{web.TextValue: "a", web.NumberValue: "1", web.SwitchValue: "true", web.ListValue: "a", web.HeadersValue: "a: b"}[field.Kind])
+			value, _ := parseField(&field, map[string]string{"": "a", "textarea": "a", "number": "1", "checkbox": "true", "list": "a", "headers": "a: b"}[field.Type])
 			text, _ := json.Marshal(map[string]any{member: value})
 			var c target.Config
 			if err := json.Unmarshal(text, &c); err != nil || field.Label == "" || field.Secret != (len(c.Names()) == 1) {

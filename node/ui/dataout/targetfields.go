@@ -107,7 +107,7 @@ var subscriptionFields = map[string]web.Input{
 	},
 	"rateLimit": {
 		Label: "Maximum messages per second",
-		Kind:  web.NumberValue,
+		Type:  "number",
 		Hint:  "The limit applies to the whole cluster. Leave empty for no limit.",
 	},
 
@@ -132,20 +132,19 @@ var subscriptionFields = map[string]web.Input{
 	},
 	"headers": {
 		Label:       "Headers",
-		Type:        "textarea",
-		Kind:        web.HeadersValue,
+		Type:        "headers",
 		Secret:      true,
 		Placeholder: "Authorization: Bearer …",
 		Hint:        "One header per line. The headers are stored as secrets, and new headers replace all stored ones.",
 	},
 	"batch": {
 		Label: "Maximum messages per request",
-		Kind:  web.NumberValue,
+		Type:  "number",
 		Hint:  "If set, each request contains an array of messages. If empty, each request contains a single message.",
 	},
 	"connections": {
 		Label: "Concurrent requests",
-		Kind:  web.NumberValue,
+		Type:  "number",
 		Hint:  "The limit applies to each node. The default is 8.",
 	},
 
@@ -158,8 +157,7 @@ var subscriptionFields = map[string]web.Input{
 	},
 	"brokers": {
 		Label:       "More brokers",
-		Type:        "textarea",
-		Kind:        web.ListValue,
+		Type:        "list",
 		Placeholder: "kafka-2.example.com:9092",
 		Hint:        "One broker per line. They are used if the first broker is down.",
 	},
@@ -177,8 +175,7 @@ var subscriptionFields = map[string]web.Input{
 	},
 	"to": {
 		Label:       "Recipients",
-		Type:        "textarea",
-		Kind:        web.ListValue,
+		Type:        "list",
 		Placeholder: "ops@example.com",
 		Hint: "Up to 20 addresses, one per line, in domains that the server's operator allows. " +
 			"The first alarm is emailed immediately, and later alarms are sent as summaries.",
@@ -186,7 +183,7 @@ var subscriptionFields = map[string]web.Input{
 
 	"commands": {
 		Label: "Take commands from the broker",
-		Kind:  web.SwitchValue,
+		Type:  "checkbox",
 		Hint:  "Anyone who can publish to the command topic can control the devices.",
 	},
 	"commandToken": {
@@ -200,7 +197,7 @@ var subscriptionFields = map[string]web.Input{
 		Hint:        "Each device's commands use a subtopic one level below this topic.",
 	},
 
-	"tls": {Label: "Use TLS", Kind: web.SwitchValue, Options: []web.InputOption{
+	"tls": {Label: "Use TLS", Type: "checkbox", Options: []web.InputOption{
 		{Label: "If credentials go to another machine, or the address says so"}, {Value: "true", Label: "Always"},
 		{Value: "false", Label: "Only if the address says so, even with credentials"},
 	}},
@@ -250,15 +247,15 @@ var kindOptions = []web.InputOption{
 // parseField converts the non-empty text of a form field into its JSON value. Its errors never contain a
 // secret.
 func parseField(f *web.Input, text string) (any, error) {
-	switch f.Kind {
-	case web.NumberValue:
+	switch f.Type {
+	case "number":
 		return web.ParseWhole[int](text)
-	case web.SwitchValue:
+	case "checkbox":
 		return text != "false", nil
-	case web.ListValue:
+	case "list":
 		items := strings.Fields(strings.ReplaceAll(text, ",", " "))
 		return append([]string{}, items...), nil
-	case web.HeadersValue:
+	case "headers":
 		return parseHeaders(text)
 	}
 	return text, nil

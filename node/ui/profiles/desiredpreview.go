@@ -2,6 +2,7 @@ package profiles
 
 import (
 	"cmp"
+	"crypto/rand"
 	"fmt"
 	"maps"
 	"net/http"
@@ -39,7 +40,7 @@ func showDesiredForm(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	f.Hidden = []web.Input{web.HiddenInput("form", cmp.Or(v.FormText("form"), web.IdempotencyInput().Value))}
+	f.Hidden = []web.Input{web.HiddenInput("form", cmp.Or(v.FormText("form"), rand.Text()))}
 	if v.Method == http.MethodPost || v.URL.Query().Has("preview") {
 		if err := f.addPreview(v); err != nil {
 			v.FormError = cmp.Or(v.FormError, web.AsError(err))

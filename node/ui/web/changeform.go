@@ -2,7 +2,6 @@ package web
 
 import (
 	"cmp"
-	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -40,9 +39,9 @@ type Input struct {
 	// the search filter.
 	Within string
 
-	// Only long forms use the following fields.
+	// Only long forms use the following fields. They also have the types list and headers, which are text areas, and
+	// show a checkbox that has Options as a select list.
 	Placeholder string
-	Kind        ValueKind
 	Secret      bool            // the API never returns the field's value
 	Chosen      map[string]bool // the checked options of a group of checkboxes
 	Removable   bool            // the field offers to remove the stored headers
@@ -71,10 +70,6 @@ type InputOption struct{ Value, Label, Hint string }
 
 // HiddenInput returns a hidden field.
 func HiddenInput(name, value string) Input { return Input{Name: name, Type: "hidden", Value: value} }
-
-// IdempotencyInput returns a hidden field with a random idempotency key, so that a form that is submitted twice takes
-// effect only once.
-func IdempotencyInput() Input { return HiddenInput("once", rand.Text()) }
 
 // NewChangeForm builds a form whose action has the name do. If the current request has posted this form, the fields
 // keep the user's input, except for passwords. Hidden fields get their new values, except for the idempotency key.

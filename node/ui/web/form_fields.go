@@ -7,18 +7,6 @@ import (
 	"strings"
 )
 
-// ValueKind says how the text of a form field is converted to JSON.
-type ValueKind int
-
-const (
-	// TextValue is sent as a JSON string.
-	TextValue    ValueKind = iota
-	NumberValue            // a JSON number
-	SwitchValue            // a JSON Boolean
-	ListValue              // a list of texts, separated by line breaks or commas
-	HeadersValue           // HTTP headers, with one line "Name: value" for each
-)
-
 // FieldFold is a collapsible group of form fields. The group starts collapsed, unless one of its fields has an error, or
 // Open is set.
 type FieldFold struct {
