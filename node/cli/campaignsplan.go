@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/internal/util/jsonobject"
@@ -67,7 +66,7 @@ func (p *planFlags) declareWaves(f *flagSet) {
 		"after a successful change, monitor the device for this `DURATION` and until its next check-in (default 1h)")
 	declareField(f, &p.edits, "watch-alarms", &p.WatchAlarms, asText, "the `TYPES` of major and critical alarms that make a monitored device count "+
 		"as failed, such as 'c8y_Boot*', '-c8y_TemperatureAlarm' to exclude a type, or none (default all)")
-	declareField(f, &p.edits, "not-before", &p.Start, asTime, "do not start before this `TIME`, such as 2027-03-01T20:00+01:00")
+	declareField(f, &p.edits, "not-before", &p.Start, platform.ParseTime, "do not start before this `TIME`, such as 2027-03-01T20:00+01:00")
 }
 
 // declareRules declares the flags for the parts of a campaign plan that can still be changed after the
@@ -95,10 +94,8 @@ func (p *planFlags) declareRules(f *flagSet) {
 		"the time `ZONE` of the maintenance window for devices that do not report a time zone (default UTC)")
 	declareField(f, &p.edits, "covers", &p.window.Covers, asText,
 		"whether only installations, or downloads as well, must wait for the maintenance window: `install|all` (default install)")
-	declareField(f, &p.edits, "end", &p.End, asTime, "end the campaign at this `TIME` (default 90 days after the start)")
+	declareField(f, &p.edits, "end", &p.End, platform.ParseTime, "end the campaign at this `TIME` (default 90 days after the start)")
 }
-
-func asTime(text string) (time.Time, error) { return platform.ParseTime(text) }
 
 func asPercent(text string) (float64, error) {
 	share, err := strconv.ParseFloat(strings.TrimSpace(strings.TrimSuffix(text, "%")), 64)

@@ -290,21 +290,6 @@ func planWarning(p *rollout.Plan) string {
 	return human.Clip(strings.Join(view.HazardWarnings(p.Commands(), view.UnknownHazard), " "), 500)
 }
 
-// checkStart returns an error unless the user has typed the confirmation that web.ConfirmInputs asks
-// for.
-func checkStart(v *web.Visit, p *rollout.Plan) error {
-	warning := planWarning(p)
-	shown, err := web.ParseNumber(v, "count", "count")
-	if err != nil || web.WantsCommand(v) || warning == "" && shown < web.MinCountToConfirm {
-		return err
-	}
-	if typed, err := web.ParseNumber(v, "confirm", ""); err != nil || typed != shown {
-		return web.InvalidInput("The campaign was not started. %s",
-			strings.TrimSpace(warning+" To confirm, type the number of devices ("+words.Number(shown)+")."))
-	}
-	return nil
-}
-
 // digestOfDraft returns a hash of the plan and the exclusions of a stored campaign, to detect changes
 // after the preview.
 func digestOfDraft(c *rollout.Campaign) string {
@@ -321,7 +306,7 @@ var startDraft = web.ChangeAction(func(v *web.Visit) (web.APIChange, error) {
 		}
 	}
 	if err == nil {
-		err = checkStart(v, &c.Plan)
+		err = web.CheckTypedCount(v, planWarning(&c.Plan))
 	}
 	return web.APIChange{Method: http.MethodPost, Path: campaignPath(v) + "/start", Next: campaignPageAddress(v)}, err
 })

@@ -82,7 +82,7 @@ func startNewCampaign(v *web.Visit) (string, error) {
 				"Check the new preview, and start it again.",
 		}
 	}
-	if err := checkStart(v, &plan); err != nil {
+	if err := web.CheckTypedCount(v, planWarning(&plan)); err != nil {
 		return "", err
 	}
 	address, err := saveCampaign(v)

@@ -165,15 +165,15 @@ func startBulk(v *web.Visit) (c web.APIChange, err error) {
 	prototype.ExpiresAt = expiresAt.Truncate(time.Second)
 	bulk.Prototype = platform.Encode(prototype)
 	if warning := web.HazardWarning(v, view.UnknownHazard); warning != "" && !web.WantsCommand(v) {
-		shown, err := web.ParseNumber(v, "count", "count")
-		typed, _ := web.ParseNumber(v, "confirm", "")
+		shown, err := web.ParseNumber(v, "count")
+		typed, _ := web.ParseNumber(v, "confirm")
 		if err != nil || typed != shown || web.MustWarn(v, view.UnknownHazard) {
 			return c, web.InvalidInput(
 				"Nothing has been sent yet. %s To confirm, type the number of devices (%s).", warning,
 				words.Number(shown))
 		}
 	}
-	return c, web.CheckTypedCount(v)
+	return c, web.CheckTypedCount(v, "")
 }
 
 // bulkPrototype returns the operation that each device gets: the chosen firmware update, or the

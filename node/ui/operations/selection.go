@@ -135,7 +135,7 @@ func changeSelection(v *web.Visit) (next string, err error) {
 			"The selection is not valid: it must consist of at most %d device IDs.",
 			deviceview.MaxSelectedDevices)
 	}
-	if err := web.CheckTypedCount(v); err != nil {
+	if err := web.CheckTypedCount(v, ""); err != nil {
 		return "", err
 	}
 	if !web.WantsCommand(v) {

@@ -281,7 +281,7 @@ func setDesiredState(v *web.Visit) (string, error) {
 		}
 	}
 	inWaves := v.FormText("do") == "waves"
-	if err := web.CheckTypedCount(v); err != nil && !inWaves {
+	if err := web.CheckTypedCount(v, ""); err != nil && !inWaves {
 		return "", err
 	}
 	if !p.stored {

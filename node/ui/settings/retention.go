@@ -159,7 +159,7 @@ func postedSource(v *web.Visit) (string, error) {
 }
 
 func saveRetention(v *web.Visit) (web.APIChange, error) {
-	days, daysErr := web.ParseNumber(v, "days", "Days to keep")
+	days, daysErr := web.ParseNumber(v, "days")
 	source, sourceErr := postedSource(v)
 	orAny := func(field string) string { return cmp.Or(v.FormText(field), "*") }
 	c := web.APIChange{Method: http.MethodPost, Path: platform.RetentionPath, Body: platform.RetentionRuleJSON{

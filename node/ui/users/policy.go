@@ -59,7 +59,7 @@ func postedLimit(v *web.Visit, field string) (jsonobject.Duration, error) {
 }
 
 func savePolicy(v *web.Visit) (web.APIChange, error) {
-	length, lengthErr := web.ParseNumber(v, "length", "Minimum length of new passwords")
+	length, lengthErr := web.ParseNumber(v, "length")
 	idle, idleErr := postedLimit(v, "idle")
 	age, ageErr := postedLimit(v, "age")
 	policy := login.Policy{

@@ -171,7 +171,7 @@ func saveTenant(v *web.Visit) (c web.APIChange, err error) {
 		if v.FormText(q.name) == "" {
 			continue
 		}
-		*q.value, err = web.ParseNumber(v, q.name, q.label+", at most")
+		*q.value, err = web.ParseNumber(v, q.name)
 		if err != nil {
 			return c, err
 		}

@@ -92,7 +92,7 @@ func showTokens(v *web.Visit) (web.View, error) {
 // addToken builds the request that creates a token. The page shows the token's secret only once, in the
 // response to the submitted form.
 func addToken(v *web.Visit) (c web.APIChange, err error) {
-	days, err := web.ParseNumber(v, "days", "Days")
+	days, err := web.ParseNumber(v, "days")
 	if err != nil || days < 1 || days > maxTokenDays {
 		return c, web.InvalidField("days", "The token's lifetime must be between 1 and %d days.", maxTokenDays)
 	}

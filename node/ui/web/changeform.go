@@ -190,10 +190,10 @@ func ParseWhole[T int | int64](text string) (T, error) {
 }
 
 // ParseNumber is ParseWhole for a field of the posted form.
-func ParseNumber(v *Visit, name, label string) (int64, error) {
+func ParseNumber(v *Visit, name string) (int64, error) {
 	n, err := ParseWhole[int64](v.FormText(name))
 	if err != nil {
-		return 0, InvalidInput("%s: %v.", label, err)
+		return 0, InvalidField(name, "%v.", err)
 	}
 	return n, nil
 }

@@ -59,15 +59,16 @@ func RequireTypedCount(do FormAction) FormAction {
 // number.
 const MinCountToConfirm = 100
 
-// CheckTypedCount returns an error if the posted form affects at least MinCountToConfirm devices and the user has not
-// typed the number of devices. Showing the form as a curl command needs no confirmation.
-func CheckTypedCount(v *Visit) error {
-	shown, err := ParseNumber(v, "count", "count")
-	if err != nil || shown < MinCountToConfirm || WantsCommand(v) {
+// CheckTypedCount returns an error unless the user has typed the confirmation that ConfirmInputs asks for with this
+// warning. Showing the form as a curl command needs no confirmation.
+func CheckTypedCount(v *Visit, warning string) error {
+	shown, err := ParseNumber(v, "count")
+	if err != nil || WantsCommand(v) || warning == "" && shown < MinCountToConfirm {
 		return err
 	}
-	if typed, _ := ParseNumber(v, "confirm", ""); typed != shown {
-		return InvalidInput("To confirm, type the number of devices (%s).", words.Number(shown))
+	if typed, err := ParseNumber(v, "confirm"); err != nil || typed != shown {
+		return InvalidInput("%s To confirm, type the number of devices (%s).",
+			strings.TrimSpace("Nothing has been sent yet. "+warning), words.Number(shown))
 	}
 	return nil
 }
