@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/util/timing"
 	"dormouse/node/client"
+	"dormouse/node/view"
 )
 
 const (
@@ -128,8 +129,8 @@ func describeAbsence(d *client.Device, now time.Time) string {
 		return "has never connected"
 	case !d.Registration.Registered:
 		return "is not registered; its last message arrived at " + formatLocalTime(last, now)
-	case disconnectionPhrases[d.Registration.Disconnected] != "":
-		return disconnectionPhrases[d.Registration.Disconnected]
+	case view.DisconnectionPhrases[d.Registration.Disconnected] != "":
+		return view.DisconnectionPhrases[d.Registration.Disconnected]
 	case next.IsZero():
 		return "is asleep"
 	case next.Before(now):

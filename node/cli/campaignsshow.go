@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/util/jsonobject"
 	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/view"
 )
 
 // The exit statuses that are specific to `dormouse campaigns show --wait`. The command also uses the general
@@ -161,40 +162,6 @@ func describeCounts(n *rollout.Counts) string {
 	return text
 }
 
-func describeTargets(t *rollout.Targets) string {
-	text := cmp.Or(t.Filter, "a list of devices")
-	if t.Group != 0 {
-		text = "the group " + t.Group.String()
-	} else if t.FailedParent != 0 {
-		text = fmt.Sprintf("the devices that failed in campaign or bulk operation %d", t.FailedParent)
-	}
-	if t.Dynamic {
-		text += ", looked up every " + t.Every.String()
-	}
-	return text
-}
-
-func describePlanChange(p *rollout.Plan) string {
-	if f := p.Firmware; f != nil {
-		return strings.Join(strings.Fields("firmware "+f.Name+" "+f.Version+" "+f.URL), " ")
-	}
-	if f := p.Profile; f != nil {
-		return "profile " + f.Name + map[rollout.KeepMode]string{rollout.KeepRepaired: ", kept", rollout.KeepReported: ", drift is reported"}[f.Keep]
-	}
-	return cmp.Or(strings.ReplaceAll(p.Commands(), "\n", "; "), string(p.Prototype))
-}
-
-func describeLimits(l *rollout.Limits) string {
-	text := fmt.Sprintf("%d starts per minute, %d concurrent transfers, %d unconfirmed installations", l.StartsPerMinute, l.Running, l.Unheard)
-	if l.PerCell > 0 {
-		text += fmt.Sprintf(", %d transfers per radio cell", l.PerCell)
-	}
-	if l.BytesPerSecond > 0 {
-		text += fmt.Sprintf(", %d bytes per second", l.BytesPerSecond)
-	}
-	return text
-}
-
 func localTime(t time.Time) string {
 	if t.IsZero() {
 		return ""
@@ -204,22 +171,20 @@ func localTime(t time.Time) string {
 
 // describePlan returns the settings of a campaign plan as label-value pairs for printFacts.
 func describePlan(p *rollout.Plan) [][]string {
-	var window, watch string
-	if p.Watch > 0 {
-		watch = p.Watch.String() + ". " + p.WatchAlarms.Sentence()
+	targets := view.DescribeTargets(&p.Targets)
+	if p.Targets.Dynamic {
+		targets += ", looked up every " + p.Targets.Every.String()
 	}
-	if w := p.Window; w != nil {
-		window = fmt.Sprintf("%s-%s, applies to: %s, default time zone: %s", w.From, w.To, w.Covers, w.Zone)
-	}
-	pauses := fmt.Sprintf("%d failed or silent devices plus %v %% of the evaluated devices, or when all devices of a wave are "+
-		"failed or silent", p.Stop.Least, p.Stop.Percent)
-	if p.Stop.Early {
-		pauses += "; also counted across waves, and when one kind of hardware fails"
+	var source string
+	if p.Firmware != nil {
+		source = p.Firmware.URL
 	}
 	return [][]string{
-		{"name", p.Name}, {"note", p.Note}, {"change", describePlanChange(p)}, {"targets", describeTargets(&p.Targets)}, {"requires", p.Requires},
-		{"watch", watch}, {"pauses at", pauses},
-		{"limits", describeLimits(&p.Limits)}, {"window", window}, {"not before", localTime(p.Start)}, {"end", localTime(p.End)},
+		{"name", p.Name}, {"note", p.Note},
+		{"change", view.DescribePlanChange(p)}, {"url", source}, {"operation", string(p.Prototype)},
+		{"targets", targets}, {"requires", p.Requires},
+		{"watch", view.DescribeWatch(p)}, {"stop rule", view.DescribeStopRule(p)}, {"limits", view.DescribeLimits(p)},
+		{"window", view.DescribeWindow(p)}, {"not before", localTime(p.Start)}, {"end", localTime(p.End)},
 	}
 }
 
@@ -246,7 +211,7 @@ func (c *campaignsCommand) printCampaign(got *rollout.Campaign) error {
 	for _, cause := range got.Causes {
 		why := cause.Text + "."
 		if s := cause.Shared; s != nil {
-			why += fmt.Sprintf(" %d of %d match the filter %s.", s.Count, s.Of, s.Filter)
+			why += fmt.Sprintf(" %s The filter for them is %s.", view.DescribeShared(&cause), s.Filter)
 		}
 		causes = append(causes, []string{string(cause.Cause), fmt.Sprint(cause.Count), strings.TrimSpace(why + " " + cause.Advice)})
 	}
@@ -355,12 +320,7 @@ func (c *campaignsCommand) listDevices() error {
 		return c.printCSV(path + "?" + query.Encode())
 	}
 	return filteredTable(c.invocation, path, query, "devices", "DEVICE\tNAME\tWAVE\tSTATE\tCAUSE\tDETAIL", all, func(d rollout.Device) []string {
-		detail := cmp.Or(d.Reason, d.Waiting, d.Phase)
-		if d.Already {
-			detail = cmp.Or(detail, "The device already had the change.")
-		} else if d.Watched {
-			detail = cmp.Or(detail, "The device is still in its monitoring period.")
-		}
+		detail := cmp.Or(d.Reason, d.Waiting, d.Phase, view.DescribeSuccess(&d))
 		return []string{d.ID, orNone(shown(d.Name)), fmt.Sprint(d.Wave), d.State, orNone(string(d.Cause)), orNone(detail)}
 	})
 }

@@ -16,6 +16,7 @@ import (
 	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
+	"dormouse/node/view"
 )
 
 // decodersCommand holds the flags of `dormouse decoders`.
@@ -239,13 +240,12 @@ func (d *decodersCommand) show() error {
 	if err := d.ask(http.MethodGet, d.decoderPath("/calls"), nil, &last); err != nil {
 		return err
 	}
-	fmt.Fprintf(d.Out, "%s %s: %d values waiting to be decoded, %d could not be decoded "+
-		"(dead letters)\n", shown(one.Name), describeDecoder(one), *one.Waiting, *one.Dead)
+	fmt.Fprintf(d.Out, "%s %s\n%s.\n", shown(one.Name), describeDecoder(one), view.DescribeDecoderQueue(one.Waiting, one.Dead))
 	if one.Output != nil {
 		fmt.Fprintf(d.Out, "output: %s\n", *one.Output)
 	}
 	if one.LastRedecode != nil {
-		fmt.Fprintf(d.Out, "redecode of %s: %s\n", one.LastRedecode.Started.UTC().Format(time.DateTime), describeRedecode(&one))
+		fmt.Fprintf(d.Out, "redecode: %s\n", describeRedecode(&one))
 	}
 	rows := [][]string{{"TIME", "DEVICE", "PATH", "BYTES", "TRY", "STATUS", "MS", "ANSWER"}}
 	for _, c := range last.Items {

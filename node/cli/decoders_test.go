@@ -132,7 +132,7 @@ func TestHTTPDecoders(t *testing.T) {
 	dead := w.failPayloads("valve", 3)
 	row := fmt.Sprintf("%s  %s  %s  /33456/0/123  1      7      %s", dead[0].ID, dead[0].Since.Format(time.DateTime), w.device, dead[0].Failure)
 	w.run([]decoderCommand{
-		{"show valve", "", Done, "valve " + service + "/other, signed, timeout 2s: 0 values waiting to be decoded, 3 could not be decoded (dead letters)|/33456/0/123|" + dead[0].Failure, ""},
+		{"show valve", "", Done, "valve " + service + "/other, signed, timeout 2s|No values are waiting to be decoded, 3 values could not be decoded|/33456/0/123|" + dead[0].Failure, ""},
 		{"show valve --json", "", Done, `"signed":true`, ""},
 		{"show none", "", Failed, "", "There is no decoder"},
 		{"dead valve", "", Done, "WHY|" + row, ""},
@@ -187,7 +187,7 @@ func TestScriptDecoders(t *testing.T) {
 	w.run([]decoderCommand{
 		{"redecode tank --from=", "", Usage, "", "not a valid time"},
 		{"redecode meter --no-wait", "", Done, "", "To see the progress"},
-		{"redecode tank --from 2026-01-01", "", Failed, "2 payloads decoded again; 1 failed|too short", ""},
+		{"redecode tank --from 2026-01-01", "", Failed, "2 payloads decoded again|1 failed, and keeps its old results|too short", ""},
 		{"show tank --json", "", Done, `"dateFrom":"2026-01-01T00:00:00Z"`, ""},
 		{"show tank", "", Done, `tank script, port 7, keeps payloads for 30 days|output: {|"type":"fill"|"lists":{"log":{"time":"ts"}}|2 payloads decoded again`, ""},
 	})

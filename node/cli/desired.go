@@ -4,9 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"time"
 
 	"dormouse/actors/desired"
 	"dormouse/codec/platform"
+	"dormouse/node/view"
 )
 
 // desiredVerbs returns the subcommands of `dormouse devices` that manage a device's desired state.
@@ -69,15 +71,14 @@ func (inv *invocation) showDesiredState(asJSON bool) error {
 	}
 	fmt.Fprintf(inv.Out, "Profile %s, revision %d: %s, with %d of %d repair attempts "+
 		"(strikes) used.\n", shown(s.Profile), s.Revision, s.State, s.Strikes, desired.MaxStrikes)
-	switch {
-	case s.Keep.ReportOnly:
-		fmt.Fprintln(inv.Out, "Settings that differ from the profile are only reported, not repaired.")
-	case s.Operation != "":
-		fmt.Fprintf(inv.Out, "Operation %s is repairing the settings that differ.\n", s.Operation)
-	case !s.NextRepair.IsZero():
-		fmt.Fprintf(inv.Out, "The settings will be repaired when the device is reachable, at %s or later.\n", localTime(s.NextRepair))
+	next, due := view.DescribeNextRepair(&s, time.Now())
+	if !due.IsZero() {
+		next += localTime(due) + "."
 	}
-	fmt.Fprintln(inv.Out)
+	if s.Operation != "" {
+		next += " Its operation ID is " + s.Operation + "."
+	}
+	fmt.Fprintf(inv.Out, "%s\n\n", next)
 	rows := [][]string{{"PATH", "WANTED", "SEEN", "STATE", "SINCE"}}
 	for _, v := range s.Values {
 		rows = append(rows, []string{v.Path, desiredText(v.Wanted), desiredText(v.Seen), v.State, orNone(localTime(v.Since))})

@@ -7,17 +7,9 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/view"
 )
-
-// disconnectionPhrases continue a sentence whose subject is a device that the server has no way to reach.
-var disconnectionPhrases = map[platform.Disconnection]string{
-	platform.ConnectionClosed: "is disconnected: its TCP connection has closed",
-	platform.AddressTaken:     "is disconnected: another device has taken its address",
-	platform.AddressDropped:   "is disconnected: its address was discarded when a backup was restored",
-}
 
 // fullHandshakeAdvice follows a statement that devices make full handshakes on most of their wake-ups.
 const fullHandshakeAdvice = "Full handshakes drain batteries. A DTLS device avoids them by keeping its session while it " +
@@ -38,7 +30,7 @@ func (inv *invocation) showConnection(id ids.Object) error {
 
 func printConnection(out io.Writer, c *platform.Connection) {
 	fmt.Fprintf(out, "transport: %q\n", view.DescribeTransport(c))
-	if phrase := disconnectionPhrases[c.Disconnected]; phrase != "" {
+	if phrase := view.DisconnectionPhrases[c.Disconnected]; phrase != "" {
 		fmt.Fprintf(out, "connection: %q\n", "The device "+phrase+".")
 	}
 	if c.RoundTripMillis != 0 {
@@ -52,7 +44,7 @@ func printConnection(out io.Writer, c *platform.Connection) {
 	if h == nil {
 		return
 	}
-	text := fmt.Sprintf("%d full and %d resumed in the last %s", h.Full, h.Resumed, human.Count(int64(h.WakeUps), "wake-up"))
+	text := view.DescribeHandshakes(h)
 	switch {
 	case h.MostlyFull && c.Transport == platform.TransportTLS:
 		text += ". Full handshakes drain batteries. Keeping the connection open would avoid them."
@@ -74,7 +66,6 @@ func (inv *invocation) printFullHandshakes(list api.FullHandshakes) error {
 	if err := inv.printSection(rows); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(inv.Out, "Devices that make a full handshake on more than half of their wake-ups: %d\n%s\n",
-		list.Count, fullHandshakeAdvice)
+	_, err := fmt.Fprintf(inv.Out, "%s\n%s\n", view.DescribeFullHandshakes(list.Count), fullHandshakeAdvice)
 	return err
 }

@@ -16,9 +16,9 @@ func TestPrintConnection(t *testing.T) {
 		`{"transport":"TCP","disconnected":"connectionClosed"}`: `transport: "TCP"
 connection: "The device is disconnected: its TCP connection has closed."`,
 		`{"transport":"DTLS","connectionId":true,"handshakes":{"full":1,"wakeUps":1}}`: `transport: "DTLS with Connection ID"
-handshakes: "1 full and 0 resumed in the last 1 wake-up"`,
+handshakes: "1 full and 0 resumed handshakes in the last wake-up"`,
 		`{"transport":"DTLS","connectionId":false,"handshakes":{"full":9,"resumed":2,"wakeUps":12,"mostlyFull":true}}`: `transport: "DTLS without Connection ID"
-handshakes: "9 full and 2 resumed in the last 12 wake-ups. ` + fullHandshakeAdvice + `"`,
+handshakes: "9 full and 2 resumed handshakes in the last 12 wake-ups. ` + fullHandshakeAdvice + `"`,
 	} {
 		var c platform.Connection
 		if err := json.Unmarshal([]byte(response), &c); err != nil {

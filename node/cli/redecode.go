@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"time"
 
-	"dormouse/internal/util/human"
 	"dormouse/node/api"
+	"dormouse/node/view"
 )
 
 func (d *decodersCommand) redecodeFlags(f *flagSet) {
@@ -73,19 +73,7 @@ func (d *decodersCommand) awaitRedecode() error {
 	}
 }
 
-// describeRedecode formats the progress of a decoder's latest re-decoding run, in which the decoder processes
-// its stored payloads again. The fields d.Redecoding and d.LastRedecode must not be nil.
+// describeRedecode returns the progress of a decoder's latest re-decoding run for the terminal, with the time in UTC.
 func describeRedecode(d *api.Decoder) string {
-	run := d.LastRedecode
-	text := human.Count(int64(run.Replaced), "payload") + " decoded again"
-	switch {
-	case *d.Redecoding:
-		text += " so far"
-	case run.Replaced+run.Failed == 0:
-		return "No stored payloads were found to decode again."
-	}
-	if run.Failed > 0 {
-		return fmt.Sprintf("%s; %d failed and kept their previous results: %s", text, run.Failed, printable(run.Failure))
-	}
-	return text + "."
+	return printable(view.DescribeRedecode(d, func(t time.Time) string { return t.UTC().Format(time.DateTime) }))
 }

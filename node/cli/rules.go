@@ -18,6 +18,7 @@ import (
 	"dormouse/internal/util/jsonobject"
 	"dormouse/internal/util/yamlfile"
 	"dormouse/node/service/alarmrules"
+	"dormouse/node/view"
 )
 
 // rulesCommand holds the flags of `dormouse rules`.
@@ -154,13 +155,9 @@ func (c *rulesCommand) try() error {
 	}
 	p := &answer.value
 	out := columns{out: c.Out}
-	outcome := "The rule would have raised " + human.Count(int64(p.Total), "alarm") + "."
-	switch atOnce := "Adding the rule would immediately raise " + human.Count(int64(p.AtOnce), "alarm") + ", based on the last known values."; {
-	case p.Tested == 0:
-		outcome = "There is no stored data to test the rule against. " + atOnce
-	case p.AtOnce > 0:
-		outcome += " " + atOnce
-	}
+	period := "between " + c.formatTime(p.From) + " and " + c.formatTime(p.To)
+	outcome, basis := view.DescribeRulePreview(p, rule["measure"] == string(alarmrule.OfSilence), period)
+	outcome = strings.TrimSpace(outcome + ". " + basis)
 	_, err = fmt.Fprintf(c.Out, "%s\nIn scope: %s. Blind: %d. Tested: %d. Without history: %d.\n%s\n",
 		jsontext.EscapeControls(p.Sentence), human.Count(int64(p.Devices), "device"), p.Blind, p.Tested, p.WithoutHistory, outcome)
 	if len(p.Alarms) > 0 {

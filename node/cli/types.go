@@ -15,6 +15,7 @@ import (
 	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
 	"dormouse/node/service/devicetypes"
+	"dormouse/node/view"
 )
 
 // typesCommand holds the flags of `dormouse types`.
@@ -220,7 +221,7 @@ func (t *typesCommand) printUploadResult(file string, u *api.UploadedProtocolsJS
 		}
 		fmt.Fprintf(t.Out, "%d %s %s: %s\n", o.Object, shown(o.Name), o.Version, result)
 		for _, c := range o.Changes {
-			fmt.Fprintf(t.Out, "  %s\n", describeChange(c.Resource, c.Member, c.Old, c.New))
+			fmt.Fprintf(t.Out, "  %s\n", printable(view.DescribeDefinitionChange(c)))
 		}
 		if result == "created" {
 			_ = t.say("A definition alone turns no value into a measurement. To record the values of this object, run: dormouse types add %d --version %s", o.Object, o.Version)
@@ -244,21 +245,6 @@ func (t *typesCommand) printUploadResult(file string, u *api.UploadedProtocolsJS
 		}
 		_ = t.say("%s: %s", at, printable(r.Text))
 	}
-}
-
-// describeChange describes one difference between the old and the new definition of an object.
-func describeChange(resource, member, old, now string) string {
-	at := "object"
-	if resource != "" {
-		at = "resource " + printable(resource)
-	}
-	switch {
-	case member != "":
-		return fmt.Sprintf("%s: %s %q, was %q", at, member, now, old)
-	case old == "":
-		return at + ": new"
-	}
-	return at + ": gone"
 }
 
 func (t *typesCommand) set() error {

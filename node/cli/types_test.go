@@ -65,7 +65,7 @@ func TestTypes(t *testing.T) {
 	says(out, "40000 Pump 1.0: created\n")
 	says(told, "bad.xml: Nothing was stored", "were not stored, 1 of 2: ")
 	out, told = types(Done, strings.NewReplacer("outlet", "inlet", "<Operations>RW<", "<Operations>WR?<").Replace(devicetypestest.Pump), "add", "-")
-	says(out, "changed", `resource 1 "Pressure": description "at the inlet", was "at the outlet"`)
+	says(out, "changed", `1 "Pressure": description “at the outlet” becomes “at the inlet”`)
 	says(told, "line ", `resource 2 "Set Point"`)
 
 	var packed strings.Builder

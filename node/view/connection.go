@@ -1,6 +1,11 @@
 package view
 
-import "dormouse/codec/platform"
+import (
+	"fmt"
+
+	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
+)
 
 // DescribeTransport says how a device connects, such as "DTLS with Connection ID".
 func DescribeTransport(c *platform.Connection) string {
@@ -11,6 +16,26 @@ func DescribeTransport(c *platform.Connection) string {
 		return string(c.Transport) + " with Connection ID"
 	}
 	return string(c.Transport) + " without Connection ID"
+}
+
+// DisconnectionPhrases continue a sentence whose subject is a device that the server has no way to reach.
+var DisconnectionPhrases = map[platform.Disconnection]string{
+	platform.ConnectionClosed: "is disconnected: its TCP connection has closed",
+	platform.AddressTaken:     "is disconnected: another device has taken its address",
+	platform.AddressDropped:   "is disconnected: its address was discarded when a backup was restored",
+}
+
+// DescribeHandshakes counts the recent handshakes of a device, as in "1 full and 3 resumed handshakes in the last 4 wake-ups".
+func DescribeHandshakes(h *platform.Handshakes) string {
+	return fmt.Sprintf("%d full and %s in the last %s", h.Full, human.Count(h.Resumed, "resumed handshake"),
+		human.OneOrMany(h.WakeUps, "wake-up", human.Count(h.WakeUps, "wake-up")))
+}
+
+// DescribeFullHandshakes says that the given number of devices make a full handshake on most of their wake-ups.
+func DescribeFullHandshakes(devices int64) string {
+	return human.Count(devices, "device") + human.OneOrMany(devices,
+		" makes a full handshake on more than half of its wake-ups.",
+		" make a full handshake on more than half of their wake-ups.")
 }
 
 // RejectionCauses holds a title and an explanation for each reason for which a known device can be rejected.

@@ -3,7 +3,9 @@
 //
 //   - [Column] defines a column of the device list, and the package reads all pages of that list from the API.
 //   - [WriteAlarms] writes a list of alarms as a table, for the export of the API and for reports by email.
-//   - [DescribeTransport] and [RejectionCauses] say how a device connects, and why the server rejects it.
+//   - Functions such as [DescribeTransport] and [DescribeLimits] hold the sentences that both the pages and the command
+//     line show. They write plain digits and ordinary spaces, which suit a terminal, and leave the format of times to
+//     the caller.
 //   - [HazardWarnings] identifies device commands that can interrupt a device or destroy its data, so that a user
 //     can be asked for confirmation before they are sent. It knows only the objects that OMA defines, and it never
 //     blocks a command.

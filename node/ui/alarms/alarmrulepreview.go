@@ -8,13 +8,13 @@ import (
 
 	"dormouse/actors/alarmrule"
 	"dormouse/internal/domain/search"
-	"dormouse/internal/util/human"
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/service/devicetypes"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
+	"dormouse/node/view"
 )
 
 // rulePreview shows which alarms the rule in the form would have raised, and which devices it cannot evaluate.
@@ -45,7 +45,8 @@ func previewRule(v *web.Visit) (*rulePreview, error) {
 	if err := v.Do(http.MethodPost, alarmrules.PreviewPath, body, &p.Preview); err != nil {
 		return nil, err
 	}
-	p.describe()
+	p.Outcome, p.Basis = view.DescribeRulePreview(&p.Preview, p.IsSilence, "in the last 7 days")
+	p.Coverage = describeCoverage(p.Blind, p.Devices)
 	for _, d := range p.BlindDevices {
 		p.Reasons[d.Reason] = append(p.Reasons[d.Reason], d)
 	}
@@ -64,35 +65,6 @@ func previewRule(v *web.Visit) (*rulePreview, error) {
 		p.addChart(v, body.Filter, path)
 	}
 	return p, nil
-}
-
-func (p *rulePreview) describe() {
-	alarms := "no alarms"
-	if p.Total > 0 {
-		alarms = words.Count(int64(p.Total), "alarm")
-	}
-	p.Coverage = describeCoverage(p.Blind, p.Devices)
-	switch {
-	case p.IsSilence:
-		p.Outcome = "The rule would raise " + alarms + " now"
-	case p.Total > 0 && p.Tested == 0:
-		p.Outcome = "The rule would raise " + alarms + " now"
-		p.Basis = "This result is based on the last known values, because there is no history to test the rule on."
-	case p.Tested == 0:
-		p.Outcome = "There is no history to test the rule on"
-		p.Basis = "The last known values would not raise an alarm immediately."
-	default:
-		p.Outcome = "The rule would have raised " + alarms + " in the last 7 days"
-		if p.AtOnce > 0 {
-			p.Outcome += ", and would raise " + words.Number(int64(p.AtOnce)) + " now"
-		}
-		p.Basis = "The rule was tested on " + words.Number(int64(p.Tested)) + " of " +
-			words.Count(int64(p.Devices), "device") + "."
-		if n := int64(p.WithoutHistory); n > 0 {
-			p.Basis += " " + words.Number(n) + human.OneOrMany(n, " has", " have") +
-				" no recorded values in that period."
-		}
-	}
 }
 
 // addChart adds a chart of the devices' values, with the posted limits as lines. If the chart cannot be loaded, the

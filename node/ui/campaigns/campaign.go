@@ -18,6 +18,7 @@ import (
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
+	"dormouse/node/view"
 )
 
 const (
@@ -107,11 +108,11 @@ func newCampaignPage(v *web.Visit, c *rollout.Campaign) *campaignPage {
 		row := causeRow{
 			Count:   words.Number(cause.Count),
 			Address: campaignDevicesAddress(c.ID, client.CampaignDeviceFilter{Cause: string(cause.Cause)}),
-			Text:    cause.Text, Shared: campaignview.DescribeShared(cause), Advice: cause.Advice,
+			Text:    cause.Text, Shared: view.DescribeShared(cause), Advice: cause.Advice,
 		}
 		if s := cause.Shared; s != nil && p.Changes != nil && !slices.Contains(c.Exclusions, s.Filter) {
 			row.Exclude = web.Link{
-				Name:    "Exclude " + campaignview.TraitName(s) + "…",
+				Name:    "Exclude " + view.TraitName(s) + "…",
 				Address: p.Address + "/exclude?q=" + url.QueryEscape(s.Filter),
 			}
 		}
@@ -166,7 +167,7 @@ func planFacts(v *web.Visit, c *rollout.Campaign) (facts []planFact) {
 		}
 		return v.Clock.Stamp(t)
 	}
-	add("Sends", campaignview.DescribePlanChange(&c.Plan), "")
+	add("Sends", view.DescribePlanChange(&c.Plan), "")
 	if c.Profile != nil {
 		add("Revision", fmt.Sprint(c.Profile.Revision, ". Later changes to the profile are not sent."), "")
 		if v.Can(access.InventoryRead | access.DataRead) {
@@ -215,13 +216,10 @@ func withGroupNames(v *web.Visit, p rollout.Plan) *rollout.Plan {
 // describeTargets says how the devices were selected, with a link if there is a page for that.
 func describeTargets(v *web.Visit, t *rollout.Targets) web.Link {
 	if t.FailedParent != 0 { // the page of a bulk operation leads to its campaign
-		return web.Link{
-			Name:    fmt.Sprint("the devices that failed in campaign or bulk operation ", t.FailedParent),
-			Address: web.BulkURL(t.FailedParent),
-		}
+		return web.Link{Name: view.DescribeTargets(t), Address: web.BulkURL(t.FailedParent)}
 	}
 	if t.Filter == "" && t.Group == 0 {
-		return web.Link{Name: "individually selected devices"}
+		return web.Link{Name: view.DescribeTargets(t)}
 	}
 	if t.Filter != "" && t.Filter != platform.AllDevices {
 		return web.Link{Name: rollout.DescribeFilter(fleetview.NameGroups(v, t.Filter)), Address: web.DevicesURL(t.Filter)}

@@ -64,7 +64,7 @@ func campaignButtons(c *rollout.Campaign, loaded time.Time) (list []campaignButt
 			post("Resume anyway", "", "resume", seen)
 		default:
 			post("Resume with all devices", "", "resume", seen)
-			post("Resume without "+campaignview.TraitName(cause.Shared), "main", "resume", seen,
+			post("Resume without "+view.TraitName(cause.Shared), "main", "resume", seen,
 				web.HiddenInput("without", cause.Shared.Filter))
 		}
 	case rollout.Ended:
@@ -241,7 +241,7 @@ func confirmCampaignStart(v *web.Visit) (web.View, error) {
 	}
 	p := campaignStepPage{
 		Back: web.Link{Name: c.Name, Address: campaignview.Address(c.ID)}, Heading: "Start " + c.Name + "?",
-		Effect: "The campaign sends " + campaignview.DescribePlanChange(&c.Plan) + ". It targets " +
+		Effect: "The campaign sends " + view.DescribePlanChange(&c.Plan) + ". It targets " +
 			describeTargets(v, &c.Targets).Name + ". " + campaignview.DescribeWaves(withGroupNames(v, c.Plan)),
 	}
 	var preview rollout.Preview

@@ -12,6 +12,7 @@ import (
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
+	"dormouse/node/view"
 )
 
 func campaignDevicesAddress(id int64, f client.CampaignDeviceFilter) string {
@@ -70,12 +71,9 @@ func campaignDeviceRows(c *rollout.Campaign, devices []rollout.Device, clock wor
 		row.State.Word = cmp.Or(row.State.Word, campaignview.SuccessWord(c.Kind))
 		row.Says = cmp.Or(d.Waiting, d.Reason,
 			cause, row.State.Means)
-		switch {
-		case d.Already:
-			row.Says = "The device needed no change."
-		case d.Watched:
-			row.Says = "The device is in its monitoring period, and can still be counted as failed."
-		case d.Attempt > 1:
+		if success := view.DescribeSuccess(&d); success != "" {
+			row.Says = success
+		} else if d.Attempt > 1 {
 			row.Attempt = "attempt " + strconv.Itoa(d.Attempt)
 		}
 		if d.Hardware != "" {

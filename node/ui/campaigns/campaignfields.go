@@ -19,6 +19,7 @@ import (
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
+	"dormouse/node/view"
 )
 
 // groupField is the form field that narrows the targets to a group. Its value becomes a term of the targets' filter.
@@ -150,13 +151,13 @@ var campaignFolds = []struct {
 	describe     func(*rollout.Plan) string
 }{
 	{"Waves", "canary.devices canary.gate waves soak", campaignview.DescribeWaves},
-	{"Monitoring", "watch watchAlarms", campaignview.DescribeWatch},
-	{"Stop rule", "stop.least stop.percent stop.early silentAfter failAfter retries", campaignview.DescribeStopRule},
+	{"Monitoring", "watch watchAlarms", view.DescribeWatch},
+	{"Stop rule", "stop.least stop.percent stop.early silentAfter failAfter retries", view.DescribeStopRule},
 	{
 		"Limits", "limits.startsPerMinute limits.running limits.perCell limits.bytesPerSecond limits.unheard",
-		campaignview.DescribeLimits,
+		view.DescribeLimits,
 	},
-	{"Hours", "window.from window.to window.zone window.covers start end", campaignview.DescribeWindow},
+	{"Hours", "window.from window.to window.zone window.covers start end", view.DescribeWindow},
 }
 
 // isRuleField reports whether a field can be changed after the campaign has started.

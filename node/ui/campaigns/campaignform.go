@@ -14,6 +14,7 @@ import (
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
+	"dormouse/node/view"
 )
 
 // checkFingerprint returns an error if the package or profile of a previewed plan has been replaced
@@ -165,7 +166,7 @@ func showCampaignForm(v *web.Visit) (web.View, error) {
 		p.Back = &web.Link{
 			Name: d.stored.Name, Address: campaignview.Address(d.stored.ID),
 		}
-		p.Effect = "The campaign sends " + campaignview.DescribePlanChange(plan) +
+		p.Effect = "The campaign sends " + view.DescribePlanChange(plan) +
 			". Empty fields use their default values."
 	} else if v.Method == http.MethodPost {
 		plan = p.addPreview(v, d)
@@ -216,7 +217,7 @@ func (p *campaignFormPage) offerChanges(v *web.Visit, d *campaignDraft) (choices
 	if own := d.shown.Get(d.main[0]); d.stored != nil && own != "" &&
 		!slices.ContainsFunc(choices, func(o web.InputOption) bool { return o.Value == own }) {
 		return append([]web.InputOption{
-			{Value: own, Label: "Unchanged: " + campaignview.DescribePlanChange(&d.stored.Plan)},
+			{Value: own, Label: "Unchanged: " + view.DescribePlanChange(&d.stored.Plan)},
 		}, choices...), err
 	}
 	if len(choices) == 0 {

@@ -15,6 +15,7 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
+	"dormouse/node/view"
 )
 
 // decodersPage lists the scripts and services that decode values.
@@ -193,7 +194,7 @@ func loadDecoder(v *web.Visit) (decoderPage, error) {
 	}
 	p.Unused = len(p.Mappings) == 0
 	p.Seconds = strconv.FormatFloat(p.Timeout, 'f', -1, 64)
-	p.Sentence = describeDecoderQueue(p.Waiting, p.Decoder.Dead)
+	p.Sentence = view.DescribeDecoderQueue(p.Waiting, p.Decoder.Dead)
 	if !p.CanSeeData {
 		return p, nil
 	}
@@ -236,22 +237,4 @@ func newCallRow(c *api.DecoderCall, clock words.Clock) callRow {
 		row.Status = strconv.Itoa(c.Status)
 	}
 	return row
-}
-
-// describeDecoderQueue says how many values wait for a decoder, and how many it could not decode.
-func describeDecoderQueue(waiting, dead *int) string {
-	count := func(n *int) int64 {
-		if n == nil {
-			return 0
-		}
-		return int64(*n)
-	}
-	s := "No values are waiting to be decoded"
-	if n := count(waiting); n > 0 {
-		s = words.Count(n, "value") + " " + human.OneOrMany(n, "is", "are") + " waiting to be decoded"
-	}
-	if n := count(dead); n > 0 {
-		return s + ", " + words.Count(n, "value") + " could not be decoded"
-	}
-	return s
 }

@@ -14,6 +14,7 @@ import (
 	"dormouse/node/service/decoders"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
+	"dormouse/node/view"
 )
 
 // maxScriptForm limits the size of the script form, in bytes. It is large enough for the largest script,
@@ -94,7 +95,7 @@ func scriptView(v *web.Visit, stored decoderPage) web.View {
 		decoderPage: stored,
 		Address:     v.URL.EscapedPath(),
 		Saved:       v.JustSaved(),
-		Progress:    describeRedecode(&stored.Decoder, v.Clock),
+		Progress:    view.DescribeRedecode(&stored.Decoder, v.Clock.At),
 	}
 	p.CanEdit = p.CanChange && !p.Inherited
 	p.CanReplace = p.CanChange && v.Can(access.DataWrite)

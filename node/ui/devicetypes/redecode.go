@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"time"
 
-	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -58,28 +57,4 @@ func formDay(v *web.Visit, field string) (time.Time, error) {
 		return day, web.InvalidField(field, "“%s” is not a valid date such as 2026-01-31", words.ClipForSentence(text))
 	}
 	return day, nil
-}
-
-// describeRedecode describes the progress of the latest run that decodes stored payloads again. It returns ""
-// if there has been no such run.
-func describeRedecode(d *api.Decoder, clock words.Clock) string {
-	run := d.LastRedecode
-	if run == nil {
-		return ""
-	}
-	text := words.Count(int64(run.Replaced), "payload") + " decoded again"
-	switch {
-	case d.Redecoding != nil && *d.Redecoding:
-		text = "Running: " + text + " so far"
-	case run.Replaced+run.Failed == 0:
-		text = "Done: no stored payloads were found"
-	default:
-		text = "Done: " + text
-	}
-	text += " (started " + clock.Moment(run.Started).Text + ")."
-	if n := int64(run.Failed); n > 0 {
-		text += " " + words.Number(n) + " failed, and " + human.OneOrMany(n, "keeps its", "keep their") +
-			" old results: " + run.Failure
-	}
-	return text
 }

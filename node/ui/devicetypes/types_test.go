@@ -41,19 +41,14 @@ func TestTypesInWords(t *testing.T) {
 	if len(rows) != 2 || rows[0].Version != "1.1" || !reflect.DeepEqual(rows[0].Older, []web.Link{{Name: "1.0", Address: "/ui/types/3/1.0"}}) || rows[1].Used != "1 of 4" {
 		t.Errorf("%+v", rows)
 	}
-	number := func(n int) *int { return &n }
 	for got, want := range map[string]string{
 		typeListHeadline(rows):                                  "2 device types, 1 with mappings",
-		describeChange(devicetype.Change{New: "Valve"}):         "The object is new",
-		describeDecoderQueue(nil, nil):                          "No values are waiting to be decoded",
-		describeDecoderQueue(number(1), number(2)):              "1 value is waiting to be decoded, 2 values could not be decoded",
 		fieldErrorPrefix("alarm.when.value"):                    "Alarm condition: ",
 		fieldErrorPrefix("measurement.series"):                  "Measurement, series: ",
 		fieldErrorPrefix("validation[0][1].value"):              "Check before writing: ",
 		uploadButtonLabel(1, 0):                                 "Create it",
 		uploadButtonLabel(2, 1):                                 "Create 2, change 1",
 		postOperationsCommand("read /3/0\n\nwrite /3/0/14 'a'"): `post-operations set 'read /3/0' 'write /3/0/14 '\''a'\'''`,
-		describeChange(devicetype.Change{Resource: `5700 "Value"`, Member: "type", Old: "Float", New: "Integer"}):                                                                               `5700 "Value": type “Float” becomes “Integer”`,
 		describeRules([][]api.MappedRule{{{Type: "number", Rule: "greaterOrEqual", Value: "1"}, {Type: "number", Rule: "lower", Value: "9"}}, {{Type: "number", Rule: "equals", Value: "20"}}}): "at least 1 and less than 9, or equals 20",
 	} {
 		if got != want {

@@ -2,7 +2,6 @@ package devicetypes
 
 import (
 	"bytes"
-	"cmp"
 	"compress/gzip"
 	"encoding/base64"
 	"encoding/json"
@@ -17,6 +16,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
+	"dormouse/node/view"
 )
 
 // uploadPreview shows what storing definition files would change. The compressed files travel in
@@ -205,29 +205,13 @@ func newObjectPreview(p *devicetype.UploadJSON) objectPreview {
 			o.More++
 			continue
 		}
-		o.Changes = append(o.Changes, describeChange(c))
+		o.Changes = append(o.Changes, view.DescribeDefinitionChange(c))
 	}
 	if n := len(p.Unused); n > 0 {
 		o.Changes = append(o.Changes, "The mappings of "+words.Count(int64(n), "resource")+
 			" missing from the file are kept, but have no effect until a definition includes those resources again")
 	}
 	return o
-}
-
-// describeChange describes one difference between the stored and the uploaded definition.
-func describeChange(c devicetype.Change) string {
-	subject := cmp.Or(c.Resource, "The object")
-	switch {
-	case c.Member == "" && c.Old == "":
-		return subject + " is new"
-	case c.Member == "":
-		return subject + " is removed"
-	case c.Old == "":
-		return subject + ": " + c.Member + " “" + c.New + "” is new"
-	case c.New == "":
-		return subject + ": " + c.Member + " “" + c.Old + "” is removed"
-	}
-	return subject + ": " + c.Member + " “" + c.Old + "” becomes “" + c.New + "”"
 }
 
 // packFile compresses a file and encodes it in base64, for a hidden form field.

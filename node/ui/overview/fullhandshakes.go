@@ -1,10 +1,10 @@
 package overview
 
 import (
-	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
+	"dormouse/node/view"
 )
 
 // fullHandshakeList names the devices that make a full handshake on most of their wake-ups.
@@ -21,9 +21,7 @@ func newFullHandshakeList(all api.FullHandshakes) *fullHandshakeList {
 	if all.Count == 0 {
 		return nil
 	}
-	list := &fullHandshakeList{Sentence: words.Count(all.Count, "device") + human.OneOrMany(all.Count,
-		" makes a full handshake on more than half of its wake-ups.",
-		" make a full handshake on more than half of their wake-ups.")}
+	list := &fullHandshakeList{Sentence: view.DescribeFullHandshakes(all.Count)}
 	for _, d := range all.Devices {
 		list.Devices = append(list.Devices, fullHandshakeRow{
 			Name: d.Name, Address: web.DeviceURL(d.ID, ""), Share: words.FormatPercent(float64(d.Percent)),

@@ -11,6 +11,7 @@ import (
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
+	"dormouse/node/view"
 )
 
 // countProblemDevices counts the known devices that have a problem which nobody has dismissed.
@@ -184,7 +185,7 @@ func newProblemRow(o *api.Overview, p *api.Problem, c words.Clock) fleetview.Pro
 	r := fleetview.DeviceProblemRow(p)
 	switch {
 	case p.Shared.Word != "":
-		r.Title = string(p.Kind) + " " + fleetview.TraitLabels[p.Shared.Word].Title
+		r.Title = string(p.Kind) + " " + view.TraitLabels[p.Shared.Word].Title
 		r.Text = describeTrait(o, p, c)
 	case p.Cause == "":
 		r.Text = describeUngrouped(o, p, c)
@@ -211,7 +212,7 @@ func newProblemRow(o *api.Overview, p *api.Problem, c words.Clock) fleetview.Pro
 }
 
 func describeTrait(o *api.Overview, p *api.Problem, c words.Clock) string {
-	text := fmt.Sprintf("%s %s, since %s.", fleetview.TraitLabels[p.Shared.Word].Name, p.Shared.Value, c.At(p.Since))
+	text := fmt.Sprintf("%s %s, since %s.", view.TraitLabels[p.Shared.Word].Name, p.Shared.Value, c.At(p.Since))
 	switch {
 	case !o.Gaps.None():
 	case p.Among == p.Count:
@@ -243,7 +244,7 @@ func stateNote(o *api.Overview, name string) string {
 	switch {
 	case at >= 0:
 		return words.Number(o.Problems[at].Count) + " of them " +
-			fleetview.TraitLabels[o.Problems[at].Shared.Word].Title
+			view.TraitLabels[o.Problems[at].Shared.Word].Title
 	case name == "neverSeen":
 		return "added, no check-in yet"
 	}

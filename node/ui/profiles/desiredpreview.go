@@ -15,6 +15,7 @@ import (
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
+	"dormouse/node/view"
 )
 
 // desiredPreview describes what submitting the desired state form would do.
@@ -99,7 +100,7 @@ func (f *desiredForm) addPreview(v *web.Visit) error {
 		p.Effect += fmt.Sprintf(" A campaign applies the settings to up to %d devices per minute. "+
 			"It skips devices that lack a required object instance, "+
 			"and pauses if many devices fail. %s To change these options, choose “In waves…”.",
-			usual.Limits.StartsPerMinute, campaignview.DescribeWatch(&usual))
+			usual.Limits.StartsPerMinute, view.DescribeWatch(&usual))
 	}
 	if plan.stored {
 		p.Profile = "These settings are already saved as the profile “" + plan.profile.Name + "”."

@@ -16,6 +16,7 @@ import (
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
+	"dormouse/node/view"
 )
 
 const (
@@ -58,7 +59,7 @@ type Row struct {
 // NewRow describes a campaign for a list.
 func NewRow(v *web.Visit, c *rollout.Campaign) Row {
 	return Row{
-		ID: c.ID, Name: c.Name, Address: Address(c.ID), What: DescribePlanChange(&c.Plan), Who: v.ShortActor(c.Creator),
+		ID: c.ID, Name: c.Name, Address: Address(c.ID), What: view.DescribePlanChange(&c.Plan), Who: v.ShortActor(c.Creator),
 		State: StateLook(c), Headline: Headline(v, c), Text: Detail(c, v.Clock), Sum: summarizeCampaign(c),
 		Bar:     ProgressBar(&c.Counts),
 		Created: v.Clock.Moment(c.Created), NeedsPerson: needsPerson(c),

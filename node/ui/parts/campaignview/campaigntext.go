@@ -9,12 +9,11 @@ import (
 	"time"
 
 	"dormouse/actors/campaign"
-	"dormouse/codec/platform"
 	"dormouse/internal/util/human"
 	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
+	"dormouse/node/view"
 )
 
 // needsPerson reports whether a campaign cannot continue until a user acts.
@@ -90,7 +89,7 @@ func pauseHeadline(c *rollout.Campaign, person string) string {
 		return prefix + "too many devices have not sent a message since installing"
 	}
 	if cause := SuspectCause(c); cause != nil {
-		return prefix + WaveName(c.Pause.Wave) + " is failing on " + TraitName(cause.Shared)
+		return prefix + WaveName(c.Pause.Wave) + " is failing on " + view.TraitName(cause.Shared)
 	}
 	return prefix + "too many devices failed in " + WaveName(c.Pause.Wave)
 }
@@ -101,14 +100,14 @@ func Detail(c *rollout.Campaign, clock words.Clock) string {
 	switch cause := SuspectCause(c); {
 	case c.State == rollout.Paused && c.Pause != nil && c.Pause.Kind == rollout.ByStopRule && cause != nil:
 		return fmt.Sprintf("%s (%s). %s While the campaign is paused, no device is told to install.", cause.Text,
-			words.Count(cause.Count, "device"), DescribeShared(cause))
+			words.Count(cause.Count, "device"), view.DescribeShared(cause))
 	case c.State == rollout.Paused && c.Pause != nil:
 		return cmp.Or(c.Pause.Reason, "No device is told to install until someone resumes the campaign.")
 	case c.State == rollout.Draft || c.State == rollout.Scheduled:
-		return "The campaign will send " + DescribePlanChange(&c.Plan) +
+		return "The campaign will send " + view.DescribePlanChange(&c.Plan) +
 			". No device is changed until the campaign starts."
 	case c.State == rollout.Ended && c.Outcome != rollout.Broken:
-		return "The campaign sent " + DescribePlanChange(&c.Plan) + ", and ended " + clock.Stamp(c.Ended) + "."
+		return "The campaign sent " + view.DescribePlanChange(&c.Plan) + ", and ended " + clock.Stamp(c.Ended) + "."
 	case needsPerson(c) && c.NextWave > 0 && c.NextWave <= len(c.Progress) &&
 		c.Progress[c.NextWave-1].State == rollout.WavePassed:
 		return "The campaign can continue, because " + WaveName(c.NextWave-1) + " has passed: " +
@@ -169,29 +168,6 @@ func SuspectCause(c *rollout.Campaign) *rollout.CauseCount {
 	return nil
 }
 
-// TraitName returns a text such as "hardware C".
-func TraitName(s *rollout.Shared) string {
-	if s.Word == "hwrev" {
-		return "hardware revision " + s.Value
-	}
-	return strings.ToLower(cmp.Or(fleetview.TraitLabels[s.Word].Name, s.Word)) + " " + s.Value
-}
-
-// DescribeShared says how many of the devices with a failure cause have the shared trait. It returns "" if
-// they share no trait.
-func DescribeShared(cause *rollout.CauseCount) string {
-	s := cause.Shared
-	switch {
-	case s == nil:
-		return ""
-	case s.Of < cause.Count:
-		return fmt.Sprintf("%s of %s sampled devices have %s.", words.Number(s.Count), words.Number(s.Of), TraitName(s))
-	case s.Count == s.Of:
-		return fmt.Sprintf("All %s have %s.", words.Number(s.Count), TraitName(s))
-	}
-	return fmt.Sprintf("%s of these devices have %s.", words.Number(s.Count), TraitName(s))
-}
-
 // WaveName returns the name of a wave for use inside a sentence, such as "the canary" or "wave 2".
 func WaveName(wave int) string {
 	if wave == 0 {
@@ -223,22 +199,6 @@ func summarizeCounts(n *rollout.Counts, kind campaign.Kind) string {
 		}
 	}
 	return text
-}
-
-// DescribePlanChange says what a plan does to its devices.
-func DescribePlanChange(p *rollout.Plan) string {
-	switch {
-	case p.Firmware != nil:
-		return strings.Join(strings.Fields("firmware "+p.Firmware.Name+" "+p.Firmware.Version), " ")
-	case p.Profile != nil:
-		return "profile “" + p.Profile.Name + "”" +
-			[...]string{"", ", to be kept", ", only to report drift"}[p.Profile.Keep]
-	}
-	summary := human.Clip((&platform.BulkOperation{Prototype: p.Prototype}).Summary(), 200)
-	if p.Kind() == campaign.Firmware {
-		return summary
-	}
-	return "command “" + summary + "”"
 }
 
 // DescribeWave says which devices belong to a wave other than the canary.
@@ -276,53 +236,4 @@ func DescribeWaves(p *rollout.Plan) string {
 		text += " Waves open at least " + human.Duration(time.Duration(p.Soak)) + " apart."
 	}
 	return text
-}
-
-// DescribeWatch says how a plan monitors each device after the change.
-func DescribeWatch(p *rollout.Plan) string {
-	if p.Watch == 0 {
-		return "Devices are not monitored after the change."
-	}
-	return "Each device is monitored for " + human.Duration(time.Duration(p.Watch)) + " after the change. " +
-		p.WatchAlarms.Sentence()
-}
-
-// DescribeStopRule says when a campaign with this plan pauses automatically.
-func DescribeStopRule(p *rollout.Plan) string {
-	text := fmt.Sprintf("The campaign pauses when a wave has %s, plus %s of the devices that have a result. "+
-		"It also pauses when all devices in a wave have failed or are silent.",
-		words.Count(p.Stop.Least, "failed or silent device"), words.FormatPercent(p.Stop.Percent))
-	if p.Stop.Early {
-		text += " It pauses early if all waves combined reach that limit, " +
-			"or if the change fails on one kind of hardware."
-	}
-	return text
-}
-
-// DescribeLimits says how a plan limits the speed of its campaign.
-func DescribeLimits(p *rollout.Plan) string {
-	l := &p.Limits
-	text := "At most " + words.Count(l.StartsPerMinute, "start") + " per minute, " +
-		words.Count(l.Running, "transfer") + " at once"
-	if l.PerCell > 0 {
-		text += ", " + words.Number(l.PerCell) + " per radio cell"
-	}
-	if l.BytesPerSecond > 0 {
-		text += ", " + human.Bytes(l.BytesPerSecond) + " per second"
-	}
-	return text + ", and " + words.Count(l.Unheard, "device") + " with an unconfirmed installation."
-}
-
-// DescribeWindow says at which time of day a plan may change devices.
-func DescribeWindow(p *rollout.Plan) string {
-	w := p.Window
-	if w == nil {
-		return "At any time of day."
-	}
-	what := "Installs"
-	if w.Covers == rollout.CoversAll {
-		what = "Downloads and installs"
-	}
-	return fmt.Sprintf("%s from %s to %s in each device's time zone, or in %s if the device reports no zone.", what,
-		w.From, w.To, w.Zone)
 }

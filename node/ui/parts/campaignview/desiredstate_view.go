@@ -18,6 +18,7 @@ import (
 	"dormouse/node/ui/parts/objectview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
+	"dormouse/node/view"
 )
 
 // CompareText formats a value with its unit. It returns "" if the value is unknown.
@@ -108,7 +109,11 @@ func LoadDesiredState(v *web.Visit, device string) (*DesiredState, error) {
 		d.Standing = desiredStates["exempt"]
 	}
 	d.Headline = d.headline()
-	d.Says = d.describeNextAction(v.Clock)
+	text, due := view.DescribeNextRepair(d.DesiredState, v.Clock.Now)
+	d.Says = web.Phrase{Before: text}
+	if !due.IsZero() {
+		d.Says = web.Phrase{Before: text, At: v.Clock.Moment(due), After: "."}
+	}
 	return d, nil
 }
 
@@ -129,39 +134,6 @@ func (d *DesiredState) headline() string {
 			d.Profile)
 	}
 	return fmt.Sprintf("The device matches the profile “%s”", d.Profile)
-}
-
-// describeNextAction says what the server will do next about drift on this device.
-func (d *DesiredState) describeNextAction(c words.Clock) web.Phrase {
-	failedRepairs := ""
-	if d.Strikes > 0 {
-		failedRepairs = fmt.Sprintf("The device has reverted or rejected %s. Repairs stop after %d. ",
-			words.Count(int64(d.Strikes), "write"), desired.MaxStrikes)
-	}
-	switch {
-	case d.State == "givenUp":
-		return web.Phrase{
-			Before: fmt.Sprintf("The device has reverted or rejected %d writes, so no more repairs are attempted.",
-				desired.MaxStrikes),
-		}
-	case d.Keep.ReportOnly:
-		return web.Phrase{Before: "Drift is only reported, and is not repaired."}
-	case d.Operation != "":
-		return web.Phrase{Before: failedRepairs + "A repair is in progress."}
-	case d.NextRepair.After(c.Now):
-		return web.Phrase{Before: failedRepairs + "The next repair is due ", At: c.Moment(d.NextRepair), After: "."}
-	case !d.NextRepair.IsZero():
-		return web.Phrase{Before: failedRepairs + "The drift will be repaired as soon as the device is reachable."}
-	case d.State == "drifted":
-		return web.Phrase{
-			Before: failedRepairs +
-				"An object instance is missing on the device, and repairs do not create instances. " +
-				"Create the instance manually.",
-		}
-	case len(d.Exempt) > 0:
-		return web.Phrase{Before: failedRepairs + "Values that another operation has written are not repaired."}
-	}
-	return web.Phrase{Before: failedRepairs + "Any value that drifts is repaired automatically."}
 }
 
 // Deviates reports whether the device is known not to have all values of its profile.

@@ -2,7 +2,6 @@ package deviceview
 
 import (
 	"dormouse/codec/platform"
-	"dormouse/internal/util/human"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/view"
@@ -24,26 +23,19 @@ func newConnectionView(c *platform.Connection) *connectionView {
 	shown := &connectionView{Transport: view.DescribeTransport(c), IsTLS: c.Transport == platform.TransportTLS}
 	if h := c.Handshakes; h != nil {
 		shown.IsMostlyFull = h.MostlyFull
-		shown.Handshakes = words.Number(int64(h.Full)) + " full and " + words.Count(int64(h.Resumed), "resumed handshake") +
-			" in the last " + human.OneOrMany(int64(h.WakeUps), "wake-up", words.Count(int64(h.WakeUps), "wake-up"))
+		shown.Handshakes = view.DescribeHandshakes(h)
 	}
 	return shown
-}
-
-var disconnectionHeadlines = map[platform.Disconnection]string{
-	platform.ConnectionClosed: "Disconnected: the device's TCP connection has closed",
-	platform.AddressTaken:     "Disconnected: another device has taken this device's address",
-	platform.AddressDropped:   "Disconnected: the device's address was discarded when a backup was restored",
 }
 
 // showDisconnection replaces the text for the state "asleep" if the device may well be awake, but the server has no
 // connection or address at which to reach it.
 func (s *deviceStatus) showDisconnection(r *platform.Rhythm, c words.Clock) {
-	if r.State != "asleep" || r.Connection == nil || disconnectionHeadlines[r.Connection.Disconnected] == "" {
+	if r.State != "asleep" || r.Connection == nil || view.DisconnectionPhrases[r.Connection.Disconnected] == "" {
 		return
 	}
 	after := "." + describeWaitingCount(int64(r.Waiting))
-	s.Says = web.Phrase{Before: disconnectionHeadlines[r.Connection.Disconnected]}
+	s.Says = web.Phrase{Before: "The device " + view.DisconnectionPhrases[r.Connection.Disconnected]}
 	s.Below = web.Phrase{Before: "Last heard ", At: c.Moment(r.LastContact.Time), As: web.AsSince, After: after}
 	if r.Next.After(c.Now) {
 		s.Below = web.Phrase{Before: "Next check-in about ", At: c.Moment(r.Next.Time), As: web.AsTime, After: after}

@@ -57,14 +57,6 @@ func DescribeGaps(g api.Gaps) (list []string) {
 	return list
 }
 
-// TraitLabels holds two labels for each trait that devices can share, by the trait's search keyword. Title is
-// for use in a heading, and Name goes before the trait's value.
-var TraitLabels = map[string]struct{ Title, Name string }{
-	"cell": {"in one radio cell", "Cell"}, "fw": {"with the same firmware", "Firmware"},
-	"hw": {"with the same hardware", "Hardware"}, "type": {"of the same type", "Type"},
-	"group": {"in one group", "Group"}, "node": {"on the same node", "Node"},
-}
-
 // MaxHits limits the devices that the search field suggests.
 const MaxHits = 8
 
