@@ -75,7 +75,17 @@ func hashValues(values []string) string {
 type storedField struct {
 	values, wording []string
 	caption         string
+	kind            string // that of its controls
 	unit            string // fields with the same unit are merged as one
+}
+
+// quoted returns the wording of the field's value in quotation marks, or "" if the field is empty.
+func (f storedField) quoted() string {
+	value := NormalizeText(strings.Join(f.wording, ", "))
+	if value == "" {
+		return ""
+	}
+	return "“" + value + "”"
 }
 
 // storedFields returns the fields of a form that take part in a merge, by name.
@@ -89,8 +99,8 @@ func storedFields(f *htmlForm) map[string]storedField {
 		field := fields[c.name]
 		fields[c.name] = storedField{
 			values: append(field.values, values...), wording: append(field.wording, wording...),
-			caption: cmp.Or(field.caption, c.caption()),
-			unit:    cmp.Or(f.get(togetherAttribute), c.get(togetherAttribute), "field "+c.name),
+			caption: cmp.Or(field.caption, c.caption()), kind: c.kind,
+			unit: cmp.Or(f.get(togetherAttribute), c.get(togetherAttribute), "field "+c.name),
 		}
 	}
 	return fields
@@ -152,6 +162,12 @@ func IsEdited(v *Visit, name string) bool {
 
 // runMerged runs the action of a form. If the form is an edit, it merges the form first.
 func runMerged(v *Visit, do FormAction) (next string, err error) {
+	if isFromOldPage(v.Request) {
+		err = v.checkOldPage()
+		if err != nil {
+			return "", err
+		}
+	}
 	if !v.PostForm.Has(versionField) {
 		return runAction(v, do)
 	}

@@ -38,6 +38,7 @@
     const end = whole ? file.size : Math.max(head.lastIndexOf(10), head.lastIndexOf(13)) + 1;
     const data = new FormData();
     data.set("proof", /** @type {HTMLInputElement} */ (form.elements.namedItem("proof")).value);
+    data.set("submission", ""); // a preview may be repeated; see oldpage.go for a form without this field
     data.set("do", "check");
     data.set("format", format.value);
     data.set("encoding", encoding);
