@@ -25,6 +25,8 @@ type answer struct {
 	file     *api.Binary // instead of a body
 	signed   bool        // what was changed names who did it: no entry in the audit
 	refusal  error       // of a page that is too large: it is sent instead
+
+	secretsVersion string // of an editable resource; see api.SecretsVersionHeader
 }
 
 // write sends the answer; a HEAD keeps its headers.

@@ -61,10 +61,10 @@ func (s *site) markEditable() {
 	}
 }
 
-// entityTag returns the tag of a resource, given the body of its GET response.
-func (e *editable) entityTag(r *http.Request, body []byte) string {
+// entityTag returns the tag of a resource, given its GET response.
+func (e *editable) entityTag(r *http.Request, a *answer) string {
 	// Links name the node through which they were requested.
-	body = bytes.ReplaceAll(body, []byte(`"self":"`+baseOf(r)), []byte(`"self":"`))
+	body := bytes.ReplaceAll(a.body, []byte(`"self":"`+baseOf(r)), []byte(`"self":"`))
 	fields, err := platform.ParseFragments(body)
 	if err == nil {
 		fields = fields.Without(strings.Fields(e.except)...)
@@ -78,7 +78,7 @@ func (e *editable) entityTag(r *http.Request, body []byte) string {
 		slices.SortStableFunc(fields, func(a, b platform.Fragment) int { return strings.Compare(a.Name, b.Name) })
 		body = fields.Append(nil)
 	}
-	sum := sha256.Sum256(body)
+	sum := sha256.Sum256(append(body, a.secretsVersion...))
 	return `"` + base64.RawURLEncoding.EncodeToString(sum[:15]) + `"`
 }
 
@@ -97,7 +97,7 @@ func (v *versioning) currentTag(w http.ResponseWriter, r *http.Request) (string,
 	if err != nil {
 		return "", err
 	}
-	return v.entityTag(r, a.body), nil
+	return v.entityTag(r, &a), nil
 }
 
 // doConditionally runs the handler of a route. For an editable resource, it adds ETag to the response and obeys If-Match.
@@ -109,7 +109,10 @@ func (s *site) doConditionally(res resource, m *route, w http.ResponseWriter, r 
 	if m == v.reader {
 		a, err := s.doWithinQuota(res, m, w, r)
 		if err == nil {
-			w.Header().Set("ETag", v.entityTag(r, a.body))
+			w.Header().Set("ETag", v.entityTag(r, &a))
+		}
+		if err == nil && a.secretsVersion != "" {
+			w.Header().Set(api.SecretsVersionHeader, a.secretsVersion)
 		}
 		return a, err
 	}

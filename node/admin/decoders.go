@@ -141,7 +141,9 @@ func (s *site) getDecoder(_ http.ResponseWriter, r *http.Request) (answer, error
 		return answer{}, err
 	}
 	mappings, err := s.findDecoderMappings(r, d.Name)
-	return jsonAnswer(mediaDecoder, api.MappedDecoder{Decoder: d, Mappings: mappings}, err)
+	a, err := jsonAnswer(mediaDecoder, api.MappedDecoder{Decoder: d, Mappings: mappings}, err)
+	a.secretsVersion = d.SecretsVersion
+	return a, err
 }
 
 // findDecoderMappings returns the resources whose mappings in the caller's tenant send their values to

@@ -144,7 +144,9 @@ func (s *site) getRegistration(_ http.ResponseWriter, r *http.Request, id ids.Ob
 	if err != nil {
 		return answer{}, err
 	}
-	return registrationAnswer(http.StatusOK, &g), nil
+	a := registrationAnswer(http.StatusOK, &g)
+	a.secretsVersion = strconv.FormatInt(g.Changed.UnixMilli(), 10) // the keys have no time of their own
+	return a, nil
 }
 
 func (s *site) changeRegistration(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {

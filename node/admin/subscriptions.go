@@ -150,7 +150,9 @@ func (h subscriptionHandlers) create(w http.ResponseWriter, r *http.Request) (an
 
 func (h subscriptionHandlers) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	s, err := h.service.Get(r.Context(), callerOf(r).Tenant, subscriptionName(r))
-	return jsonAnswer("", s, err)
+	a, err := jsonAnswer("", s, err)
+	a.secretsVersion = s.SecretsVersion
+	return a, err
 }
 
 func (h subscriptionHandlers) update(w http.ResponseWriter, r *http.Request) (answer, error) {

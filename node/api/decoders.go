@@ -91,6 +91,8 @@ type Decoder struct {
 	Dead      *int    `json:"dead,omitempty"`
 	// HasAuthorization reports whether requests to the service carry an Authorization header.
 	HasAuthorization bool `json:"hasAuthorization,omitempty"`
+	// SecretsVersion is the value of SecretsVersionHeader. It is set only when a single decoder is read.
+	SecretsVersion string `json:"-"`
 
 	Kind     string           `json:"kind"`
 	Script   string           `json:"script,omitempty"` // omitted in lists and for inherited decoders

@@ -171,6 +171,7 @@ func (s *Service) Decoder(ctx context.Context, tenant, name string) (api.Decoder
 		return api.Decoder{}, err
 	}
 	shown := presentWithScript(d, whose != tenant)
+	shown.SecretsVersion = api.SecretsVersion(d.Record.Secret, d.Record.Authorization)
 	shown.Waiting = new(int)
 	shown.Dead = new(int)
 	shown.Redecoding = new(bool)

@@ -45,6 +45,7 @@ type settingRow struct {
 	Own         bool // the value is set on this device
 	Default     string
 	Fixed       bool
+	IsKey       bool
 	Saved       bool
 }
 
@@ -207,6 +208,7 @@ func newSettingRow(f *provision.Field, own map[string]string, usual settingDefau
 	value := ownValue(f, own)
 	f.Default = usual.Value
 	row := settingRow{formField: newFormField(f, value), Own: value != "", Fixed: f.Name == "endpointId"}
+	row.IsKey = f.Kind == provision.KindKey
 	row.Default = cmp.Or(usual.Value, unsetMeanings[f.Name], "none")
 	if f.Need == provision.NeedAlways && row.Choices != nil {
 		row.Choices = row.Choices[1:] // a required field has no option for the default

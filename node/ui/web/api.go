@@ -38,7 +38,7 @@ func IsNotFound(err error) bool { return client.StatusCode(err) == http.StatusNo
 // API returns a client that calls the API inside the process. Its calls need v.Context(), which
 // carries the signed-in user.
 func (v *Visit) API() *client.Client {
-	c, err := client.New(client.Config{URL: "http://in-process", Transport: inProcessTransport{v.Site.API, v.Request}})
+	c, err := client.New(client.Config{URL: "http://in-process", Transport: inProcessTransport{v.Site.API, v.Request, v.secrets}})
 	if err != nil {
 		panic(err) // the URL is valid
 	}
@@ -100,6 +100,7 @@ func IgnoreWrongTypes(err error) error {
 type inProcessTransport struct {
 	api     http.Handler
 	browser *http.Request
+	secrets *secretVersions
 }
 
 // RoundTrip implements http.RoundTripper.
@@ -115,6 +116,7 @@ func (t inProcessTransport) RoundTrip(sent *http.Request) (*http.Response, error
 		tags.addCondition(r)
 	}
 	t.api.ServeHTTP(w, r)
+	t.secrets.note(r.URL.Path, w.header)
 	if tags != nil {
 		tags.note(r, w)
 	}

@@ -41,16 +41,17 @@ const (
 type formVersion struct {
 	page, form string     // the address of the page, and the value of editAttribute
 	hashes     url.Values // by the name of the field
+	secrets    string     // see editsecrets.go
 }
 
 func (fv formVersion) encode() string {
-	return url.Values{"page": {fv.page}, "form": {fv.form}, "fields": {fv.hashes.Encode()}}.Encode()
+	return url.Values{"page": {fv.page}, "form": {fv.form}, "fields": {fv.hashes.Encode()}, "secrets": {fv.secrets}}.Encode()
 }
 
 func decodeVersion(text string) formVersion {
 	parts, _ := url.ParseQuery(text) // a damaged version names no form, or makes its fields look changed
 	hashes, _ := url.ParseQuery(parts.Get("fields"))
-	return formVersion{LocalAddress(parts.Get("page")), parts.Get("form"), hashes}
+	return formVersion{LocalAddress(parts.Get("page")), parts.Get("form"), hashes, parts.Get("secrets")}
 }
 
 // shows reports whether a field had the given values.
@@ -107,7 +108,7 @@ func storedFields(f *htmlForm) map[string]storedField {
 }
 
 func versionOf(page string, f *htmlForm) formVersion {
-	version := formVersion{page, f.get(editAttribute), url.Values{}}
+	version := formVersion{page, f.get(editAttribute), url.Values{}, f.secretsVersion}
 	for name, field := range storedFields(f) {
 		version.hashes.Set(name, hashValues(field.values))
 	}
@@ -220,8 +221,9 @@ func (v *Visit) mergeEdit(posted url.Values) error {
 	v.PostForm, v.edited = m.values, m.edited
 	v.Form = v.URL.Query()
 	maps.Copy(v.Form, m.values)
-	if len(m.conflicts) > 0 {
-		return conflictError(m.conflicts, stored)
+	secrets := v.secretConflicts(shown, form)
+	if len(m.conflicts)+len(secrets) > 0 {
+		return conflictError(m.conflicts, stored, secrets)
 	}
 	return nil
 }
@@ -255,9 +257,14 @@ type pageLoadKey struct{}
 // EditConflict is the kind of the error of conflictError, whose text needs no rewording.
 const EditConflict = "ui/edit conflict"
 
-func conflictError(names []string, stored map[string]storedField) *Error {
+func conflictError(names []string, stored map[string]storedField, secrets []platform.FieldError) *Error {
 	var changes []string
-	var fields []platform.FieldError
+	fields := secrets
+	advice := "The form still has your input. Save again to replace their change."
+	if len(secrets) > 0 {
+		changes = append(changes, "saved a change that may include a secret")
+		advice = "To replace their change, enter your secret again if its field is empty, and save again."
+	}
 	for _, name := range names {
 		field, exists := stored[name]
 		caption := "“" + cmp.Or(field.caption, name) + "”"
@@ -280,7 +287,7 @@ func conflictError(names []string, stored map[string]storedField) *Error {
 	return &Error{
 		Status: http.StatusConflict, Kind: EditConflict, Body: fieldErrorsBody(fields),
 		Message: "Nothing was saved, because someone else has " + strings.Join(changes, " and ") +
-			" since you opened this page. The form still has your input. Save again to replace their change.",
+			" since you opened this page. " + advice,
 	}
 }
 

@@ -50,6 +50,8 @@ func (t *tag) remove(name string) {
 type htmlForm struct {
 	tag
 	controls []*control
+
+	secretsVersion string // see editsecrets.go
 }
 
 // control is an input, a text area, a select list or a button that has a name.

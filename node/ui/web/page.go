@@ -78,7 +78,8 @@ type Visit struct {
 	// Warnings are about a change that has been made. They are shown before the user goes on to the next page.
 	Warnings []string
 
-	edited map[string]bool // see IsEdited
+	edited  map[string]bool // see IsEdited
+	secrets *secretVersions
 }
 
 // Can reports whether the user has the permissions. Pages hide buttons that the API would reject.

@@ -69,7 +69,7 @@ func rememberBrowserZone(w http.ResponseWriter, r *http.Request, zone string) {
 // NewVisit returns the visit for a request. user is nil if nobody is signed in. The user's stored preferences
 // take precedence over the browser's settings.
 func (s *Site) NewVisit(r *http.Request, user *access.Principal) *Visit {
-	v := &Visit{Request: r, Site: s, User: user, Query: r.URL.RawQuery}
+	v := &Visit{Request: r, Site: s, User: user, Query: r.URL.RawQuery, secrets: &secretVersions{byPath: map[string]string{}}}
 	if user != nil {
 		v.proof = login.Proof(login.SessionOf(r))
 	}

@@ -156,7 +156,7 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 		return
 	}
 	if load, isForMerge := v.Context().Value(pageLoadKey{}).(*pageLoad); isForMerge {
-		load.forms, load.failure = readForms(page), failureOf(shown, v.FormError)
+		load.forms, load.failure = v.formsOf(page), failureOf(shown, v.FormError)
 		return
 	}
 	if _, err := v.Cookie(browserCookie); err != nil && !f.Posted {
@@ -198,7 +198,7 @@ func (f *Frame) render(name string) ([]byte, error) {
 	if err != nil || IsBackgroundLoad(v.Request) || !isRejected && !bytes.Contains(page, []byte(editAttribute+"=")) {
 		return page, err
 	}
-	forms := readForms(page)
+	forms := v.formsOf(page)
 	rejected := postedForm(forms, v.PostForm)
 	if !isRejected || rejected == nil {
 		return applyPatches(page, v.versionPatches(forms)), nil
@@ -209,7 +209,7 @@ func (f *Frame) render(name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	forms = readForms(page)
+	forms = v.formsOf(page)
 	patches := rejectionPatches(postedForm(forms, v.PostForm), v.PostForm, v.FormError)
 	return applyPatches(page, append(patches, v.versionPatches(forms)...)), nil
 }

@@ -86,6 +86,9 @@ type Subscription struct {
 	Paused    bool          `json:"paused"`
 	Status    *Status       `json:"status,omitempty"`   // nil in the response to a create or update request
 	Warnings  []string      `json:"warnings,omitempty"` // only in the response to an update
+
+	// SecretsVersion is the value of api.SecretsVersionHeader. Only Get sets it.
+	SecretsVersion string `json:"-"`
 }
 
 // These constants are the possible values of Status.State.

@@ -1,6 +1,7 @@
 package subscriptions
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/base64"
@@ -37,10 +38,15 @@ func (s *shared) openTarget(d *definition) (target.Config, error) {
 // sealTarget stores the target configuration c in the subscription's record, and encrypts its secrets.
 func (s *shared) sealTarget(d *definition, c target.Config) {
 	public, secrets := c.Split()
+	former := d.Record.Sealed
 	d.Record.Target, d.Record.Sealed, d.Record.SecretNames = public, nil, secrets.Names()
 	if len(d.Record.SecretNames) > 0 {
 		text, _ := json.Marshal(secrets) // cannot fail, because the secrets are strings
-		d.Record.Sealed = s.env.Seal.Seal(nil, text, d.associatedData())
+		d.Record.Sealed = former         // unchanged secrets keep their version; see api.SecretsVersion
+		formerText, err := s.env.Seal.Open(nil, former, d.associatedData())
+		if err != nil || !bytes.Equal(formerText, text) || !s.env.Seal.Current(former) {
+			d.Record.Sealed = s.env.Seal.Seal(nil, text, d.associatedData())
+		}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/codec/ids"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/dataout/feed"
@@ -166,7 +167,9 @@ func (s *Service) Get(ctx context.Context, tenant, name string) (Subscription, e
 	if err != nil {
 		return Subscription{}, err
 	}
-	return s.presentWithStatus(ctx, []definition{d})[0], nil
+	shown := s.presentWithStatus(ctx, []definition{d})[0]
+	shown.SecretsVersion = api.SecretsVersion(d.Record.Sealed)
+	return shown, nil
 }
 
 // presentWithStatus returns the API representation of some subscriptions of one tenant, with their
