@@ -2,9 +2,10 @@
 // forms, so that a repeated submission is not carried out twice, and it locks the resources of the API while they are
 // compared and changed.
 //
-// Claims are never stored. Each node keeps its own claims in memory, and registers them in the memory of the system
-// group's leader, where the other nodes find them. A node relies on its own memory alone below format level 8, where
-// the leader may not know these calls. It does the same while the leader is unreachable, except for a required lock.
+// Each node keeps its own claims in memory, and registers them in the memory of the system group's leader, where the
+// other nodes find them. The leader also stores a trace of each submission, but never its response. A node relies on its
+// own memory alone below format level 8, where the leader may not know these calls. While the leader is unreachable,
+// it relies on its memory and its replica of the traces, except for a required lock.
 package claims
 
 import (

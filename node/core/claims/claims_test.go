@@ -124,3 +124,24 @@ func TestArgumentsOfCalls(t *testing.T) {
 		}
 	}
 }
+
+func TestStoredTraces(t *testing.T) {
+	first := (&Submission{Key: "a", Attempt: "b"}).trace()
+	repetition := (&Submission{Key: "a", Attempt: "c"}).trace()
+	record := withTrace(nil, first, true)
+	if got := fmt.Sprintf("%x %x", tracesKey("a"), record); got != "666f726d7320ca 01ca978112ca1bbdcafac231b33e23e816" {
+		t.Errorf("the key and the record are %s", got)
+	}
+	if !hasOtherAttempt(record, repetition) || hasOtherAttempt(record, first) {
+		t.Error("the trace must stop the repetition, and not the attempt that has left it")
+	}
+	if hasOtherAttempt(withTrace(record, first, false), repetition) {
+		t.Error("a removed trace stops the repetition")
+	}
+	for i := range maxTraces {
+		record = withTrace(record, (&Submission{Key: fmt.Sprint(i)}).trace(), true)
+	}
+	if len(parseTraces(record)) != maxTraces || hasOtherAttempt(record, repetition) {
+		t.Errorf("a full record has %d traces, and must have lost the oldest", len(parseTraces(record)))
+	}
+}

@@ -60,11 +60,14 @@ type finishArgs struct {
 
 var (
 	beginSubmission = owner.New("beginSubmission", owner.Again,
-		func(s *Service, _ context.Context, _ owner.Here, a *Submission) (Earlier, error) {
-			return s.shared.begin(a), nil
+		func(s *Service, ctx context.Context, at owner.Here, a *Submission) (Earlier, error) {
+			return s.beginAtLeader(ctx, at, a), nil
 		})
 	finishSubmission = owner.NewVoid("finishSubmission", owner.Again,
-		func(s *Service, _ context.Context, _ owner.Here, a *finishArgs) error {
+		func(s *Service, ctx context.Context, at owner.Here, a *finishArgs) error {
+			if a.Effect != Done {
+				s.setTrace(ctx, at, &a.Submission, false)
+			}
 			s.shared.finish(&a.Submission, a.Outcome)
 			return nil
 		})
@@ -115,6 +118,9 @@ func (c *Claim) try(ctx context.Context) Earlier {
 	defer cancel()
 	earlier, err := beginSubmission.Call(ctx, s, c.Submission)
 	c.isShared = err == nil
+	if err != nil {
+		earlier = Earlier{Found: s.wasClaimed(&c.Submission)}
+	}
 	if earlier.Found && c.Attempt != "" {
 		s.own.finish(&c.Submission, Outcome{Effect: Interrupted})
 	}
