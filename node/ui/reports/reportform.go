@@ -56,7 +56,6 @@ func splitQuery(reportType, query string) []web.Input {
 	inputs := slices.Clone(queryInputs[reportType])
 	for i := range inputs {
 		inputs[i].Value = strings.Join(values[inputs[i].Name], ",")
-		inputs[i].Together = "query" // the parameters depend on each other
 		values.Del(inputs[i].Name)
 	}
 	var more []string
@@ -66,7 +65,7 @@ func splitQuery(reportType, query string) []web.Input {
 		}
 	}
 	return append(inputs, web.Input{
-		Name: "more", Label: "Further parameters", Field: "query", Together: "query",
+		Name: "more", Label: "Further parameters", Field: "query",
 		Value: strings.Join(more, "&"), Hint: moreHints[reportType],
 	})
 }

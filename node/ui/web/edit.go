@@ -29,6 +29,9 @@ const (
 	editAttribute = "data-edit"
 	// togetherAttribute marks the fields that are merged as one. On a form, it applies to all visible fields.
 	togetherAttribute = "data-together"
+	// underAttribute names the check box without which a field has no effect. A change of the field is in conflict with
+	// another user's change of that check box.
+	underAttribute = "data-under"
 	// versionField is the hidden field that holds an encoded formVersion.
 	versionField = "edit-version"
 	// maxMerges limits how often an edit is merged again because its resource has changed once more.
@@ -77,6 +80,7 @@ type storedField struct {
 	values, wording []string
 	caption         string
 	kind            string // that of its controls
+	under           string // see underAttribute
 	unit            string // fields with the same unit are merged as one
 }
 
@@ -100,7 +104,7 @@ func storedFields(f *htmlForm) map[string]storedField {
 		field := fields[c.name]
 		fields[c.name] = storedField{
 			values: append(field.values, values...), wording: append(field.wording, wording...),
-			caption: cmp.Or(field.caption, c.caption()), kind: c.kind,
+			caption: cmp.Or(field.caption, c.caption()), kind: c.kind, under: c.get(underAttribute),
 			unit: cmp.Or(f.get(togetherAttribute), c.get(togetherAttribute), "field "+c.name),
 		}
 	}
@@ -120,6 +124,7 @@ type merge struct {
 	values    url.Values
 	edited    map[string]bool // the fields that the user has changed, or that are merged together with such a field
 	conflicts []string        // the fields among them that somebody else has changed to another value
+	adopted   bool            // a field in conflict has the other value, because the user has not changed the field itself
 }
 
 func mergeFields(shown formVersion, stored map[string]storedField, posted url.Values) merge {
@@ -130,8 +135,16 @@ func mergeFields(shown formVersion, stored map[string]storedField, posted url.Va
 		}
 	}
 	editedUnits := map[string]bool{}
+	tables := map[string]bool{} // the units whose fields are the columns of several rows, which must not be mixed
 	for name, field := range all {
-		editedUnits[field.unit] = editedUnits[field.unit] || !shown.shows(name, posted[name])
+		tables[field.unit] = tables[field.unit] || len(field.values) > 1 || len(posted[name]) > 1
+		if shown.shows(name, posted[name]) {
+			continue
+		}
+		editedUnits[field.unit] = true
+		if field.under != "" {
+			editedUnits[all[field.under].unit] = true
+		}
 	}
 	m := merge{values: cloneValues(posted), edited: map[string]bool{}}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
@@ -141,15 +154,24 @@ func mergeFields(shown formVersion, stored map[string]storedField, posted url.Va
 		lacksRows := !m.edited[name] && len(posted[name]) > 0 && len(posted[name]) < len(field.values)
 		switch {
 		case hashValues(field.values) == hashValues(posted[name]) && !lacksRows:
-		case !m.edited[name] && field.values == nil:
-			m.values.Del(name)
 		case !m.edited[name]:
-			m.values[name] = field.values
+			m.set(name, field.values)
+		case shown.shows(name, posted[name]) && !tables[field.unit]:
+			m.conflicts = append(m.conflicts, name)
+			m.set(name, field.values)
+			m.adopted = true
 		case !shown.shows(name, field.values):
 			m.conflicts = append(m.conflicts, name)
 		}
 	}
 	return m
+}
+
+func (m *merge) set(name string, values []string) {
+	m.values[name] = values
+	if values == nil {
+		m.values.Del(name)
+	}
 }
 
 func cloneValues(values url.Values) url.Values { return url.Values(http.Header(values).Clone()) }
@@ -223,7 +245,7 @@ func (v *Visit) mergeEdit(posted url.Values) error {
 	maps.Copy(v.Form, m.values)
 	secrets := v.secretConflicts(shown, form)
 	if len(m.conflicts)+len(secrets) > 0 {
-		return conflictError(m.conflicts, stored, secrets)
+		return conflictError(&m, stored, secrets)
 	}
 	return nil
 }
@@ -257,15 +279,18 @@ type pageLoadKey struct{}
 // EditConflict is the kind of the error of conflictError, whose text needs no rewording.
 const EditConflict = "ui/edit conflict"
 
-func conflictError(names []string, stored map[string]storedField, secrets []platform.FieldError) *Error {
+func conflictError(m *merge, stored map[string]storedField, secrets []platform.FieldError) *Error {
 	var changes []string
 	fields := secrets
 	advice := "The form still has your input. Save again to replace their change."
+	if m.adopted {
+		advice = "The form has your changes, and the current values of the other fields. Check that they fit together, and save again."
+	}
 	if len(secrets) > 0 {
 		changes = append(changes, "saved a change that may include a secret")
 		advice = "To replace their change, enter your secret again if its field is empty, and save again."
 	}
-	for _, name := range names {
+	for _, name := range m.conflicts {
 		field, exists := stored[name]
 		caption := "“" + cmp.Or(field.caption, name) + "”"
 		value := NormalizeText(strings.Join(field.wording, ", "))

@@ -231,6 +231,26 @@ func TestFieldsThatBelongTogetherAreMergedAsOne(t *testing.T) {
 	if len(m.conflicts) != 1 || m.conflicts[0] != "lng" {
 		t.Errorf("the conflicts are %q, want only lng", m.conflicts)
 	}
+	if got := m.values.Encode(); got != "lat=5&lng=3" {
+		t.Errorf("the form shows %s, want the user's latitude and the current longitude", got)
+	}
+}
+
+func TestFieldsUnderACheckBoxConflictOnlyWithThatBox(t *testing.T) {
+	form := func(checked, unit string) *htmlForm {
+		return readForms([]byte(`<form><label><input type="checkbox" name="m" ` + checked + `>Measurement</label>` +
+			`<input name="series" data-under="m" value="T"><input name="unit" data-under="m" value="` + unit + `">`))[0]
+	}
+	shown := versionOf(Root, form("checked", "C"))
+	posted := url.Values{"m": {"on"}, "series": {"X"}, "unit": {"C"}}
+	m := mergeFields(shown, storedFields(form("checked", "K")), posted)
+	if len(m.conflicts) > 0 || m.values.Encode() != "m=on&series=X&unit=K" {
+		t.Errorf("the merge gives %q and the conflicts %q, want both changes", m.values, m.conflicts)
+	}
+	m = mergeFields(shown, storedFields(form("", "C")), posted)
+	if !slices.Equal(m.conflicts, []string{"m"}) || m.values.Has("m") {
+		t.Errorf("the merge gives %q and the conflicts %q, want the other user's check box", m.values, m.conflicts)
+	}
 }
 
 func TestAnEditKeepsAnAddedRowWithAnEmptyField(t *testing.T) {
