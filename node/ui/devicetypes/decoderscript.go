@@ -165,7 +165,7 @@ func formToScript(form url.Values) (body api.DecoderChange, err error) {
 			*body.FPort, err = web.ParseWhole[int](cmp.Or(text, scriptFields[name].Placeholder))
 		default:
 			body.KeepDays = new(0)
-			*body.KeepDays, err = web.ParseWhole[int](cmp.Or(text, scriptFields[name].Placeholder))
+			*body.KeepDays, err = web.ParseWhole[int](cmp.Or(web.InUnit(text, web.Day), scriptFields[name].Placeholder))
 		}
 		if err != nil {
 			return body, web.InvalidField(name, "%v", err)

@@ -95,7 +95,6 @@ func bulkInputs(v *web.Visit, mainInput web.Input, count int64) []web.Input {
 			Name:  "ramp",
 			Field: "creationRamp",
 			Label: "Seconds between two devices",
-			Type:  "number",
 			Hint:  "A delay between devices reduces network load. If empty, up to 1000 devices start per second.",
 		},
 		{
@@ -141,7 +140,7 @@ func startBulk(v *web.Visit) (c web.APIChange, err error) {
 		bulk.Note = &note
 	}
 	if typed := v.FormText("ramp"); typed != "" {
-		seconds, err := strconv.ParseFloat(typed, 64)
+		seconds, err := strconv.ParseFloat(web.InUnit(typed, time.Second), 64)
 		if inRange := seconds >= 0 && seconds <= platform.MaxCreationRamp; err != nil || !inRange {
 			return c, web.InvalidField("ramp",
 				"“%s” is not valid: the delay must be a number of seconds from 0 to %d. "+

@@ -90,8 +90,8 @@ func showDefault(v *web.Visit) (web.View, error) {
 
 func (p *defaultPage) input() web.Input {
 	in := web.Input{
-		Name: "value", Label: "Default of this tenant", Value: p.Value, Type: "number", Field: p.Name,
-		Hint: "In " + p.Unit + ". Leave empty to use the server's default.",
+		Name: "value", Label: "Default of this tenant", Value: p.Value, Field: p.Name,
+		Hint: "A duration such as 2 min, or a number in " + p.Unit + ". Leave empty to use the server's default.",
 	}
 	if p.Choices != nil {
 		in.Type = "select"
@@ -141,6 +141,11 @@ func saveDefault(v *web.Visit) (web.APIChange, error) {
 	var value any
 	if typed := v.FormText("value"); typed != "" {
 		value = typed
+		for _, f := range provision.Fields() {
+			if f.Name == v.PathValue("setting") {
+				value = apiValue(&f, typed)
+			}
+		}
 	}
 	return web.APIChange{
 		Method: http.MethodPut, Path: api.DefaultsPath, Body: platform.Members{v.PathValue("setting"): platform.Encode(value)},

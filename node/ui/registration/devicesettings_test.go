@@ -65,3 +65,11 @@ func TestPairSilenceSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestSettingsTakeDurations(t *testing.T) {
+	form := url.Values{"registrationLifetime": {"2 hours"}, "lwm2mRequestTimeout": {"30 s"}, "disableTimeout": {"30"}, "name": {"5m"}}
+	want := map[string]string{"registrationLifetime": "7200", "lwm2mRequestTimeout": "30000", "disableTimeout": "30", "name": "5m"}
+	if got := changedSettings(form, nil, settingFields(true)); !maps.Equal(got, want) {
+		t.Errorf("the changes are %v, want %v", got, want)
+	}
+}

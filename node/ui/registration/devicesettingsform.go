@@ -21,10 +21,7 @@ import (
 func changedSettings(form url.Values, own map[string]string, fields []provision.Field) map[string]string {
 	changed := map[string]string{}
 	for _, f := range fields {
-		value := strings.TrimSpace(form.Get(f.Name))
-		if f.Kind == provision.KindKey && f.Name != web.PrivateKeyField {
-			value = strings.Join(strings.Fields(value), "") // users type keys with spaces
-		}
+		value := apiValue(&f, form.Get(f.Name))
 		if form.Has(f.Name) && web.NormalizeText(value) != web.NormalizeText(ownValue(&f, own)) {
 			changed[f.Name] = value
 		}

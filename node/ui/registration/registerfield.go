@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
@@ -93,7 +94,9 @@ func newFormField(f *provision.Field, value string) formField {
 			"lwm2mPskKey": "makeKey", "bootstrapPskKey": "makeBootstrapKey",
 		}[f.Name]
 	case provision.KindInteger:
-		r.Kind = "number"
+		if f.Unit == "" { // a duration may have letters
+			r.Kind = "number"
+		}
 	case provision.KindBoolean:
 		r.Kind = "choice"
 		r.Choices = choicesWithDefault([]web.Choice{
@@ -147,16 +150,24 @@ func chosenSecurityModes(formValue func(name string) string) (mode, bootstrapMod
 	return mode, bootstrapMode
 }
 
+// fieldUnits holds the lengths of the units in provision.Field.
+var fieldUnits = map[string]time.Duration{"ms": time.Millisecond, "s": time.Second, "min": time.Minute}
+
+// apiValue converts what the user has typed into a field to the text that the API expects.
+func apiValue(f *provision.Field, typed string) string {
+	if f.Kind == provision.KindKey && f.Name != web.PrivateKeyField {
+		return strings.Join(strings.Fields(typed), "") // users type keys with spaces
+	}
+	return web.InUnit(strings.TrimSpace(typed), fieldUnits[f.Unit])
+}
+
 // registrationBody builds the API request from the form. It omits fields that the chosen security mode
 // does not use. Those fields keep their values in the form, in case the user switches back.
 func registrationBody(formValue func(name string) string, server string) platform.Members {
 	body := platform.Members{}
 	mode, bootstrapMode := chosenSecurityModes(formValue)
 	for _, f := range provision.Fields() {
-		value := strings.TrimSpace(formValue(f.Name))
-		if f.Kind == provision.KindKey && f.Name != web.PrivateKeyField {
-			value = strings.Join(strings.Fields(value), "") // users type keys with spaces
-		}
+		value := apiValue(&f, formValue(f.Name))
 		needless := f.Need == provision.NeedPSK && mode != "PSK" ||
 			f.Need == provision.NeedBootstrapPSK && bootstrapMode != "PSK" || isForOtherModes(&f, modesOf(formValue))
 		if value != "" && !needless {

@@ -75,7 +75,7 @@ func showRetention(v *web.Visit) (web.View, error) {
 
 func retentionForm(v *web.Visit, r *platform.RetentionRuleJSON) *web.ChangeForm {
 	days := web.Input{
-		Name: "days", Field: "maximumAge", Label: "Days to keep", Type: "number", Required: true,
+		Name: "days", Field: "maximumAge", Label: "Days to keep", Required: true,
 		Hint: "If stored data would expire, you are asked to confirm that.",
 	}
 	newForm := web.NewChangeForm
@@ -159,7 +159,7 @@ func postedSource(v *web.Visit) (string, error) {
 }
 
 func saveRetention(v *web.Visit) (web.APIChange, error) {
-	days, daysErr := web.ParseNumber(v, "days")
+	days, daysErr := web.ParseDays(v, "days")
 	source, sourceErr := postedSource(v)
 	orAny := func(field string) string { return cmp.Or(v.FormText(field), "*") }
 	c := web.APIChange{Method: http.MethodPost, Path: platform.RetentionPath, Body: platform.RetentionRuleJSON{

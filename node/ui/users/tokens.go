@@ -81,7 +81,7 @@ func showTokens(v *web.Visit) (web.View, error) {
 				Name: "label", Label: "Purpose", Required: true,
 				Hint: "For example, the name of the program that uses the token.",
 			},
-			web.Input{Name: "days", Field: "expires", Label: "Days until it expires", Type: "number", Value: "90", Required: true},
+			web.Input{Name: "days", Field: "expires", Label: "Days until it expires", Value: "90", Required: true},
 			web.Input{
 				Name: "role", Field: "permissions", Label: "Rights", Type: "radio", Value: "reader", Options: grantableRoles(v, v.User.Tenant),
 			})
@@ -92,7 +92,7 @@ func showTokens(v *web.Visit) (web.View, error) {
 // addToken builds the request that creates a token. The page shows the token's secret only once, in the
 // response to the submitted form.
 func addToken(v *web.Visit) (c web.APIChange, err error) {
-	days, err := web.ParseNumber(v, "days")
+	days, err := web.ParseDays(v, "days")
 	if err != nil || days < 1 || days > maxTokenDays {
 		return c, web.InvalidField("days", "The token's lifetime must be between 1 and %d days.", maxTokenDays)
 	}
