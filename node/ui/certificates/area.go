@@ -19,12 +19,12 @@ func Area() web.Area {
 		Templates: templates,
 		Pages: map[string]web.Page{
 			"certificates": {Show: showCertificates, MaxUpload: maxCertificateForm, Actions: map[string]web.FormAction{
-				"add": addTrustedCAs, "create": changeOwnCA(pki.OwnCAPath),
+				"add": aboutFileOrText(addTrustedCAs), "create": changeOwnCA(pki.OwnCAPath),
 				"renew": changeOwnCA(pki.OwnCAPath + "/renew"),
 			}},
 			"certificates/revocations": {
 				Show: showRevocations, MaxUpload: maxCertificateForm,
-				Actions: map[string]web.FormAction{"revoke": revokeCertificates},
+				Actions: map[string]web.FormAction{"revoke": aboutFileOrText(revokeCertificates)},
 			},
 			"certificates/servers": {
 				Show: showServerCertificates, MaxUpload: maxCertificateForm,

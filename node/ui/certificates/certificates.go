@@ -181,7 +181,7 @@ func formFileBytes(v *web.Visit, name string) ([]byte, error) {
 	}
 	defer file.Close()
 	if header.Size == 0 {
-		return nil, web.InvalidInput("The file “%s” is empty.", header.Filename)
+		return nil, web.AtField(name, web.InvalidInput("The file “%s” is empty.", header.Filename))
 	}
 	return io.ReadAll(file)
 }
@@ -200,6 +200,18 @@ func formFileOrText(v *web.Visit) ([]byte, error) {
 		return nil, web.InvalidInput("Choose a file, or fill in the text field.")
 	default:
 		return []byte(text), nil
+	}
+}
+
+// aboutFileOrText wraps an action that uses formFileOrText, so that its errors appear beside the field that was used.
+func aboutFileOrText(do web.FormAction) web.FormAction {
+	return func(v *web.Visit) (string, error) {
+		field := "file"
+		if v.FormText("text") != "" {
+			field = "text"
+		}
+		next, err := do(v)
+		return next, web.AtField(field, err)
 	}
 }
 

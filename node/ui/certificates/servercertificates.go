@@ -84,7 +84,7 @@ func formPEMFile(v *web.Visit, field string) (string, error) {
 	}
 	text, err := pemfile.Text(file)
 	if err != nil {
-		return "", web.InvalidInput("The file of the %s cannot be used: %v.", field, err)
+		return "", web.AtField(field, web.InvalidInput("The file of the %s cannot be used: %v.", field, err))
 	}
 	return text, nil
 }

@@ -66,27 +66,31 @@ func packageNamed(all []platform.FirmwarePackage, name string) *platform.Firmwar
 	return nil
 }
 
-// checkVersion returns why the version cannot be added, or "" if it can. The package p is nil if it
-// is new.
-func checkVersion(u platform.FirmwareUpdate, hasFile bool, deviceType string, p *platform.FirmwarePackage) string {
+// checkVersion returns why the version cannot be added, or "" if it can, and the field to correct. The package p is nil
+// if it is new.
+func checkVersion(u platform.FirmwareUpdate, hasFile bool, deviceType string, p *platform.FirmwarePackage) (problem, field string) {
 	switch err := u.Check(); {
-	case u.Name == "" || u.Version == "":
-		return "Enter a name and a version for the package."
+	case u.Name == "":
+		return "Enter a name and a version for the package.", "name"
+	case u.Version == "":
+		return "Enter a name and a version for the package.", "version"
 	case hasFile && u.URL != "":
-		return "Either choose a file or enter a URL, but not both."
+		return "Either choose a file or enter a URL, but not both.", "url"
 	case !hasFile && u.URL == "":
-		return "Choose a file, or enter the URL of the file."
+		return "Choose a file, or enter the URL of the file.", "file"
+	case err != nil && (platform.FirmwareUpdate{Name: u.Name, Version: u.Version}).Check() == nil:
+		return "The version cannot be added: " + err.Error() + ".", "url"
 	case err != nil:
-		return "The version cannot be added: " + err.Error() + "."
+		return "The version cannot be added: " + err.Error() + ".", "version"
 	case p == nil:
 	case slices.ContainsFunc(p.Versions, func(v platform.FirmwareVersion) bool { return v.Version == u.Version }):
 		return u.Name + " already has version " + u.Version +
-			". Delete the existing version first, or enter a different version."
+			". Delete the existing version first, or enter a different version.", "version"
 	case deviceType != "" && deviceType != p.DeviceType:
 		return u.Name + " already exists with a different device type. " +
-			"Change the device type on the package's page, or use another name."
+			"Change the device type on the package's page, or use another name.", "type"
 	}
-	return ""
+	return "", ""
 }
 
 // addVersion stores the file, the version and, if it is new, the package. It creates the same managed objects as
@@ -96,8 +100,9 @@ func addVersion(v *web.Visit, all []platform.FirmwarePackage, file *multipart.Pa
 	update := platform.FirmwareUpdate{Name: field("name"), Version: field("version"), URL: field("url")}
 	pkg := packageNamed(all, update.Name)
 	r := campaignview.RequestedRepository(v)
-	if problem := checkVersion(update, file != nil, field("type"), pkg); problem != "" {
-		return "", &web.Error{Status: http.StatusUnprocessableEntity, Message: problem}
+	problem, wrongField := checkVersion(update, file != nil, field("type"), pkg)
+	if problem != "" {
+		return "", web.AtField(wrongField, web.InvalidInput("%s", problem))
 	}
 	var binary, newPackage, version platform.Source
 	defer func() {
@@ -108,9 +113,7 @@ func addVersion(v *web.Visit, all []platform.FirmwarePackage, file *multipart.Pa
 	if file != nil {
 		content := bufio.NewReader(file)
 		if _, err := content.Peek(1); err == io.EOF {
-			return "", &web.Error{
-				Status: http.StatusUnprocessableEntity, Message: "The file " + file.FileName() + " is empty.",
-			}
+			return "", web.AtField("file", web.InvalidInput("The file %s is empty.", file.FileName()))
 		}
 		if err := v.PostFile(platform.BinariesPath, file.FileName(), content, &binary); err != nil {
 			return "", err

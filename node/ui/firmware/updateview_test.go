@@ -60,20 +60,20 @@ func TestCheckVersion(t *testing.T) {
 	for _, c := range []struct {
 		version, url, deviceType string
 		file                     bool
-		want                     string
+		want, field              string
 	}{
-		{"1.10", "", "", true, ""},
-		{"2", "coap://example.com/fw", "meter", false, ""},
-		{"", "", "", true, "a name and a version"},
-		{"2", "", "", false, "Choose a file"},
-		{"2", "https://example.com/fw", "", true, "not both"},
-		{"2", "example.com/fw", "", false, "such as https://"},
-		{"1.1", "", "", true, "already has version 1.1"},
-		{"2", "", "valve", true, "a different device type"},
+		{"1.10", "", "", true, "", ""},
+		{"2", "coap://example.com/fw", "meter", false, "", ""},
+		{"", "", "", true, "a name and a version", "version"},
+		{"2", "", "", false, "Choose a file", "file"},
+		{"2", "https://example.com/fw", "", true, "not both", "url"},
+		{"2", "example.com/fw", "", false, "such as https://", "url"},
+		{"1.1", "", "", true, "already has version 1.1", "version"},
+		{"2", "", "valve", true, "a different device type", "type"},
 	} {
-		got := checkVersion(platform.FirmwareUpdate{Name: "fw", Version: c.version, URL: c.url}, c.file, c.deviceType, known)
-		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
-			t.Errorf("%+v: %q", c, got)
+		got, field := checkVersion(platform.FirmwareUpdate{Name: "fw", Version: c.version, URL: c.url}, c.file, c.deviceType, known)
+		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") || field != c.field {
+			t.Errorf("%+v: %q at the field %q", c, got, field)
 		}
 	}
 }

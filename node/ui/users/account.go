@@ -71,7 +71,7 @@ func savePreferences(v *web.Visit) (string, error) {
 	noShortcuts := v.PostFormValue("keys") != "on"
 	change := preferences.Change{TimeZone: &zone, Theme: &theme, NoShortcuts: &noShortcuts}
 	if err := change.Check(); err != nil {
-		return "", err
+		return "", web.AtField("zone", err) // the other fields offer only valid values
 	}
 	browser := web.BrowserSettings{Zone: v.PostFormValue("browser-zone")}
 	if old := web.ReadBrowserSettings(v.Request); browser.Zone == "" && !old.ZoneChosen {

@@ -133,10 +133,14 @@ func showPeople(v *web.Visit) (web.View, error) {
 }
 
 func addUser(v *web.Visit) (web.APIChange, error) {
+	_, err := access.ParseUserName(v.FormText("name"))
+	if err != nil {
+		return web.APIChange{}, web.InvalidField("name", "Enter 1 to %d characters. A user name must contain only letters, digits and - _ . @ +", access.MaxUserName)
+	}
 	change := platform.UserChange{
 		Name: new(v.FormText("name")), Password: new(v.PostFormValue("password")), AccessRoles: []string{v.FormText("role")},
 	}
-	err := addScope(v, &change)
+	err = addScope(v, &change)
 	return web.APIChange{Method: http.MethodPost, Path: usersPath(v), Body: change, Secrets: []string{"password"}}, err
 }
 

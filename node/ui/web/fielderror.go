@@ -2,6 +2,7 @@ package web
 
 import (
 	"fmt"
+	"net/http"
 	"strings"
 
 	"dormouse/codec/platform"
@@ -21,6 +22,21 @@ func InvalidFields(message string, fields []platform.FieldError) *Error {
 	e := InvalidInput("%s", message)
 	e.Body = fieldErrorsBody(fields)
 	return e
+}
+
+// AtField makes an error about invalid input appear beside a field too, unless it names a field already. The message
+// stays as it is. AtField returns any other error, and nil, unchanged.
+func AtField(field string, err error) error {
+	if err == nil {
+		return nil
+	}
+	e := *AsError(err)
+	isInvalid := e.Status == http.StatusBadRequest || e.Status == http.StatusUnprocessableEntity
+	if !isInvalid || len(e.FieldErrors()) > 0 {
+		return err
+	}
+	e.Body = fieldErrorsBody([]platform.FieldError{{Field: field, Reason: e.Message}})
+	return &e
 }
 
 // FirstFieldError returns the first rejected field of an error. The result is empty if e is nil or names no field.

@@ -300,3 +300,18 @@ func TestAnEditFromAPageOfTheFormerReleaseIsRejected(t *testing.T) {
 		s.expectStored("valve", "red")
 	}
 }
+
+func TestAnErrorWithoutAFieldFindsItsControl(t *testing.T) {
+	const page = `<form><input name="note"><input name="name"><input type="file" name="file"></form>`
+	for want, err := range map[string]error{
+		"name": &Error{Status: http.StatusConflict, Message: `The user "ann" already exists.`},
+		"note": InvalidInput(`"1,5" is not a valid reading: write only digits.`),
+		"file": AtField("file", InvalidInput("The certificate cannot be used.")),
+	} {
+		patches := rejectionPatches(readForms([]byte(page))[0], url.Values{"note": {"1,5"}, "name": {"Ann "}}, AsError(err))
+		got := string(applyPatches([]byte(page), patches))
+		if !strings.Contains(got, `id="wrong-`+want+`"`) || strings.Count(got, "aria-invalid") != 1 {
+			t.Errorf("the error %q does not stand beside %s alone:\n%s", err, want, got)
+		}
+	}
+}

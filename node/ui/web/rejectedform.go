@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"net/http"
 	"net/url"
 	"regexp"
 	"slices"
@@ -22,6 +23,8 @@ var (
 	secretFields = regexp.MustCompile(`(?i)password|secret|token|authorization|headers|private|psk|key$|^code$`)
 	// subjectOfMessage matches the name of a field, or its label, at the start of an error message.
 	subjectOfMessage = regexp.MustCompile(`^(?:The field "([^"]+)"|“([^”]+)”|([^:.]{1,60}|[\w.]+):|([\w.]+) (?:is|has|must) )`)
+	// quotation matches a text in quotation marks.
+	quotation = regexp.MustCompile(`["“]([^"”]+)["”]`)
 	// firstStep matches the index or the name with which the rest of a JSON field's path begins.
 	firstStep = regexp.MustCompile(`^(?:\[(\d+)\]|\.(\w+))`)
 )
@@ -118,18 +121,39 @@ func asSentenceEnd(text string) string {
 	return strings.TrimSuffix(text, ".") + "."
 }
 
-// rejectedFields returns the fields that an error is about. If the error lists none, its message may begin with one.
-func rejectedFields(e *Error) []platform.FieldError {
+// rejectedFields returns the fields that an error is about. If the error lists none, its message may begin with one,
+// or quote the input of one.
+func (f *htmlForm) rejectedFields(posted url.Values, e *Error) []platform.FieldError {
 	fields := e.FieldErrors()
-	subject := subjectOfMessage.FindStringSubmatch(e.Message)
-	if len(fields) > 0 || subject == nil {
+	if len(fields) > 0 {
 		return fields
+	}
+	subject := subjectOfMessage.FindStringSubmatch(e.Message)
+	if subject == nil || f.controlFor(strings.Join(subject[1:], "")) == nil {
+		return f.quotedField(posted, e)
 	}
 	reason := e.Message
 	if strings.HasSuffix(subject[0], ":") {
 		reason = strings.TrimSpace(e.Message[len(subject[0]):])
 	}
 	return []platform.FieldError{{Field: strings.Join(subject[1:], ""), Reason: reason}}
+}
+
+// quotedField returns the first text field whose input is the first quotation in an error about invalid or duplicate
+// input, as in `The user "ann" already exists`. It returns nil if there is no such field.
+func (f *htmlForm) quotedField(posted url.Values, e *Error) []platform.FieldError {
+	quoted := quotation.FindStringSubmatch(e.Message)
+	isAboutInput := slices.Contains([]int{http.StatusBadRequest, http.StatusConflict, http.StatusUnprocessableEntity}, e.Status)
+	if quoted == nil || !isAboutInput || e.Kind == EditConflict {
+		return nil
+	}
+	for _, c := range f.controls {
+		isText := c.isVisible() && !c.isCheckable() && c.kind != "select"
+		if isText && strings.EqualFold(strings.TrimSpace(posted.Get(c.name)), quoted[1]) {
+			return []platform.FieldError{{Field: c.name, Reason: e.Message}}
+		}
+	}
+	return nil
 }
 
 // rejectionPatches puts the user's input back into a form that has been rejected, and the reasons beside its fields.
@@ -142,7 +166,7 @@ func rejectionPatches(f *htmlForm, posted url.Values, e *Error) (patches []patch
 	}
 	showsReasons := slices.ContainsFunc(f.controls, func(c *control) bool { return c.has("aria-invalid") })
 	hasFocus := showsReasons
-	for _, field := range rejectedFields(e) {
+	for _, field := range f.rejectedFields(posted, e) {
 		c := f.controlFor(field.Field)
 		if c == nil || c.has("aria-invalid") || showsReasons && e.Kind != EditConflict {
 			continue
