@@ -24,10 +24,10 @@ func Area() web.Area {
 		Pages: map[string]web.Page{
 			"reports": {Show: showReports},
 			// A report's name cannot begin with an underscore, so "_new" cannot hide a report's page.
-			"reports/_new":      {Show: showNewReport, Actions: map[string]web.FormAction{"save": web.ChangeAction(addReport)}},
+			"reports/_new":      {Show: showNewReport, Actions: map[string]web.FormAction{"save": saveAction(addReport)}},
 			"reports/_download": {Show: showDownload, InScope: true},
 			"reports/{report}": {Show: showReport, FormTimeout: sendTimeout, Actions: map[string]web.FormAction{
-				"save": web.ChangeAction(changeReport), "send": sendReport, "remove": web.ChangeAction(removeReport),
+				"save": saveAction(changeReport), "send": sendReport, "remove": web.ChangeAction(removeReport),
 				"pause": setPaused(true), "resume": setPaused(false),
 			}},
 		},

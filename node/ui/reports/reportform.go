@@ -9,7 +9,6 @@ import (
 	"strings"
 	"unicode"
 
-	"dormouse/internal/domain/search"
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/ui/parts/fleetview"
@@ -21,7 +20,7 @@ import (
 // field is that of its parameter. All other parameters share the field "more".
 var queryInputs = map[string][]web.Input{
 	mail.TypeConsumption: {
-		{Name: "q", Label: "Devices", Hint: "A search filter, such as group:North. Leave it empty for all devices."},
+		{Name: "q", Label: "Devices", Hint: `A search filter, such as hw:M200. Put a value with spaces in quotes, as in group:"Old Town". Leave it empty for all devices.`},
 		{Name: "series", Label: "Series", Type: "series", Within: "q", Required: true, Hint: "The fragment and the series, such as W.use."},
 		{Name: "unit", Label: "Unit", Required: true, Hint: "Readings in another unit are skipped and flagged."},
 		{Name: "kind", Label: "Each reading is", Type: "select", Options: []web.InputOption{
@@ -40,6 +39,9 @@ var queryInputs = map[string][]web.Input{
 		{Name: "severity", Label: "Severities", Hint: "For example, CRITICAL,MAJOR. Leave it empty for all severities."},
 	},
 }
+
+// filterGroupField holds the group that is a part of the search filter q.
+const filterGroupField = "inGroup"
 
 var moreHints = map[string]string{
 	mail.TypeConsumption: "For example, period=day&rollover=100000.",
@@ -90,7 +92,9 @@ func definitionInputs(v *web.Visit, d *mail.ReportDefinition) (inputs []web.Inpu
 		inputs[i].Value = web.GroupText(tree, inputs[i].Value)
 	}
 	if i := slices.IndexFunc(inputs, func(in web.Input) bool { return in.Name == "q" }); i >= 0 {
-		inputs[i].Hint = nameSelectedGroup(v, inputs[i].Value) + inputs[i].Hint
+		group, rest := fleetview.SplitGroup(v, inputs[i].Value)
+		inputs[i].Value = rest
+		inputs = slices.Insert(inputs, i, fleetview.GroupField.Filled(filterGroupField, group))
 	}
 	return append(inputs, web.HiddenInput("type", d.Type),
 		web.Input{Name: "every", Label: "One email for", Type: "select", Value: d.Every, Options: []web.InputOption{
@@ -106,21 +110,6 @@ func definitionInputs(v *web.Visit, d *mail.ReportDefinition) (inputs []web.Inpu
 		web.Input{Name: "to", Label: "Recipients", Value: strings.Join(d.To, ", "), Required: true,
 			Hint: "Up to 20 email addresses, separated by commas."},
 	), err
-}
-
-// nameSelectedGroup returns a sentence that names the group which a search filter selects by its ID, or "" if there is
-// no such group.
-func nameSelectedGroup(v *web.Visit, filter string) string {
-	parsed, _ := search.Parse(filter) // a filter that is too long selects no group
-	id := fleetview.SelectedGroupID(parsed)
-	if id == "" {
-		return ""
-	}
-	group, err := fleetview.ReadGroup(v, id)
-	if err != nil {
-		return ""
-	}
-	return "This filter selects the group “" + group.Name + "”. "
 }
 
 type newReportPage struct {
@@ -154,13 +143,18 @@ func showNewReport(v *web.Visit) (web.View, error) {
 
 // postedDefinition returns the API request for the fields of definitionInputs.
 func postedDefinition(v *web.Visit) (mail.ReportChange, error) {
-	groups, err := web.ChosenGroups(v, "", "group")
+	groups, groupErr := web.ChosenGroups(v, "", "group")
+	filter, filterErr := postedFilter(v)
+	err := cmp.Or(groupErr, filterErr)
 	if err != nil {
 		return mail.ReportChange{}, err
 	}
 	posted := func(name string) string {
-		if name == "group" {
+		switch name {
+		case "group":
 			return strings.Join(groups, ",")
+		case "q":
+			return filter
 		}
 		return v.FormText(name)
 	}
@@ -173,7 +167,11 @@ func postedDefinition(v *web.Visit) (mail.ReportChange, error) {
 	if len(change.To) == 0 { // an empty list would keep the stored recipients
 		return change, web.InvalidField("to", "Enter at least one email address.")
 	}
-	return change, web.CheckSeries(v, "series", v.FormText("q"))
+	return change, web.CheckSeries(v, "series", filter)
+}
+
+func postedFilter(v *web.Visit) (string, error) {
+	return fleetview.JoinGroup(v, filterGroupField, v.FormText("q"))
 }
 
 func addReport(v *web.Visit) (web.APIChange, error) {

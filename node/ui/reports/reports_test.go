@@ -7,7 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/node/service/consumption"
 	"dormouse/node/service/dataout/mail"
+	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/webtest"
 	"dormouse/node/ui/web/words"
 )
@@ -84,5 +86,34 @@ func TestMissingMailServerIsReportedBeforeTheForm(t *testing.T) {
 				t.Errorf("with LacksMail=%t, the page %s is wrong (%v):\n%s", lacksMail, template, err, &b)
 			}
 		}
+	}
+}
+
+func TestAnErrorOfTheQueryBelongsToItsField(t *testing.T) {
+	for change, want := range map[string]string{
+		"q=state:nope": "q", "series=": "series", "series=nodot": "series", "unit=": "unit",
+		"unit=" + strings.Repeat("l", consumption.MaxNameBytes+1): "unit",
+		"kind=interval": "interval", "kind=interval&interval=7m": "interval", "interval=1h": "interval",
+		"by=group&withReadings=true": "withReadings", "q=hw:M200&more=rollover%3Dx": "more",
+	} {
+		posted, _ := url.ParseQuery(change + "&series=W.use&unit=l&kind=total&more=period%3Dday")
+		query, _ := url.ParseQuery(joinQuery(mail.TypeConsumption, posted.Get) + "&dateFrom=2026-10-01&dateTo=2026-11-01")
+		_, err := consumption.ParseQuery(query.Get)
+		if err == nil {
+			t.Fatalf("%s is accepted", change)
+		}
+		if field, reason := placeQueryError(web.AsError(err).Message, posted); field != want {
+			t.Errorf("after %s, the field %s shows %q, want the field %s", change, field, reason, want)
+		}
+	}
+}
+
+func TestAUnitThatNoDeviceReportsGivesAWarning(t *testing.T) {
+	reported := &consumption.Proposals{Series: []consumption.Proposal{{Series: "W.use", Unit: "l"}}}
+	if got := unitWarning(reported, "W.use", "m3"); !strings.Contains(got, "have the unit “l”") {
+		t.Errorf("the warning is %q", got)
+	}
+	if got := unitWarning(reported, "W.use", "l") + unitWarning(reported, "W.new", "m3"); got != "" {
+		t.Errorf("a reported unit or a new series gives the warning %q", got)
 	}
 }
