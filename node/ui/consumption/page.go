@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"dormouse/codec/platform"
@@ -28,6 +29,7 @@ type page struct {
 	Proposed      bool   // the kind was not chosen by the user
 	ShowsFields   bool   // the form's further fields are unfolded
 	Ranges        []web.Tab
+	Group, Terms  string // the filter, divided into the group that it selects by its ID and the rest
 
 	CSV, Excel string
 	Schedule   string   // link to the form for a scheduled report, or ""
@@ -48,8 +50,9 @@ func showConsumption(v *web.Visit) (web.View, error) {
 		return web.View{Template: "no-live-parts"}, nil
 	}
 	p := &page{Headline: "Consumption"}
-	var err error
-	p.Settings, err = parseSettings(v.URL.Query(), v.Clock)
+	settings, err := parseSettings(v.URL.Query(), v.Clock)
+	p.Settings = settings
+	err = cmp.Or(p.chooseGroup(v), err)
 	if err == nil {
 		err = p.load(v)
 	}
@@ -66,6 +69,24 @@ func showConsumption(v *web.Visit) (web.View, error) {
 	p.Ranges = p.Settings.rangeLinks(v.Clock.Now)
 	p.Readings = describeReadings(p.Settings)
 	return web.View{Template: "consumption", Title: "Consumption", Section: "consumption", Data: p}, nil
+}
+
+// chooseGroup adds the group that the form has named by its path to the filter, and divides the filter for the form.
+func (p *page) chooseGroup(v *web.Visit) error {
+	p.Group, p.Terms = strings.TrimSpace(v.URL.Query().Get("group")), p.Settings.Filter
+	if p.Group == "" {
+		p.Group, p.Terms = fleetview.SplitGroup(v, p.Settings.Filter)
+		return nil
+	}
+	tree, err := web.LoadGroups(v, "")
+	if err != nil {
+		return err
+	}
+	group, err := tree.Find(p.Group)
+	if err == nil {
+		p.Settings.Filter = strings.TrimSpace(web.GroupFilter(group.ID) + " " + p.Terms)
+	}
+	return err
 }
 
 func (p *page) load(v *web.Visit) error {

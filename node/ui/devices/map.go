@@ -80,7 +80,7 @@ func showMap(v *web.Visit) (web.View, error) {
 		Missing: fleetview.DescribeGaps(m.Gaps), Filtered: len(parsed.Words) > 0, CanAdd: v.Can(access.DeviceAdmin),
 	}
 	v.PaceByDevices(p.Matching)
-	p.Sentence = mapHeadline(&m, p.Filtered)
+	p.Sentence = mapHeadline(&m, p.Filtered, fleetview.SelectedGroup(fleetview.WithGroupName(v, parsed)))
 	if m.Bounds != nil {
 		p.Bounds = m.Bounds.String()
 	}
@@ -167,14 +167,17 @@ func completeMapFilter(v *web.Visit, f *fleetview.FilterField, parsed search.Sea
 }
 
 // mapHeadline says how many matching devices are on the map, how many in view have open alarms, and how
-// many have no position.
-func mapHeadline(m *geo.Map, filtered bool) string {
+// many have no position. The group is the name of the one that the filter selects, or "".
+func mapHeadline(m *geo.Map, filtered bool, group string) string {
+	if group != "" {
+		group = " in " + group
+	}
 	placed := m.Count + m.Outside
 	where := " of them"
 	if m.Outside > 0 {
 		where = " in view"
 	}
-	onMap := describeDevices(placed, m.Gaps.None()) + " on the map"
+	onMap := describeDevices(placed, m.Gaps.None()) + group + " on the map"
 	if alarmed := fleetview.DescribeAlarmedDevices(m.Alarms, where); alarmed != "" {
 		onMap += ", " + alarmed
 	}
@@ -186,7 +189,7 @@ func mapHeadline(m *geo.Map, filtered bool) string {
 	case !m.Gaps.None():
 		return "The map is not complete yet"
 	case m.WithoutPosition > 0:
-		return words.Count(m.WithoutPosition, "device") + " without a position"
+		return words.Count(m.WithoutPosition, "device") + group + " without a position"
 	case filtered:
 		return "No devices match the filter"
 	}

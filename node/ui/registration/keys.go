@@ -111,6 +111,9 @@ func (p keysPage) confirm(v *web.Visit, command string, c web.Confirmation) (web
 			c.Command += " " + web.ShellWord(s.Endpoint)
 		}
 	}
+	if p.Filter != "" {
+		c.Effect = "This concerns the devices that match " + p.Filter + ". " + c.Effect
+	}
 	c.Back = web.Link{Name: "Keys", Address: p.Address("")}
 	c.Warnings = append(c.Warnings, p.Status.Warnings...)
 	if c.Count == 0 {

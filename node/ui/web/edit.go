@@ -80,15 +80,21 @@ type storedField struct {
 	values, wording []string
 	caption         string
 	kind            string // that of its controls
+	isSwitch        bool   // it is a single check box, whose label is the caption
 	under           string // see underAttribute
 	unit            string // fields with the same unit are merged as one
 }
 
-// quoted returns the wording of the field's value in quotation marks, or "" if the field is empty.
-func (f storedField) quoted() string {
+// described returns the field's value for use in a sentence.
+func (f storedField) described() string {
 	value := NormalizeText(strings.Join(f.wording, ", "))
-	if value == "" {
-		return ""
+	switch {
+	case f.isSwitch && value == "":
+		return "off"
+	case f.isSwitch:
+		return "on"
+	case value == "":
+		return "empty"
 	}
 	return "“" + value + "”"
 }
@@ -101,11 +107,12 @@ func storedFields(f *htmlForm) map[string]storedField {
 			continue
 		}
 		values, wording := c.submitted()
-		field := fields[c.name]
+		field, isRepeated := fields[c.name]
 		fields[c.name] = storedField{
 			values: append(field.values, values...), wording: append(field.wording, wording...),
 			caption: cmp.Or(field.caption, c.caption()), kind: c.kind, under: c.get(underAttribute),
-			unit: cmp.Or(f.get(togetherAttribute), c.get(togetherAttribute), "field "+c.name),
+			isSwitch: c.kind == "checkbox" && !isRepeated && c.caption() == cmp.Or(c.label, c.caption()),
+			unit:     cmp.Or(f.get(togetherAttribute), c.get(togetherAttribute), "field "+c.name),
 		}
 	}
 	return fields
@@ -297,6 +304,13 @@ func conflictError(m *merge, stored map[string]storedField, secrets []platform.F
 		switch {
 		case !exists:
 			changes = append(changes, "removed "+caption)
+		case field.isSwitch:
+			turned := "turned on"
+			if value == "" {
+				turned = "turned off"
+			}
+			changes = append(changes, turned+" "+caption)
+			fields = append(fields, platform.FieldError{Field: name, Reason: "Someone else has " + turned + " this option"})
 		case value == "":
 			changes = append(changes, "cleared "+caption)
 			fields = append(fields, platform.FieldError{Field: name, Reason: "Someone else has cleared this field"})

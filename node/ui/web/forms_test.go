@@ -251,6 +251,11 @@ func TestFieldsUnderACheckBoxConflictOnlyWithThatBox(t *testing.T) {
 	if !slices.Equal(m.conflicts, []string{"m"}) || m.values.Has("m") {
 		t.Errorf("the merge gives %q and the conflicts %q, want the other user's check box", m.values, m.conflicts)
 	}
+	for checked, want := range map[string]string{"": "turned off “Measurement” since", "checked": "turned on “Measurement” since"} {
+		if got := conflictError(&m, storedFields(form(checked, "C")), nil).Message; !strings.Contains(got, want) {
+			t.Errorf("the conflict is %q, want %q", got, want)
+		}
+	}
 }
 
 func TestAnEditKeepsAnAddedRowWithAnEmptyField(t *testing.T) {

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"maps"
 	"net/http"
 	"net/url"
@@ -52,7 +51,7 @@ func (v *Visit) checkOldPage() error {
 		case !v.PostForm.Has(name) && field.kind != "checkbox": // the old page lacks this field
 			v.PostForm[name] = field.values
 		case hashValues(v.PostForm[name]) != hashValues(field.values):
-			differences = append(differences, platform.FieldError{Field: name, Reason: "The stored value is " + cmp.Or(field.quoted(), "empty")})
+			differences = append(differences, platform.FieldError{Field: name, Reason: "The stored value is " + field.described()})
 		}
 	}
 	v.PostForm.Set(versionField, versionOf(address, form).encode())

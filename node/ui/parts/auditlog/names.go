@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/filter"
 	"dormouse/node/client"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web/words"
 )
 
@@ -26,7 +27,7 @@ func objectLabel(o *platform.ManagedObjectJSON) string {
 	_ = json.Unmarshal(o.Members[platform.SoftwarePackageType], &software) // most objects lack the fragment
 	switch version := cmp.Or(o.Firmware.Version, software.Version); {
 	case o.Name != "" || o.Endpoint != "":
-		return cmp.Or(o.Name, o.Endpoint)
+		return deviceview.LabelOf(cmp.Or(o.Name, o.Endpoint), &o.Registration)
 	case version != "":
 		return "version " + version
 	case o.Type != "":

@@ -8,7 +8,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/node/client"
 )
 
@@ -100,5 +102,13 @@ func TestNamesWaitOnlyOnceForAnUnavailableCluster(t *testing.T) {
 	want := []string{"the object 1", "the object 2", "that cannot be looked up at the moment"}
 	if requests != 1 || !slices.Equal(got, want) {
 		t.Errorf("%d requests, and %q", requests, got)
+	}
+}
+
+func TestAReplacedDeviceIsToldFromItsSuccessor(t *testing.T) {
+	meter := platform.ManagedObjectJSON{ID: "7", Name: "Meter"}
+	meter.Registration.ReplacedAt = time.Date(2026, 10, 14, 0, 0, 0, 0, time.UTC)
+	if got := objectLabel(&meter); got != "Meter (replaced)" {
+		t.Errorf("the label is %q", got)
 	}
 }

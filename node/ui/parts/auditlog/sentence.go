@@ -9,6 +9,7 @@ import (
 	"unicode"
 
 	"dormouse/codec/platform"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -138,6 +139,9 @@ func (r *Record) sentence(all Vocabulary, tenant string, o *platform.ManagedObje
 		line.What = cmp.Or(r.Value("label"), r.Value("id"))
 	case r.Source.ID != "" || kind == "device" || kind == "credentials":
 		line.What = cmp.Or(r.Value("name"), o.Name, r.Value("endpointId"), r.Source.ID, line.What)
+		if line.What != r.Source.ID { // addNames replaces an ID
+			line.What = deviceview.LabelOf(line.What, &o.Registration)
+		}
 		if o.Endpoint != "" && verb != "removed" {
 			line.Address = web.DeviceURL(o.ID, "")
 		}

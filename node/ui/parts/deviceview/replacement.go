@@ -23,10 +23,18 @@ func (d *Device) IsReplaced() bool { return !d.Registration.ReplacedAt.IsZero() 
 // Label returns the name under which a list shows the device. It marks a replaced device, because the successor usually
 // has the same name. The receiver is nil for a device that could not be read.
 func (d *Device) Label(name string) string {
-	if d != nil && d.IsReplaced() {
-		return name + replacedMark
+	if d == nil {
+		return name
 	}
-	return name
+	return LabelOf(name, &d.Registration)
+}
+
+// LabelOf is like Device.Label for the device with the given registration.
+func LabelOf(name string, r *platform.Registration) string {
+	if r.ReplacedAt.IsZero() {
+		return name
+	}
+	return name + replacedMark
 }
 
 // replacedMark follows the name of a replaced device.
