@@ -89,13 +89,31 @@ func (a *API) Do(method, path, body string, header ...string) (Reply, error) {
 	return Reply{answer.StatusCode, answer.Header, read}, err
 }
 
-// Expect is Do with the status that must come back. It repeats a GET, or a request with an
-// Idempotency-Key, twice at most if the node ran out of time, as it does when the machine stalls.
+// doUnlessOverloaded is Do, repeated while the node is overloaded and has therefore not carried out the request.
+func (a *API) doUnlessOverloaded(method, path, body string, header ...string) (r Reply, err error) {
+	_ = Eventually(func() error { // the caller judges the last reply
+		r, err = a.Do(method, path, body, header...)
+		if r.Status == http.StatusServiceUnavailable && strings.Contains(string(r.Body), "node is overloaded") {
+			return errOverloaded
+		}
+		return nil
+	})
+	return r, err
+}
+
+var errOverloaded = errors.New("apptest: the node is overloaded")
+
+// Expect is Do with the status that must come back. A slow machine must not fail a test, so Expect waits for an
+// overloaded node. It also repeats a GET, or a request with an Idempotency-Key, twice at most if the node ran out of time.
 func (a *API) Expect(status int, method, path, body string, header ...string) (Reply, error) {
-	r, err := a.Do(method, path, body, header...)
+	do := a.doUnlessOverloaded
+	if status == http.StatusServiceUnavailable {
+		do = a.Do
+	}
+	r, err := do(method, path, body, header...)
 	isSafe := method == http.MethodGet || slices.Contains(header, "Idempotency-Key")
 	for i := 0; i < 2 && isSafe && r.Status != status && strings.Contains(string(r.Body), "got no answer in time"); i++ {
-		r, err = a.Do(method, path, body, header...)
+		r, err = do(method, path, body, header...)
 	}
 	if err == nil && r.Status != status {
 		err = fmt.Errorf("apptest: %s %s: %d %s, not %d", method, path, r.Status, r.Body, status)
