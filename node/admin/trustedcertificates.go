@@ -291,7 +291,6 @@ func (h trustHandlers) revoke(w http.ResponseWriter, r *http.Request) (answer, e
 	if err == nil {
 		w.Header().Set(pki.NewlyRevokedHeader, strconv.Itoa(count.Newly))
 		w.Header().Set(pki.AlreadyRevokedHeader, strconv.Itoa(count.Already))
-		addWarningHeaders(w, h.service.UnlinkedWarnings(callerOf(r).Tenant))
 	}
 	return answer{}, err
 }

@@ -88,7 +88,7 @@ func (t *tenantTrust) verify(sent []*x509.Certificate, now time.Time) (p Proof, 
 		if at := slices.IndexFunc(chain, c.Equal); at >= 0 && at+1 < len(chain) {
 			p.links[p.count] = certificateIDOf(c, chain[at+1])
 		} else {
-			p.links[p.count] = certificateIDOf(c, findIssuer(c, slices.Concat(t.certificates, sent)))
+			p.links[p.count] = certificateIDOf(c, findIssuer(c, slices.Concat(t.certificates, t.revokedCAs, sent)))
 		}
 		if t.revoked.hasAbsoluteSerial(c.SerialNumber, p.links[p.count]) {
 			return p, nil, refuse(refusals.Revoked, "The revoked certificate has the serial number %s and the issuer %.100q.", c.SerialNumber.Text(16), c.Issuer)

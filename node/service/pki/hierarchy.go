@@ -21,10 +21,9 @@ func (t *tenantTrust) findParents() {
 // device sends can show which CAs are above it.
 func (a *authority) hasUnknownIssuer() bool { return len(a.parents) == 0 && !isSelfIssued(a.cert) }
 
-// markRevoked flags each of the tenant's trusted certificates that has itself been revoked, as opposed to
-// through its issuer. A revocation by serial number never applies to a root, because a root and its first
-// device often both have the serial number 1. To revoke a root, the user must upload the root certificate
-// itself.
+// markRevoked flags each of the tenant's trusted certificates that has itself been revoked, or whose issuer is a
+// revoked CA outside the trusted list. A revocation by serial number never applies to a root, because a root and its
+// first device often both have the serial number 1. To revoke a root, the user must upload the root certificate itself.
 func (t *tenantTrust) markRevoked() {
 	isUntrusted := func(key issuerHash) bool {
 		return !slices.ContainsFunc(t.certificates, func(c *x509.Certificate) bool { return hashIssuer(c.RawSubjectPublicKeyInfo) == key })
@@ -35,6 +34,7 @@ func (t *tenantTrust) markRevoked() {
 			a.revoked = slices.ContainsFunc(t.revoked[a.link.serialName], isUntrusted)
 		}
 		a.revoked = a.revoked || !isSelfIssued(a.cert) && t.revoked.hasSerial(a.link)
+		a.revoked = a.revoked || findIssuer(a.cert, t.revokedCAs) != nil
 	}
 }
 

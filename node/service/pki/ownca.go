@@ -101,13 +101,13 @@ func (s *Service) IsRevoked(tenant string, c *x509.Certificate) (bool, error) {
 }
 
 // removeOwnCA deletes the certificate and the private key of the CA that dormouse operates for a tenant, in
-// one transaction. The caller passes the edit that removes the certificate as the argument trusted.
-func (s *Service) removeOwnCA(ctx context.Context, by *access.Principal, trusted system.Edit) error {
+// one transaction. The caller passes the edits that remove the certificate.
+func (s *Service) removeOwnCA(ctx context.Context, by *access.Principal, edits []system.Edit) error {
 	own, err := s.authorities().Get(by.Tenant, DeviceCA)
 	if err != nil {
 		return err
 	} else if own == nil {
-		return s.define(ctx, by, trusted)
+		return s.define(ctx, by, edits...)
 	}
-	return s.define(ctx, by, trusted, own.Removal())
+	return s.define(ctx, by, append(edits, own.Removal())...)
 }

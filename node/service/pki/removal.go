@@ -2,36 +2,34 @@ package pki
 
 import (
 	"context"
+	"crypto/x509"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/node/api"
+	"dormouse/node/core/system"
 )
 
-// ReadmitEffect is the code of the effect that removing a trusted CA lets devices in that are locked out.
+// ReadmitEffect is the code of the effect that removing or adding a trusted CA lets devices in that are locked out.
 const ReadmitEffect = "readmit-devices"
 
 // confirmRemoval asks for consent if devices are locked out only for as long as a certificate is among the trusted ones.
-func (t *tenantTrust) confirmRemoval(ctx context.Context, removed *authority, now time.Time) error {
-	records := maps.Clone(t.records)
-	delete(records, removed.fingerprint)
-	after, err := newTenantTrust(t.name, records, t.chunks, t.revoked)
+func (t *tenantTrust) confirmRemoval(ctx context.Context, removed *authority, edits []system.Edit, now time.Time) error {
+	after, err := t.after(edits, t.revoked)
 	if err != nil {
 		return err
 	}
 	var freed, unknown []*authority
 	for _, a := range after.authorities {
-		switch {
-		case !a.valid.lastsBeyond(now):
-		case !t.valid[a.id()].lastsBeyond(now):
+		if a.valid.lastsBeyond(now) && !t.valid[a.id()].lastsBeyond(now) {
 			freed = append(freed, a)
-		case a.hasUnknownIssuer() && removed.revoked:
-			unknown = append(unknown, a)
 		}
+	}
+	if removed.revoked && !slices.ContainsFunc(after.allRevokedCAs(), removed.isSameCA) { // the CA is forgotten, as below format level 8
+		unknown = t.possiblyBelow(t.unlinked(), []*x509.Certificate{removed.cert})
 	}
 	admits := func(parent *authority) bool { return after.valid[parent.id()].lastsBeyond(now) }
 	isUnblocked := t.disabled.matches(removed.link) && after.find(removed.identity, func(*authority) bool { return true }) == nil
@@ -67,21 +65,4 @@ func namesOf(authorities []*authority) string {
 		names = append(names, fmt.Sprintf("%.100q", a.Name))
 	}
 	return strings.Join(names, ", ")
-}
-
-// UnlinkedWarnings returns a warning if a tenant has both a revoked CA, and a CA that still admits devices although
-// nothing shows whether it is below the revoked one.
-func (s *Service) UnlinkedWarnings(tenant string) []string {
-	t := s.last.Load().tenant(tenant)
-	var unknown []*authority
-	for _, a := range t.authorities {
-		if a.hasUnknownIssuer() && a.valid.lastsBeyond(time.Now()) {
-			unknown = append(unknown, a)
-		}
-	}
-	if len(unknown) == 0 || !slices.ContainsFunc(t.authorities, func(a *authority) bool { return a.revoked }) {
-		return nil
-	}
-	return []string{fmt.Sprintf("The server does not know the issuer of %s. If such a CA is below a revoked CA, only the devices that "+
-		"send their whole chain are locked out, so revoke that CA too.", namesOf(unknown))}
 }

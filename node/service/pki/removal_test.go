@@ -5,10 +5,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
 	"dormouse/node/api"
 	"dormouse/node/service/pki"
-	"dormouse/node/service/pki/pkitest"
 )
 
 func (w *world) revokeCA(c *pair) {
@@ -17,12 +16,14 @@ func (w *world) revokeCA(c *pair) {
 	w.must(err)
 }
 
+func (w *world) useLevel7() { w.node.Env.Level = func() format.Level { return format.Seventh } }
+
 func TestARemovalLetsNoDeviceInUnlessConfirmed(t *testing.T) {
 	for name, lockOut := range map[string]func(f family) (removed *pair){
-		"a revoked root":          func(f family) *pair { f.revokeCA(f.root); return f.root },
-		"a disabled root":         func(f family) *pair { f.disable("acme", f.root); return f.root },
-		"an expired root":         func(f family) *pair { <-time.After(2 * day); return f.root },
-		"a disabled intermediate": func(f family) *pair { f.disable("acme", f.middle); return f.middle },
+		"a revoked root at level 7": func(f family) *pair { f.useLevel7(); f.revokeCA(f.root); return f.root },
+		"a disabled root":           func(f family) *pair { f.disable("acme", f.root); return f.root },
+		"an expired root":           func(f family) *pair { <-time.After(2 * day); return f.root },
+		"a disabled intermediate":   func(f family) *pair { f.disable("acme", f.middle); return f.middle },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -49,29 +50,4 @@ func TestARemovalThatLetsNobodyInNeedsNoConfirmation(t *testing.T) {
 	f.must(f.Remove(t.Context(), admin("acme"), fingerprint(f.root)))
 	f.want(atServer, chain(f.leaf, f.middle), "revoked for acme")
 	f.must(f.Remove(t.Context(), admin("acme"), fingerprint(f.middle)))
-}
-
-func TestARevocationPassesAnUntrustedIntermediate(t *testing.T) {
-	f := newFamily(t, day, day, day)
-	lowest := pkitest.NewCA("Lowest", f.middle)
-	f.trust("acme", lowest)
-	leaf := lowest.Issue("a")
-	whole := chain(leaf, lowest, f.middle)
-	d := f.connect(atServer, whole)
-	f.revokeCA(f.root)
-	d.want("a", "closed: "+endpoint.WhyRevoked)
-	f.want(atServer, whole, "revoked for acme")
-	if len(f.UnlinkedWarnings("acme")) != 1 {
-		t.Error("nothing names the CA whose issuer is unknown")
-	}
-	err := f.Remove(t.Context(), admin("acme"), fingerprint(f.root))
-	if len(api.UnconfirmedEffects(err)) != 1 {
-		t.Errorf("removing the root gives %v", err)
-	}
-
-	f.revokeCA(f.middle)
-	f.want(atServer, chain(leaf), "revoked for acme")
-	if len(f.UnlinkedWarnings("acme")) != 0 {
-		t.Error("a revoked CA is named")
-	}
 }

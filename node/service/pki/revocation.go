@@ -166,7 +166,7 @@ func (s *Service) Revocations(tenant string) (list []Revocation, err error) {
 func (s *Service) Revoke(ctx context.Context, by *access.Principal, list []Revocation) error {
 	entries, err := entriesOfSerials(list)
 	if err == nil {
-		_, err = s.addRevocations(ctx, by, entries)
+		_, err = s.revoke(ctx, by, revocationRequest{entries: entries})
 	}
 	return err
 }

@@ -43,41 +43,40 @@ func (s *Service) RevokeAndCount(ctx context.Context, by *access.Principal, file
 	if err != nil {
 		return RevocationCount{}, err
 	}
-	entries, err := current.tenant(by.Tenant).entriesOfFile(file)
+	r, err := current.tenant(by.Tenant).requestOfFile(file)
 	if err != nil {
 		return RevocationCount{}, err
 	}
-	return s.addRevocations(ctx, by, entries)
+	return s.revoke(ctx, by, r)
 }
 
-// entriesOfFile detects the format of an uploaded revocation file, and returns the revocation entries
-// that the file specifies.
-func (t *tenantTrust) entriesOfFile(file []byte) ([]entry, error) {
+// requestOfFile detects the format of an uploaded revocation file, and returns what the file revokes.
+func (t *tenantTrust) requestOfFile(file []byte) (r revocationRequest, err error) {
 	lists, notLists := pemfile.RevocationLists(file)
 	certificates, notCertificates := pemfile.PresentedCertificates(file)
 	text, notText := pemfile.Text(file)
 	isDER := len(file) > 1 && file[0] == 0x30 && file[1] > 0x80
 	switch isNeither := notLists != nil && notCertificates != nil; {
 	case notText != nil && bytes.Contains(file, []byte("-----BEGIN")):
-		return nil, unprocessable("The file cannot be used: %v. If it contains both binary data and PEM blocks, send them as separate files.", notText)
+		return r, unprocessable("The file cannot be used: %v. If it contains both binary data and PEM blocks, send them as separate files.", notText)
 	case isNeither && !isDER && !strings.Contains(text, "-----"):
 		list, _, err := parseSerialFile(file)
 		if err != nil {
-			return nil, err
+			return r, err
 		}
 		entries, err := entriesOfSerials(list)
-		return append(entries, decimalEntries(list)...), err
+		return revocationRequest{entries: append(entries, decimalEntries(list)...)}, err
 	case notCertificates != nil && strings.Contains(text, "CERTIFICATE-----"):
-		return nil, unprocessable("The file cannot be used: %v.", notCertificates)
+		return r, unprocessable("The file cannot be used: %v.", notCertificates)
 	case isNeither, notLists != nil && strings.Contains(text, "X509 CRL-----"):
-		return nil, unprocessable("The file is not a usable revocation list or certificate: %v.", notLists)
+		return r, unprocessable("The file is not a usable revocation list or certificate: %v.", notLists)
 	case len(certificates) > pemfile.MaxChain:
-		return nil, unprocessable("The file has %d certificates, but the limit is %d. Send a revocation list or serial numbers instead.", len(certificates), pemfile.MaxChain)
+		return r, unprocessable("The file has %d certificates, but the limit is %d. Send a revocation list or serial numbers instead.", len(certificates), pemfile.MaxChain)
 	}
 	if err := checkRestOfPEM(text); err != nil {
-		return nil, err
+		return r, err
 	}
-	return t.entriesOfSigned(lists, certificates)
+	return t.requestOfSigned(lists, certificates)
 }
 
 var (
@@ -113,21 +112,22 @@ func checkRestOfPEM(text string) error {
 	return nil
 }
 
-// entriesOfSigned returns the revocation entries for the CRLs and certificates in an uploaded file. A
+// requestOfSigned returns the revocations for the CRLs and certificates in an uploaded file. A
 // certificate that signed another item in the file serves only as an issuer, and is not revoked.
-func (t *tenantTrust) entriesOfSigned(lists []*x509.RevocationList, certificates []*x509.Certificate) (entries []entry, err error) {
+func (t *tenantTrust) requestOfSigned(lists []*x509.RevocationList, certificates []*x509.Certificate) (r revocationRequest, err error) {
+	var entries []entry
 	signers := t.signersWith(certificates)
 	isIssuer := map[caIdentity]bool{}
 	for _, list := range lists {
 		signer, err := signerOf(list, signers)
 		if err != nil {
-			return nil, err
+			return r, err
 		}
 		isIssuer[identityOf(signer)] = true
 		issuer := certificateID{serialName{issuer: hashIssuer(signer.RawSubject)}, hashIssuer(signer.RawSubjectPublicKeyInfo)}
 		for _, e := range list.RevokedCertificateEntries {
 			if slices.ContainsFunc(e.Extensions, func(x pkix.Extension) bool { return x.Id.Equal(certificateIssuer) }) {
-				return nil, unprocessable("The revocation list from %.200q is an indirect CRL, which lists certificates of other CAs. Indirect CRLs are not supported.", list.Issuer)
+				return r, unprocessable("The revocation list from %.200q is an indirect CRL, which lists certificates of other CAs. Indirect CRLs are not supported.", list.Issuer)
 			}
 			if e.ReasonCode != reasonRemoveFromCRL {
 				entries = append(entries, newEntry(e.SerialNumber, e.RevocationTime).restrictedToIssuer(issuer, signer.Subject))
@@ -141,7 +141,7 @@ func (t *tenantTrust) entriesOfSigned(lists []*x509.RevocationList, certificates
 	}
 	certificates = slices.DeleteFunc(certificates, func(c *x509.Certificate) bool { return isIssuer[identityOf(c)] })
 	if len(lists)+len(certificates) == 0 {
-		return nil, unprocessable("Cannot tell which certificate to revoke, because the certificates in the file have signed each other. " +
+		return r, unprocessable("Cannot tell which certificate to revoke, because the certificates in the file have signed each other. " +
 			"Send only the certificate to revoke.")
 	}
 	for _, c := range certificates {
@@ -149,19 +149,19 @@ func (t *tenantTrust) entriesOfSigned(lists []*x509.RevocationList, certificates
 		isTrusted := slices.ContainsFunc(t.certificates, c.Equal)
 		switch {
 		case (c.IsCA || isTrusted) && len(lists)+len(certificates) > 1:
-			return nil, unprocessable("The file contains the CA %.200q, which has not signed anything else in the file. To revoke that CA, send it in a separate file.", c.Subject)
+			return r, unprocessable("The file contains the CA %.200q, which has not signed anything else in the file. To revoke that CA, send it in a separate file.", c.Subject)
 		case issuer == nil && !isTrusted:
-			return nil, unprocessable("The certificate %.200q is not signed by a trusted CA. "+
+			return r, unprocessable("The certificate %.200q is not signed by a trusted CA. "+
 				"If its issuer %.200q is an intermediate CA, add the issuer's certificate to the same PEM file.", c.Subject, c.Issuer)
 		}
 		entries = append(entries, newEntry(c.SerialNumber, time.Time{}).restrictedToIssuer(revocationID(c, certificateIDOf(c, issuer)), c.Issuer))
-		for _, below := range t.authorities { // they cannot inherit the revocation from a CA that is not trusted
+		for _, below := range t.authorities { // below format level 8, they cannot inherit the revocation from a revokedCA
 			if below.hasUnknownIssuer() && isSignedBy(below.cert, c) {
 				entries = append(entries, newEntry(below.cert.SerialNumber, time.Time{}).restrictedToIssuer(certificateIDOf(below.cert, c), c.Subject))
 			}
 		}
 	}
-	return entries, nil
+	return revocationRequest{entries, certificates}, nil
 }
 
 // signersWith returns the certificates that may have signed the items in an uploaded revocation file: the

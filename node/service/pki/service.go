@@ -165,10 +165,12 @@ func (s *Service) Add(ctx context.Context, by *access.Principal, wanted ...Chang
 		all = append(all, c)
 		edits = append(edits, certificateKind.Creating(Fingerprint(c), a.record))
 	}
-	if err := s.define(ctx, by, edits...); err != nil {
+	certificates := all[len(t.certificates):]
+	err = s.admit(ctx, by, t, append(edits, t.editsForgetting(certificates)...))
+	if err != nil {
 		return nil, err
 	}
-	for _, c := range all[len(all)-len(wanted):] {
+	for _, c := range certificates {
 		view, err := s.Get(by.Tenant, Fingerprint(c))
 		if err != nil {
 			return nil, err
@@ -278,29 +280,43 @@ func (s *Service) change(ctx context.Context, by *access.Principal, fingerprint 
 	if err != nil {
 		return Certificate{}, err
 	}
-	if err := s.define(ctx, by, edits...); err != nil {
+	err = s.admit(ctx, by, current.tenant(by.Tenant), edits)
+	if err != nil {
 		return Certificate{}, err
 	}
 	return s.Get(by.Tenant, a.fingerprint)
 }
 
+// admit commits edits that add or change trusted certificates, once the sender has confirmed any harmful effect.
+func (s *Service) admit(ctx context.Context, by *access.Principal, t *tenantTrust, edits []system.Edit) error {
+	err := t.confirmAdmission(ctx, edits)
+	if err != nil {
+		return err
+	}
+	return s.define(ctx, by, edits...)
+}
+
 // Remove deletes a trusted certificate. DTLS sessions that depend on it end, but trusted CAs issued by
-// it remain, so a removal that would let devices in needs a confirmation. If the certificate is the tenant's own
-// CA, the CA's private key is deleted too.
+// it remain, so a removal that would let devices in needs a confirmation. A revoked CA is remembered, and
+// keeps the CAs below it revoked. If the certificate is the tenant's own CA, the CA's private key is deleted too.
 func (s *Service) Remove(ctx context.Context, by *access.Principal, fingerprint string) error {
 	current, a, err := s.lookUp(by.Tenant, fingerprint)
 	if err != nil {
 		return err
 	}
-	err = current.tenant(by.Tenant).confirmRemoval(ctx, a, time.Now())
+	t := current.tenant(by.Tenant)
+	edits := append(t.editsKeepingProof(a), certificateKind.Removing(a.fingerprint, a.revision))
+	if a.revoked && len(t.certificatesOf(a.identity)) == 1 {
+		edits = append(edits, s.editsRemembering(t, a.cert)...)
+	}
+	err = t.confirmRemoval(ctx, a, edits, time.Now())
 	if err != nil {
 		return err
 	}
-	removal := certificateKind.Removing(a.fingerprint, a.revision)
 	if a.Own {
-		return s.removeOwnCA(ctx, by, removal)
+		return s.removeOwnCA(ctx, by, edits)
 	}
-	return s.define(ctx, by, append(current.tenant(by.Tenant).editsKeepingProof(a), removal)...)
+	return s.define(ctx, by, edits...)
 }
 
 // define commits edits of trusted certificates or revocations to the replicated store. It then refreshes the

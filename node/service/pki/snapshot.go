@@ -23,15 +23,22 @@ type snapshot struct {
 	byIssuer map[string][]*tenantTrust // the tenants that trust a certificate, by its subject in DER
 }
 
+// storedTrust holds one tenant's stored definitions, by name.
+type storedTrust struct {
+	records        map[string]system.Defined[record]
+	chunks         map[string]system.Defined[chunk]
+	revokedRecords map[string]system.Defined[revokedCA]
+}
+
 // tenantTrust holds one tenant's trusted certificates and revocations, with indexes for verification.
 // It is immutable once built.
 type tenantTrust struct {
-	name    string
-	records map[string]system.Defined[record]
-	chunks  map[string]system.Defined[chunk]
+	name string
+	storedTrust
 
 	authorities  []*authority        // sorted by fingerprint
 	certificates []*x509.Certificate // the parsed certificate of each authority
+	revokedCAs   []*x509.Certificate // the revoked CAs that are not among the authorities
 	anchors      map[CAID]*authority // the enabled CAs; for a renewed CA, the certificate that is in effect
 	valid        map[CAID]periods    // the periods in which any of a CA's certificates admits devices
 	enabled      *x509.CertPool      // never nil, because nil would select the system's roots
@@ -54,7 +61,7 @@ type authority struct {
 	parents     []*authority // the trusted certificates of its issuer
 
 	detached   bool       // the issuer of this certificate, or of a trusted certificate above it, is not trusted
-	revoked    bool       // this certificate or a trusted certificate above it is revoked
+	revoked    bool       // this certificate or a known CA above it is revoked
 	disabledBy *authority // the disabled certificate (this one or one above it), or nil
 	until      time.Time  // the earliest expiry of this certificate and the trusted CAs above it
 	valid      periods    // the periods in which this certificate admits devices
@@ -69,6 +76,9 @@ func identityOf(c *x509.Certificate) caIdentity {
 }
 
 func (a *authority) id() CAID { return CAID(a.identity[:]) }
+
+// isSameCA reports whether c has the subject and key of the trusted certificate.
+func (a *authority) isSameCA(c *x509.Certificate) bool { return identityOf(c) == a.identity }
 
 func isSelfIssued(c *x509.Certificate) bool { return bytes.Equal(c.RawSubject, c.RawIssuer) }
 
@@ -144,32 +154,51 @@ func (s *Service) readTenant(name string, old *tenantTrust) (*tenantTrust, error
 		return nil, err
 	}
 	chunks, newChunks, err := revocationKind.All(s.o.Group, name, old.chunks)
-	if err != nil || !newRecords && !newChunks {
+	if err != nil {
+		return nil, err
+	}
+	revokedRecords, newRevoked, err := revokedCAKind.All(s.o.Group, name, old.revokedRecords)
+	if err != nil || !newRecords && !newChunks && !newRevoked {
 		return old, err
 	}
 	revoked := old.revoked
 	if newChunks {
 		revoked = revokedLinks(chunks)
 	}
-	return newTenantTrust(name, records, chunks, revoked)
+	return newTenantTrust(name, storedTrust{records, chunks, revokedRecords}, revoked)
 }
 
-// newTenantTrust builds the indexes for a tenant's records. The argument revoked is the content of chunks.
-func newTenantTrust(name string, records map[string]system.Defined[record], chunks map[string]system.Defined[chunk],
-	revoked certificateIDSet,
-) (*tenantTrust, error) {
+// after returns the tenant's trust settings as they would be after the edits, and with the given revocations.
+func (t *tenantTrust) after(edits []system.Edit, revoked certificateIDSet) (*tenantTrust, error) {
+	records, err := certificateKind.After(t.records, edits)
+	if err != nil {
+		return nil, err
+	}
+	revokedRecords, err := revokedCAKind.After(t.revokedRecords, edits)
+	if err != nil {
+		return nil, err
+	}
+	return newTenantTrust(t.name, storedTrust{records, t.chunks, revokedRecords}, revoked)
+}
+
+// newTenantTrust builds the indexes for a tenant's records. The argument revoked is the content of stored.chunks.
+func newTenantTrust(name string, stored storedTrust, revoked certificateIDSet) (*tenantTrust, error) {
 	t := &tenantTrust{
-		name: name, records: records, chunks: chunks, anchors: map[CAID]*authority{},
+		name: name, storedTrust: stored, anchors: map[CAID]*authority{},
 		enabled: x509.NewCertPool(), proven: x509.NewCertPool(), revoked: revoked, disabled: certificateIDSet{},
 	}
-	for _, fingerprint := range slices.Sorted(maps.Keys(records)) {
-		d := records[fingerprint]
+	for _, fingerprint := range slices.Sorted(maps.Keys(t.records)) {
+		d := t.records[fingerprint]
 		c, err := x509.ParseCertificate(d.Record.DER)
 		if err != nil {
 			return nil, err
 		}
 		t.authorities = append(t.authorities, &authority{record: d.Record, fingerprint: fingerprint, revision: d.Revision, cert: c, identity: identityOf(c)})
 		t.certificates = append(t.certificates, c)
+	}
+	err := t.parseRevokedCAs()
+	if err != nil {
+		return nil, err
 	}
 	t.shareProofs()
 	t.findParents()
@@ -196,6 +225,9 @@ func (t *tenantTrust) index() {
 		}
 	}
 	t.blockedIssuers = map[issuerID]string{}
+	for _, c := range t.revokedCAs {
+		t.blockedIssuers[issuerIDOf(c)] = endpoint.WhyRevoked
+	}
 	for _, a := range t.authorities {
 		anchor := t.anchors[a.id()]
 		if anchor == nil {

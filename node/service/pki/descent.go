@@ -1,0 +1,133 @@
+package pki
+
+import (
+	"context"
+	"crypto/x509"
+	"fmt"
+	"slices"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/node/api"
+	"dormouse/node/core/system"
+)
+
+// A trusted CA whose issuer is unknown may be below any other CA. Its devices need not send the certificates that
+// would show this, so a request needs a confirmation if it makes such a CA admit devices while another CA is revoked.
+
+// UnknownIssuerEffect is the code of the effect that a CA admits devices although it may be below a revoked CA.
+const UnknownIssuerEffect = "unknown-issuer"
+
+// confirmRevocation asks for consent if the entries and edits revoke a CA, and spare a trusted CA that may be below it.
+func (t *tenantTrust) confirmRevocation(ctx context.Context, entries []entry, edits []system.Edit) error {
+	if len(t.unlinked()) == 0 {
+		return nil
+	}
+	revoked := revokedLinks(t.chunks)
+	for i := range entries {
+		revoked.add(entries[i].link())
+	}
+	after, err := t.after(edits, revoked)
+	if err != nil {
+		return err
+	}
+	before := t.allRevokedCAs()
+	newlyRevoked := slices.DeleteFunc(after.allRevokedCAs(), func(c *x509.Certificate) bool {
+		return slices.ContainsFunc(before, func(old *x509.Certificate) bool { return identityOf(old) == identityOf(c) })
+	})
+	spared := after.possiblyBelow(after.unlinked(), newlyRevoked)
+	return api.RequireConfirmation(ctx, unknownIssuerEffects(spared,
+		"First add the missing intermediate CAs to the trusted CAs, or revoke each named CA that is below the CA that you are revoking.")...)
+}
+
+// confirmAdmission asks for consent if edits that add or enable trusted certificates could let the devices of a revoked
+// CA in.
+func (t *tenantTrust) confirmAdmission(ctx context.Context, edits []system.Edit) error {
+	after, err := t.after(edits, t.revoked)
+	if err != nil {
+		return err
+	}
+	admitted := slices.DeleteFunc(after.unlinked(), func(a *authority) bool { return t.valid[a.id()].lastsBeyond(time.Now()) })
+	effects := unknownIssuerEffects(after.possiblyBelow(admitted, after.allRevokedCAs()),
+		"To settle this, add the missing CAs of the chain in the same request.")
+	renewed := slices.DeleteFunc(slices.Clone(after.authorities), func(a *authority) bool { return a.revoked || !t.isRemembered(a.cert) })
+	if len(renewed) > 0 {
+		effects = append(effects, platform.Effect{
+			Code: ReadmitEffect, Counts: map[string]int64{"authorities": int64(len(renewed))},
+			Message: fmt.Sprintf("A revoked CA has the same subject and key as %s, so the devices below the revoked CA could connect again.",
+				namesOf(renewed)),
+		})
+	}
+	return api.RequireConfirmation(ctx, effects...)
+}
+
+// unknownIssuerEffects returns the effect that names the given CAs, or no effect if there are none.
+func unknownIssuerEffects(authorities []*authority, advice string) []platform.Effect {
+	if len(authorities) == 0 {
+		return nil
+	}
+	return []platform.Effect{{
+		Code: UnknownIssuerEffect, Counts: map[string]int64{"authorities": int64(len(authorities))},
+		Message: fmt.Sprintf("The devices of %s would be accepted, although they may be below a revoked CA. "+
+			"The server cannot tell, because the issuer is not among the trusted CAs. %s", namesOf(authorities), advice),
+	}}
+}
+
+// unlinked returns the trusted certificates that admit devices now or later, and whose CA has no known issuer.
+func (t *tenantTrust) unlinked() (found []*authority) {
+	for _, a := range t.authorities {
+		linked := t.find(a.identity, func(other *authority) bool { return !other.hasUnknownIssuer() })
+		if linked == nil && a.valid.lastsBeyond(time.Now()) {
+			found = append(found, a)
+		}
+	}
+	return found
+}
+
+// allRevokedCAs returns the certificates of the tenant's revoked CAs, whether or not they are in its trusted list.
+func (t *tenantTrust) allRevokedCAs() []*x509.Certificate {
+	all := slices.Clone(t.revokedCAs)
+	for _, a := range t.authorities {
+		if a.revoked {
+			all = append(all, a.cert)
+		}
+	}
+	return all
+}
+
+// possiblyBelow returns those of the unlinked CAs that may be below one of the upper CAs.
+func (t *tenantTrust) possiblyBelow(unlinked []*authority, upper []*x509.Certificate) (found []*authority) {
+	for _, a := range unlinked {
+		if slices.ContainsFunc(upper, func(c *x509.Certificate) bool { return t.mayDescend(a.cert, c) }) {
+			found = append(found, a)
+		}
+	}
+	return found
+}
+
+// mayDescend reports whether the certificate lower, whose issuer is unknown, may be below the CA upper. This is ruled
+// out if lower has the same issuer as upper or a CA above it, or if a path length constraint leaves no room for it.
+func (t *tenantTrust) mayDescend(lower, upper *x509.Certificate) bool {
+	if !canIssue(upper) {
+		return false
+	}
+	needed := 1 // the number of CAs below c: the unknown issuer, and lower if it is a CA
+	if lower.IsCA {
+		needed++
+	}
+	rest := slices.Concat(t.certificates, t.revokedCAs)
+	for c := upper; c != nil; c = findIssuer(c, rest) {
+		if c.BasicConstraintsValid && c.MaxPathLen >= 0 && c.MaxPathLen < needed {
+			return false
+		}
+		if isSelfIssued(c) {
+			break
+		}
+		if slices.Equal(c.RawIssuer, lower.RawIssuer) {
+			return false
+		}
+		rest = slices.DeleteFunc(rest, c.Equal) // CAs may have signed each other
+		needed++
+	}
+	return true
+}
