@@ -28,7 +28,7 @@ func (s *site) admit(next http.Handler, served func(Served)) http.Handler {
 		from := r.Header.Get("Origin")
 		shared := from != "" && s.allowsOrigin(from)
 		switch {
-		case !s.anyHost && !isLoopbackName(r.Host):
+		case !s.AnyHost && !isLoopbackName(r.Host):
 			s.refuse(rec, r, "general", api.Refuse(api.ErrMisdirected, "This node accepts only requests addressed to localhost or a loopback address, not to the host %q.", r.Host))
 		case err != nil:
 			s.refuse(rec, r, "general", err)

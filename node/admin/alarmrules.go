@@ -127,9 +127,7 @@ func (a alarmRules) create(w http.ResponseWriter, r *http.Request) (answer, erro
 	}
 	rule, err := service.Create(r.Context(), callerOf(r), members)
 	created, err := a.saved(r, rule, err)
-	created.status = http.StatusCreated
-	created.location = baseOf(r) + alarmrules.PathOf(rule.Name)
-	return created, err
+	return created.createdAt(r, alarmrules.PathOf(rule.Name)), err
 }
 
 func (a alarmRules) replace(w http.ResponseWriter, r *http.Request) (answer, error) {

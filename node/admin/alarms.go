@@ -30,7 +30,7 @@ const (
 // X-Cumulocity-Processing-Mode header asks not to store data, it returns a wrapper that only validates new
 // records.
 func (s *site) telemetry(r *http.Request) api.Telemetry {
-	store := s.reported(callerOf(r).Tenant)
+	store := s.Telemetry(callerOf(r).Tenant)
 	if callerOf(r).Scope.Limited() {
 		return scopedRequestOf(r).backend.Telemetry(store)
 	}
@@ -43,7 +43,7 @@ func (s *site) telemetry(r *http.Request) api.Telemetry {
 // alarmRoutes returns the API routes that read and change alarms, or nil if the server has no telemetry
 // store.
 func (s *site) alarmRoutes() []route {
-	if s.reported == nil {
+	if s.Telemetry == nil {
 		return nil
 	}
 	statusAndSources := append(slices.Clone(alarmStatus), sourcesParameter)
@@ -52,11 +52,11 @@ func (s *site) alarmRoutes() []route {
 		{id: "listAlarms", method: "GET", path: platform.AlarmsPath, serve: need(access.DataRead, s.listAlarms), scope: filtered,
 			summary: "List alarms, newest first; with the parameter format, export them as a table", query: pagingParams + alarmParams + "format timeZone",
 			parameters: statusAndGroup, answer: pageSchema("alarms", shared("Alarm")), text: mediaCSV + " " + mediaExcel},
-		{id: "createAlarm", method: "POST", path: platform.AlarmsPath, serve: need(access.DataWrite, s.createAlarm), scope: denied,
+		{id: "createAlarm", method: "POST", path: platform.AlarmsPath, serve: need(access.DataWrite, withParsedBody(platform.ParseAlarm, s.createAlarm)), scope: denied,
 			summary: "Raise an alarm; if an uncleared alarm has the same source and type, its count is incremented instead", body: shared("NewAlarm"),
 			example: `{"source":{"id":"1099511627777"},"time":"2026-12-01T12:00:00.000Z","type":"c8y_SmokeAlarm","text":"Smoke","severity":"MAJOR"}`,
 			status:  http.StatusCreated, answer: shared("Alarm"), transient: true},
-		{id: "updateAlarms", method: "PUT", path: platform.AlarmsPath, serve: need(access.DataWrite, s.updateAlarms), scope: filtered,
+		{id: "updateAlarms", method: "PUT", path: platform.AlarmsPath, serve: need(access.DataWrite, withBody(s.updateAlarms)), scope: filtered,
 			summary: "Change the status of all alarms that match a filter", query: alarmParams, parameters: statusAndGroup, body: shared("AlarmChange"), example: `{"status":"ACKNOWLEDGED"}`,
 			answer: shared("Empty"), changesMany: true, audit: "alarms.changed", quotaFree: true},
 		{id: "deleteAlarms", method: "DELETE", path: platform.AlarmsPath, serve: need(access.DataWrite, s.deleteAlarms), scope: denied,
@@ -65,7 +65,7 @@ func (s *site) alarmRoutes() []route {
 			summary: "Count alarms", query: alarmParams, parameters: statusAndGroup, answer: shared("Count"), anyAccept: true},
 		{id: "getAlarm", method: "GET", path: platform.AlarmsPath + "/{id}", serve: need(access.DataRead, s.getAlarm), scope: filtered,
 			summary: "Show an alarm", answer: shared("Alarm")},
-		{id: "updateAlarm", method: "PUT", path: platform.AlarmsPath + "/{id}", serve: need(access.DataWrite, s.updateAlarm), scope: filtered,
+		{id: "updateAlarm", method: "PUT", path: platform.AlarmsPath + "/{id}", serve: need(access.DataWrite, withBody(s.updateAlarm)), scope: filtered,
 			summary: "Change an alarm", body: shared("AlarmChange"), example: `{"status":"CLEARED"}`, answer: shared("Alarm"),
 			audit: "alarm.changed", before: s.getAlarm, freeMembers: "status severity"},
 	})
@@ -214,16 +214,10 @@ func countAnswer(r *http.Request, media string, n int64) answer {
 	return a
 }
 
-func (s *site) createAlarm(w http.ResponseWriter, r *http.Request) (answer, error) {
-	wanted, err := parseBody(w, r, platform.ParseAlarm)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) createAlarm(_ http.ResponseWriter, r *http.Request, wanted platform.Alarm) (answer, error) {
 	made, err := s.telemetry(r).CreateAlarm(r.Context(), wanted)
 	a, err := itemOf(r, mediaAlarm, &made, platform.AppendAlarm, err)
-	a.status = http.StatusCreated
-	a.location = baseOf(r) + platform.AlarmsPath + "/" + made.ID
-	return a, err
+	return a.createdAt(r, platform.AlarmsPath+"/"+made.ID), err
 }
 
 func (s *site) getAlarm(_ http.ResponseWriter, r *http.Request) (answer, error) {
@@ -231,11 +225,7 @@ func (s *site) getAlarm(_ http.ResponseWriter, r *http.Request) (answer, error) 
 	return itemOf(r, mediaAlarm, &a, platform.AppendAlarm, err)
 }
 
-func (s *site) updateAlarm(w http.ResponseWriter, r *http.Request) (answer, error) {
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) updateAlarm(_ http.ResponseWriter, r *http.Request, body []byte) (answer, error) {
 	before, err := s.telemetry(r).Alarm(r.Context(), r.PathValue("id"))
 	if err != nil {
 		return answer{}, err
@@ -260,11 +250,7 @@ func sameAsShown(shown []byte) func(name string, value json.RawMessage) bool {
 
 // updateAlarms sets the status of all alarms that match the request's filter. It rejects a request
 // without a filter.
-func (s *site) updateAlarms(w http.ResponseWriter, r *http.Request) (answer, error) {
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) updateAlarms(w http.ResponseWriter, r *http.Request, body []byte) (answer, error) {
 	change, err := platform.ParseAlarmChange(body, func(string, json.RawMessage) bool { return false })
 	if err != nil {
 		return answer{}, err

@@ -71,7 +71,7 @@ func (s *site) refuse(w http.ResponseWriter, r *http.Request, area string, err e
 		sentence = s.explainOutage(v, sentence)
 	}
 	if v.Kind == nil {
-		s.logger.Error("request failed", "method", r.Method, "path", r.URL.Path, "err", err)
+		s.Logger.Error("request failed", "method", r.Method, "path", r.URL.Path, "err", err)
 	}
 	if throttled, ok := errors.AsType[*access.Throttled](err); ok {
 		v.Retry = strconv.FormatInt(throttled.Seconds(), 10)
@@ -85,7 +85,7 @@ func (s *site) refuse(w http.ResponseWriter, r *http.Request, area string, err e
 	fault := platform.Fault{Error: area + "/" + http.StatusText(v.Status), Message: sentence, Info: v.Info()}
 	fault.FieldErrors = api.RejectedFields(err)
 	fault.Unconfirmed = api.UnconfirmedEffects(err)
-	answer{status: v.Status, media: "error", body: platform.Encode(fault)}.write(w, r)
+	answer{status: v.Status, media: platform.MediaError, body: platform.Encode(fault)}.write(w, r)
 }
 
 // baseOf is the scheme and authority that the client used, a proxy with TLS before the
@@ -147,4 +147,11 @@ func linkTo(r *http.Request, number, size int64, cursor string) string {
 		q.Set("cursor", cursor)
 	}
 	return baseOf(r) + r.URL.EscapedPath() + "?" + q.Encode()
+}
+
+// createdAt turns a into the response to a request that has created the resource with the given path.
+func (a answer) createdAt(r *http.Request, path string) answer {
+	a.status = http.StatusCreated
+	a.location = baseOf(r) + path
+	return a
 }

@@ -18,7 +18,7 @@ const (
 // backupRoutes returns the API route that streams a backup, or nil if the server has no cluster
 // backend.
 func (s *site) backupRoutes() []route {
-	if s.cluster == nil {
+	if s.Cluster == nil {
 		return nil
 	}
 	return inArea("cluster", []route{
@@ -41,7 +41,7 @@ func (s *site) sendBackup(w http.ResponseWriter, r *http.Request) {
 	control := http.NewResponseController(w)
 	_ = control.SetWriteDeadline(time.Time{}) // fails only for the listeners of tests
 	out := &backupStream{w: w, control: control, begin: func() { s.auditBackup(r, "backup.started", nil) }}
-	err := s.cluster.Backup(r.Context(), &paced{body: r.Body, control: control}, out)
+	err := s.Cluster.Backup(r.Context(), &paced{body: r.Body, control: control}, out)
 	switch {
 	case err == nil && confirms: // the client may still reject the backup, or fail to store it
 		s.auditBackup(r, "backup.finished", map[string]any{"bytes": out.bytes, "confirm": true})
@@ -55,7 +55,7 @@ func (s *site) sendBackup(w http.ResponseWriter, r *http.Request) {
 	case !out.begun:
 		s.refuse(w, r, "cluster", err)
 	default:
-		s.logger.Warn("a backup failed", "by", callerOf(r).Actor(), "error", err)
+		s.Logger.Warn("a backup failed", "by", callerOf(r).Actor(), "error", err)
 		s.auditBackup(r, "backup.failed", map[string]any{"bytes": out.bytes, "reason": err.Error()})
 		panic(http.ErrAbortHandler) // status 200 was already sent, so only an aborted body can signal the failure
 	}
@@ -64,23 +64,23 @@ func (s *site) sendBackup(w http.ResponseWriter, r *http.Request) {
 // noteBackup records the time of a completed backup for the cluster's health check, even if the client
 // has disconnected. It logs a failure, and reports whether the backup counts as successful.
 func (s *site) noteBackup(r *http.Request) bool {
-	if s.doctor == nil {
+	if s.Doctor == nil {
 		return true
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.timeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.Timeout)
 	defer cancel()
-	err := s.doctor.NoteBackup(ctx, api.BackupReceipt{})
+	err := s.Doctor.NoteBackup(ctx, api.BackupReceipt{})
 	if err != nil {
-		s.logger.Warn("could not record the time of the completed backup", "error", err)
+		s.Logger.Warn("could not record the time of the completed backup", "error", err)
 	}
 	return err == nil
 }
 
 func (s *site) auditBackup(r *http.Request, activity string, outcome any) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.timeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.Timeout)
 	defer cancel()
-	if err := s.access.Record(ctx, callerOf(r), access.Record{Activity: activity, What: r.URL.Path, After: outcome}); err != nil {
-		s.logger.Error("could not write the audit record for a backup", "who", callerOf(r).Actor(), "did", activity, "error", err)
+	if err := s.Access.Record(ctx, callerOf(r), access.Record{Activity: activity, What: r.URL.Path, After: outcome}); err != nil {
+		s.Logger.Error("could not write the audit record for a backup", "who", callerOf(r).Actor(), "did", activity, "error", err)
 	}
 }
 

@@ -14,19 +14,14 @@ func BackupDestinationRoutes(service backup.Destinations) RouteSet {
 		d, err := service.Destination(r.PathValue("name"))
 		return jsonAnswer("", d, err)
 	}
-	note := func(w http.ResponseWriter, r *http.Request) (answer, error) {
-		var saved backup.Saved
-		err := readStrictJSON(w, r, &saved)
-		if err != nil {
-			return answer{}, err
-		}
+	note := func(_ http.ResponseWriter, r *http.Request, saved backup.Saved) (answer, error) {
 		return answer{}, service.NoteDestination(r.Context(), r.PathValue("name"), saved)
 	}
 	return RouteSet{func(*site) []route {
 		return inArea("cluster", []route{
 			{id: "getBackupDestination", method: "GET", path: backup.DestinationPath + "{name}", serve: need(access.Backup, get), scope: denied,
 				summary: "Show which backups a destination has received", answer: backupDestinationSchema},
-			{id: "noteBackupDestination", method: "POST", path: backup.DestinationPath + "{name}", serve: need(access.Backup, note), scope: denied,
+			{id: "noteBackupDestination", method: "POST", path: backup.DestinationPath + "{name}", serve: need(access.Backup, withJSON(note)), scope: denied,
 				summary: "Record that a destination has received a backup", body: savedBackupSchema, example: example, audit: "destination.used"},
 		})
 	}}

@@ -48,11 +48,11 @@ func (s *site) listBinaries(_ http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, q.err
 	}
 	list, err := s.in(r).Objects(r.Context(), selection, g.page())
-	return pageOf(r, platform.ManagedObjects, mediaObjects, g, list, platform.AppendBinary, err)
+	return pageOf(r, platform.ManagedObjects, platform.MediaObjects, g, list, platform.AppendBinary, err)
 }
 
 func binaryAnswer(r *http.Request, m *platform.ManagedObject) answer {
-	return answer{status: http.StatusCreated, media: mediaObject, body: platform.AppendBinary(nil, m, baseOf(r)),
+	return answer{status: http.StatusCreated, media: platform.MediaObject, body: platform.AppendBinary(nil, m, baseOf(r)),
 		location: baseOf(r) + platform.BinaryAddress(m.ID)}
 }
 

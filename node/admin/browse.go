@@ -19,7 +19,7 @@ func (s *site) browseRoutes() []route {
 		{id: "listCommands", method: "GET", path: platform.CommandsPath, serve: need(access.OperationRead, s.listCommands), scope: neutral,
 			summary: "List the commands that can be sent to devices",
 			answer:  listSchema("Commands", "commands", schemaOf[command.Usage]("CommandUsage", nil))},
-		{id: "checkCommands", method: "POST", path: platform.CommandsPath, serve: need(access.OperationRead, s.checkCommands), scope: neutral,
+		{id: "checkCommands", method: "POST", path: platform.CommandsPath, serve: need(access.OperationRead, withBody(s.checkCommands)), scope: neutral,
 			summary: "Check the syntax of commands without sending them to a device", body: postOperationsSchema, example: `{"text":"read /3/0\nwrite /1/0/3"}`,
 			answer: checkedCommandsSchema, quotaFree: true},
 		{id: "listDeviceObjects", method: "GET", path: platform.DevicesPath + "/{id}/objects", serve: need(access.InventoryRead, s.listDeviceObjects), scope: filtered,
@@ -71,11 +71,7 @@ func (s *site) listCommands(http.ResponseWriter, *http.Request) (answer, error) 
 
 // checkCommands parses a command text in the same way as createOperation, but sends nothing to a
 // device. Secrets are redacted in the response.
-func (s *site) checkCommands(w http.ResponseWriter, r *http.Request) (answer, error) {
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) checkCommands(_ http.ResponseWriter, r *http.Request, body []byte) (answer, error) {
 	var asked api.CommandText
 	if err := json.Unmarshal(body, &asked); err != nil || asked.Text == nil {
 		return answer{}, api.Refuse(api.ErrUnprocessable, `The request body must have the form {"text":"COMMANDS"}, with one command per line.`)

@@ -95,7 +95,7 @@ func (s *site) uploadDevices(w http.ResponseWriter, r *http.Request) (answer, er
 		}
 	}
 	u.File = sent.name
-	id, err := s.bulk(callerOf(r).Tenant).Upload(r.Context(), u, bytes.NewReader(file))
+	id, err := s.Bulk(callerOf(r).Tenant).Upload(r.Context(), u, bytes.NewReader(file))
 	if err != nil {
 		return answer{}, err
 	}
@@ -176,7 +176,7 @@ func (s *site) bulkResults(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s.stream(w, r, "results-"+id.String()+".csv", func(to io.Writer) error {
-		return s.bulk(callerOf(r).Tenant).Results(r.Context(), id, withCodes, to)
+		return s.Bulk(callerOf(r).Tenant).Results(r.Context(), id, withCodes, to)
 	})
 }
 
@@ -192,14 +192,14 @@ func (s *site) exportDevices(w http.ResponseWriter, r *http.Request) {
 	err := q.err
 	if err == nil && keys {
 		if err = by.Must(access.PlatformAdmin); err == nil {
-			err = s.access.Record(r.Context(), by, access.Record{Activity: "devices.exported", What: what})
+			err = s.Access.Record(r.Context(), by, access.Record{Activity: "devices.exported", What: what})
 		}
 	}
 	if err != nil {
 		s.refuse(w, r, "lwm2m", err)
 		return
 	}
-	s.stream(w, r, "devices.csv", func(to io.Writer) error { return s.bulk(by.Tenant).Export(r.Context(), keys, only, to) })
+	s.stream(w, r, "devices.csv", func(to io.Writer) error { return s.Bulk(by.Tenant).Export(r.Context(), keys, only, to) })
 }
 
 // stream sends a file of devices while it is being written. A failure before the first byte produces an error
@@ -219,7 +219,7 @@ func (s *site) streamCSV(w http.ResponseWriter, r *http.Request, area, name, pre
 	case err != nil && !out.begun:
 		s.refuse(w, r, area, err)
 	case err != nil:
-		s.logger.Warn("a file download was interrupted before the file was complete", "path", r.URL.Path, "error", err)
+		s.Logger.Warn("a file download was interrupted before the file was complete", "path", r.URL.Path, "error", err)
 		panic(http.ErrAbortHandler)
 	}
 }
@@ -242,6 +242,6 @@ func (s *streamed) Write(b []byte) (int, error) {
 }
 
 func (s *site) getConnector(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	id := s.bulk(callerOf(r).Tenant).Connector().String()
+	id := s.Bulk(callerOf(r).Tenant).Connector().String()
 	return jsonAnswer(platform.MediaPlatform, map[string]string{"id": id, "self": baseOf(r) + platform.ObjectsPath + "/" + id}, nil)
 }

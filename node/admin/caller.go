@@ -29,7 +29,7 @@ func (s *site) login(r *http.Request, m *route) (*http.Request, error) {
 	if m != nil && m.serve.open {
 		return r, nil
 	}
-	if s.access == nil {
+	if s.Access == nil {
 		return r, access.ErrUnauthorized
 	}
 	authorization, err := authorizationOf(r)
@@ -43,11 +43,11 @@ func (s *site) login(r *http.Request, m *route) (*http.Request, error) {
 	if m != nil {
 		request.Purpose = m.purpose
 	}
-	p, err := s.access.Login(r.Context(), request)
+	p, err := s.Access.Login(r.Context(), request)
 	if err != nil {
 		return r, err
 	}
-	if err := s.access.Admit(&p); err != nil {
+	if err := s.Access.Admit(&p); err != nil {
 		return r, err
 	}
 	return s.authorize(r.WithContext(api.As(r.Context(), &p)), m)
@@ -56,7 +56,7 @@ func (s *site) login(r *http.Request, m *route) (*http.Request, error) {
 // source is where a request comes from: what the proxy says, if there is one alone that can
 // reach the listener. Before the last address in its header anybody may have written.
 func (s *site) source(r *http.Request) netip.Addr {
-	if s.proxied {
+	if s.Proxied {
 		all := strings.Split(strings.Join(r.Header.Values("X-Forwarded-For"), ","), ",")
 		if addr, err := netip.ParseAddr(strings.TrimSpace(all[len(all)-1])); err == nil {
 			return addr.Unmap()
@@ -85,5 +85,5 @@ func (s *site) in(r *http.Request) api.Backend {
 	if callerOf(r).Scope.Limited() {
 		return scopedRequestOf(r).backend
 	}
-	return s.backend(callerOf(r).Tenant)
+	return s.Backend(callerOf(r).Tenant)
 }

@@ -122,7 +122,7 @@ func (h campaignHandlers) listDevices(w http.ResponseWriter, r *http.Request) er
 			"get more devices, and read the totals from the campaign")
 	}
 	readPage := func(p api.Page) (api.List[rollout.Device], error) {
-		ctx, cancel := context.WithTimeout(r.Context(), h.site.timeout)
+		ctx, cancel := context.WithTimeout(r.Context(), h.site.Timeout)
 		defer cancel()
 		return h.of(r).Devices(ctx, id, f, p)
 	}
@@ -173,11 +173,7 @@ func campaignRow(d *rollout.Device) []table.Cell {
 // readPage. The header stays in the buffer of t, so an error on the first page can still be sent as an
 // error response.
 func writeCampaignDevices(t table.Writer, readPage func(api.Page) (api.List[rollout.Device], error)) error {
-	var header []table.Cell
-	for _, name := range campaignColumns {
-		header = append(header, table.Text(name))
-	}
-	if err := t.Row(header...); err != nil {
+	if err := t.Row(textCells(campaignColumns...)...); err != nil {
 		return err
 	}
 	for p := (api.Page{Size: platform.MaxPageSize}); ; {

@@ -63,7 +63,7 @@ func (h campaignHandlers) routes() []route {
 			body: campaignRequestSchema, example: campaignExample, answer: campaignPreviewSchema},
 		{id: "getCampaign", method: "GET", path: one, serve: need(access.OperationRead, withInput(h.current, h.get)), scope: denied,
 			summary: "Show a campaign with its device counts, failure causes and forecast", answer: campaignSchema},
-		{id: "updateCampaign", method: "PUT", path: one, serve: need(access.OperationCreate, h.update), scope: denied, freeMembers: "limits window stop end",
+		{id: "updateCampaign", method: "PUT", path: one, serve: need(access.OperationCreate, withBody(h.update)), scope: denied, freeMembers: "limits window stop end",
 			summary: "Change a campaign's plan; after the campaign has started, only name, note, limits, window, stop and end can be changed", body: campaignRequestSchema,
 			example: `{"limits":{"startsPerMinute":120}}`, answer: campaignSchema},
 		{id: "deleteCampaign", method: "DELETE", path: one, serve: need(access.OperationCreate, withInput(h.current, h.remove)), scope: denied,
@@ -250,11 +250,7 @@ func (h campaignHandlers) get(_ http.ResponseWriter, r *http.Request, c rollout.
 
 // update applies the fields in the request body to a campaign's plan, and writes the changed fields to
 // the audit log.
-func (h campaignHandlers) update(w http.ResponseWriter, r *http.Request) (answer, error) {
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
+func (h campaignHandlers) update(_ http.ResponseWriter, r *http.Request, body []byte) (answer, error) {
 	var warnings []string
 	was, err := h.current(r)
 	if err == nil && was.State == rollout.Draft {

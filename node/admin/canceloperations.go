@@ -28,11 +28,7 @@ const (
 
 // cancelOperations cancels the PENDING operations of the devices that match a search filter. It stops
 // after cancelTime, and the response indicates whether operations may remain.
-func (s *site) cancelOperations(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var wanted api.CancelRequest
-	if err := readStrictJSON(w, r, &wanted); err != nil {
-		return answer{}, err
-	}
+func (s *site) cancelOperations(_ http.ResponseWriter, r *http.Request, wanted api.CancelRequest) (answer, error) {
 	if err := checkFilterPermission(r, wanted.Q); err != nil {
 		return answer{}, err
 	}

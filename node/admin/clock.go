@@ -12,11 +12,7 @@ const confirmationExample = `{"time":"2027-01-15"}`
 // ClockRoutes returns the API routes that show and confirm the time that maintenance follows.
 func ClockRoutes(service clock.API) RouteSet {
 	show := func(http.ResponseWriter, *http.Request) (answer, error) { return jsonAnswer("", service.Status(), nil) }
-	confirm := func(w http.ResponseWriter, r *http.Request) (answer, error) {
-		var c clock.Confirmation
-		if err := readStrictJSON(w, r, &c); err != nil {
-			return answer{}, err
-		}
+	confirm := func(w http.ResponseWriter, r *http.Request, c clock.Confirmation) (answer, error) {
 		if err := service.Confirm(r.Context(), c); err != nil {
 			return answer{}, err
 		}
@@ -26,7 +22,7 @@ func ClockRoutes(service clock.API) RouteSet {
 		return inArea("cluster", []route{
 			{id: "getClock", method: "GET", path: clock.Path, serve: need(access.Backup, show), scope: denied, // a backup checks the clock
 				summary: "Show this node's clock, and the maintenance time by which it deletes old data", answer: clockSchema},
-			{id: "confirmClock", method: "POST", path: clock.ConfirmPath, serve: operate(confirm), scope: denied,
+			{id: "confirmClock", method: "POST", path: clock.ConfirmPath, serve: operate(withJSON(confirm)), scope: denied,
 				summary: "Confirm that this node's clock is right. All nodes then delete the data that has expired by that time",
 				body:    confirmationSchema, example: confirmationExample, answer: clockSchema, audit: "clock.confirmed"},
 		})

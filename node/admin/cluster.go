@@ -25,7 +25,7 @@ func operate(h handler) guarded { return need(access.PlatformAdmin, h) }
 
 // clusterRoutes show and change the nodes, the shards and the format level.
 func (s *site) clusterRoutes() []route {
-	if s.cluster == nil {
+	if s.Cluster == nil {
 		return nil
 	}
 	return inArea("cluster", []route{
@@ -62,12 +62,12 @@ var (
 )
 
 func (s *site) listNodes(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	list, err := s.cluster.Nodes(r.Context())
+	list, err := s.Cluster.Nodes(r.Context())
 	return jsonAnswer(mediaNodes, map[string]any{"nodes": list}, err)
 }
 
 func (s *site) getNode(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	list, err := s.cluster.Nodes(r.Context())
+	list, err := s.Cluster.Nodes(r.Context())
 	if err != nil {
 		return answer{}, err
 	}
@@ -81,37 +81,37 @@ func (s *site) getNode(_ http.ResponseWriter, r *http.Request) (answer, error) {
 }
 
 func (s *site) listShards(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	list, err := s.cluster.Shards(r.Context())
+	list, err := s.Cluster.Shards(r.Context())
 	return jsonAnswer(mediaNodes, map[string]any{"shards": list}, err)
 }
 
 func (s *site) getSelf(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	n, err := s.cluster.Self(r.Context())
+	n, err := s.Cluster.Self(r.Context())
 	return jsonAnswer(mediaNodes, n, err)
 }
 
 func (s *site) getFormat(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	f, err := s.cluster.Format(r.Context())
+	f, err := s.Cluster.Format(r.Context())
 	return jsonAnswer(mediaNodes, f, err)
 }
 
 func (s *site) finalize(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	f, err := s.cluster.Finalize(r.Context())
+	f, err := s.Cluster.Finalize(r.Context())
 	if err != nil {
 		return answer{}, err
 	}
-	s.logger.Warn("the upgrade was finalized, so the cluster now uses the data formats of the new format level", "level", f.Level, "by", r.RemoteAddr)
+	s.Logger.Warn("the upgrade was finalized, so the cluster now uses the data formats of the new format level", "level", f.Level, "by", r.RemoteAddr)
 	return jsonAnswer(mediaNodes, f, nil)
 }
 
 func (s *site) drainNode(keep bool) handler {
 	return func(_ http.ResponseWriter, r *http.Request) (answer, error) {
-		return answer{}, s.cluster.Drain(r.Context(), r.PathValue("name"), keep)
+		return answer{}, s.Cluster.Drain(r.Context(), r.PathValue("name"), keep)
 	}
 }
 
 func (s *site) removeNode(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	return answer{}, s.cluster.Remove(r.Context(), r.PathValue("name"))
+	return answer{}, s.Cluster.Remove(r.Context(), r.PathValue("name"))
 }
 
 func (s *site) recoverShard(w http.ResponseWriter, r *http.Request) (answer, error) {
@@ -131,9 +131,9 @@ func (s *site) recoverShard(w http.ResponseWriter, r *http.Request) (answer, err
 	if err != nil {
 		return answer{}, err
 	}
-	s.logger.Warn("unsafe recovery of a shard was requested", "shard", api.ShardName(id), "by", r.RemoteAddr)
-	err = s.cluster.Recover(r.Context(), id)
-	s.logger.Warn("unsafe recovery of a shard has ended", "shard", api.ShardName(id), "by", r.RemoteAddr, "error", err)
+	s.Logger.Warn("unsafe recovery of a shard was requested", "shard", api.ShardName(id), "by", r.RemoteAddr)
+	err = s.Cluster.Recover(r.Context(), id)
+	s.Logger.Warn("unsafe recovery of a shard has ended", "shard", api.ShardName(id), "by", r.RemoteAddr, "error", err)
 	return answer{}, err
 }
 
@@ -161,7 +161,7 @@ func parseShard(text string) (ids.Shard, error) {
 }
 
 func (s *site) reloadKeys(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	faults, err := s.cluster.Reload(r.Context())
+	faults, err := s.Cluster.Reload(r.Context())
 	if err != nil {
 		return answer{}, err
 	}

@@ -17,7 +17,7 @@ import (
 // compareRoutes returns the API routes that compare devices and manage profiles. The profile store
 // writes the audit entries.
 func (s *site) compareRoutes() []route {
-	if s.profiles == nil {
+	if s.Profiles == nil {
 		return nil
 	}
 	return inArea("lwm2m", []route{
@@ -121,7 +121,7 @@ func (s *site) deviceSide(r *http.Request, name string) (side profile.Side, name
 
 func (s *site) listProfiles(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	read := func(after string, limit int) ([]profile.Profile, error) {
-		return s.profiles.List(callerOf(r), after, limit)
+		return s.Profiles.List(callerOf(r), after, limit)
 	}
 	list, err := cut(g.page(), read, func(p *profile.Profile) string { return p.Name })
 	item := func(dst []byte, p *profile.Profile, base string) []byte {
@@ -174,9 +174,9 @@ func (s *site) saveProfile(w http.ResponseWriter, r *http.Request) (answer, erro
 	if err != nil {
 		return answer{}, err
 	}
-	save := s.profiles.Create
+	save := s.Profiles.Create
 	if n.Replace {
-		save = s.profiles.Put
+		save = s.Profiles.Put
 	}
 	if err := save(r.Context(), callerOf(r), n.Profile); err != nil {
 		return answer{}, err
@@ -186,5 +186,5 @@ func (s *site) saveProfile(w http.ResponseWriter, r *http.Request) (answer, erro
 }
 
 func (s *site) removeProfile(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	return answer{}, s.profiles.Remove(r.Context(), callerOf(r), r.PathValue("profile"))
+	return answer{}, s.Profiles.Remove(r.Context(), callerOf(r), r.PathValue("profile"))
 }

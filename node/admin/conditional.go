@@ -153,7 +153,7 @@ func (s *site) lockEditable(v *versioning, w http.ResponseWriter, r *http.Reques
 	if v.lockKey != nil {
 		lock.Key = v.lockKey(s, r)
 	}
-	return s.claims.Lock(r.Context(), lock, isRequired)
+	return s.Claims.Lock(r.Context(), lock, isRequired)
 }
 
 // check returns an error unless the resource has one of the tags in the value of an If-Match header.

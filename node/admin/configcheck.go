@@ -16,18 +16,14 @@ const configurationCheckExample = `{"kind":"rules","added":3}`
 // ConfigurationCheckRoutes returns the API route with which `dormouse diff` and `dormouse apply` check their changes.
 // The checker demands the permission to change the kind of item in question.
 func ConfigurationCheckRoutes(checker api.ConfigChecker) RouteSet {
-	check := func(w http.ResponseWriter, r *http.Request) (answer, error) {
-		var request api.ConfigRequest
-		if err := readStrictJSON(w, r, &request); err != nil {
-			return answer{}, err
-		}
+	check := func(_ http.ResponseWriter, r *http.Request, request api.ConfigRequest) (answer, error) {
 		result, err := checker.Check(r.Context(), callerOf(r), request)
 		return jsonAnswer("", result, err)
 	}
 	return RouteSet{func(*site) []route {
 		return inArea("lwm2m", []route{{
 			id: "checkConfiguration", method: "POST", path: api.ConfigCheckPath,
-			serve: need(access.InventoryRead, check), scope: denied, quotaFree: true,
+			serve: need(access.InventoryRead, withJSON(check)), scope: denied, quotaFree: true,
 			summary: "Check a change of the configuration without making it; requires the permissions for that change",
 			body:    configurationCheckSchema, example: configurationCheckExample, answer: configurationCheckResultSchema,
 		}})

@@ -172,20 +172,7 @@ func (c consumptionRoutes) export(w http.ResponseWriter, r *http.Request) {
 	service, query, err := readConsumptionRequest(c, r, p, consumption.ParseQuery)
 	query.RedactsURLs = !seesURLCredentials(callerOf(r))
 	file := &downloadStream{w: w, control: http.NewResponseController(w), media: media, name: query.FileName(format)}
-	file.clearDeadline()
-	if err == nil && r.Method == http.MethodHead {
-		file.begin()
-	} else if err == nil {
-		err = service.Export(r.Context(), file, query, format)
-	}
-	switch {
-	case err == nil:
-	case !file.begun:
-		c.refuse(w, r, "lwm2m", err)
-	default:
-		c.logger.Warn("a consumption export failed", "by", callerOf(r).Actor(), "error", err)
-		panic(http.ErrAbortHandler) // status 200 was already sent, so only an aborted body can signal the failure
-	}
+	c.sendDownload(w, r, "lwm2m", "a consumption export failed", file, err, func() error { return service.Export(r.Context(), file, query, format) })
 }
 
 // downloadStream writes a file to the response of a route with the limit fileTransfer, which limits the duration of
@@ -217,3 +204,22 @@ func (d *downloadStream) Write(b []byte) (int, error) {
 
 // clearDeadline ignores its error, because a ResponseWriter without deadlines has none to clear.
 func (d *downloadStream) clearDeadline() { _ = d.control.SetWriteDeadline(time.Time{}) }
+
+// sendDownload calls write to stream a file, unless err rejects the request or the request is a HEAD. An error is
+// sent to the client if the file has not begun. Otherwise it is logged with the message failure.
+func (s *site) sendDownload(w http.ResponseWriter, r *http.Request, area, failure string, file *downloadStream, err error, write func() error) {
+	file.clearDeadline()
+	if err == nil && r.Method == http.MethodHead {
+		file.begin()
+	} else if err == nil {
+		err = write()
+	}
+	switch {
+	case err == nil:
+	case !file.begun:
+		s.refuse(w, r, area, err)
+	default:
+		s.Logger.Warn(failure, "by", callerOf(r).Actor(), "error", err)
+		panic(http.ErrAbortHandler) // status 200 was already sent, so only an aborted body can signal the failure
+	}
+}

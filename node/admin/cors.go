@@ -20,7 +20,7 @@ import (
 
 // allowsOrigin reports whether a web page of that origin may use the API.
 func (s *site) allowsOrigin(origin string) bool {
-	if s.anyHost {
+	if s.AnyHost {
 		return origin != ""
 	}
 	u, err := url.Parse(origin)
@@ -30,7 +30,7 @@ func (s *site) allowsOrigin(origin string) bool {
 // allowOrigin sets the CORS headers that allow a web page from the given origin to read the response.
 func (s *site) allowOrigin(w http.ResponseWriter, origin string) {
 	h := w.Header()
-	if s.anyHost {
+	if s.AnyHost {
 		h.Set("Access-Control-Allow-Origin", "*")
 	} else {
 		h.Set("Access-Control-Allow-Origin", origin)

@@ -69,11 +69,7 @@ func (s *site) replaceCredentials(w http.ResponseWriter, r *http.Request, name s
 }
 
 func (s *site) setCredentials(w http.ResponseWriter, r *http.Request, name string, replace bool) (answer, error) {
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
-	wanted, err := platform.ParseNewCredentials(body, name)
+	wanted, err := parseBody(w, r, func(body []byte) (platform.NewCredentials, error) { return platform.ParseNewCredentials(body, name) })
 	if err != nil {
 		return answer{}, err
 	}

@@ -21,7 +21,7 @@ const (
 // routes write no audit entries, because the decoder store does. A decoder's recent calls and failed payloads
 // (dead letters) contain device data, so reading them also requires the DataRead permission.
 func (s *site) decoderRoutes() []route {
-	if s.decoders == nil {
+	if s.Decoders == nil {
 		return nil
 	}
 	return inArea("lwm2m", []route{
@@ -41,7 +41,7 @@ func (s *site) decoderRoutes() []route {
 			summary: "List the last 20 calls of a decoder, newest first", answer: listSchema("DecoderCalls", "calls", decoderCallSchema)},
 		{id: "listDeadValues", method: "GET", path: api.DecodersPath + "/{decoder}/dead", serve: need(access.DataRead|access.ProtocolRead, withInput(pagingOf, s.listDeadValues)), scope: denied,
 			summary: "List the payloads that a decoder could not decode (dead letters)", query: pagingParams, answer: pageSchema("dead", deadValueSchema)},
-		{id: "retryDeadValues", method: "POST", path: api.DecodersPath + "/{decoder}/dead", serve: need(access.ProtocolWrite, s.retryDeadValues), scope: denied,
+		{id: "retryDeadValues", method: "POST", path: api.DecodersPath + "/{decoder}/dead", serve: need(access.ProtocolWrite, withJSON(s.retryDeadValues)), scope: denied,
 			summary: "Retry one or all of the payloads that a decoder could not decode", body: shared("Retry"), example: `{}`,
 			answer: schemaOf[api.Retried]("Retried", nil), audit: "decoder.retried", quotaFree: true},
 		{id: "tryDecoder", method: "POST", path: api.DecodersPath + "/{decoder}/try", serve: need(access.ProtocolWrite, s.tryDecoder), scope: denied,
@@ -83,18 +83,14 @@ var (
 
 // listDecoders responds with one page of the tenant's decoders, sorted by name.
 func (s *site) listDecoders(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
-	all, err := s.decoders.Decoders(callerOf(r).Tenant)
-	if err != nil {
-		return answer{}, err
-	}
-	list, err := cutSorted(g.page(), all, func(d *api.Decoder) string { return d.Name })
-	return pageOf(r, "decoders", mediaDecoders, g, list, appendJSON[api.Decoder], err)
+	all, err := s.Decoders.Decoders(callerOf(r).Tenant)
+	return sortedPageOf(r, "decoders", mediaDecoders, g, all, func(d *api.Decoder) string { return d.Name }, err)
 }
 
 // runsInNode reports whether the caller's tenant has a script or a built-in decoder with the given
 // name, as opposed to an HTTP service.
 func (s *site) runsInNode(r *http.Request, name string) bool {
-	all, _ := s.decoders.Decoders(callerOf(r).Tenant) // the handler will encounter and report the same error
+	all, _ := s.Decoders.Decoders(callerOf(r).Tenant) // the handler will encounter and report the same error
 	return slices.ContainsFunc(all, func(d api.Decoder) bool { return d.Name == name && d.URL == "" })
 }
 
@@ -128,15 +124,13 @@ func (s *site) createDecoder(w http.ResponseWriter, r *http.Request) (answer, er
 	if err != nil {
 		return answer{}, err
 	}
-	d, err := s.decoders.PutDecoder(r.Context(), callerOf(r), c.Name, c, true)
+	d, err := s.Decoders.PutDecoder(r.Context(), callerOf(r), c.Name, c, true)
 	a, err := jsonAnswer(mediaDecoder, d, err)
-	a.status = http.StatusCreated
-	a.location = baseOf(r) + api.DecodersPath + "/" + url.PathEscape(d.Name)
-	return a, err
+	return a.createdAt(r, api.DecodersPath+"/"+url.PathEscape(d.Name)), err
 }
 
 func (s *site) getDecoder(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	d, err := s.decoders.Decoder(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"))
+	d, err := s.Decoders.Decoder(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"))
 	if err != nil {
 		return answer{}, err
 	}
@@ -149,10 +143,10 @@ func (s *site) getDecoder(_ http.ResponseWriter, r *http.Request) (answer, error
 // findDecoderMappings returns the resources whose mappings in the caller's tenant send their values to
 // the named decoder.
 func (s *site) findDecoderMappings(r *http.Request, name string) (list []api.MappedResource, err error) {
-	if s.protocols == nil || name == "" {
+	if s.Protocols == nil || name == "" {
 		return nil, nil
 	}
-	all, err := s.protocols.InForce(callerOf(r).Tenant)
+	all, err := s.Protocols.InForce(callerOf(r).Tenant)
 	for _, p := range all {
 		for i := range p.Object.Resources {
 			resource := p.Resource(p.Object.Resources[i].ID)
@@ -173,16 +167,16 @@ func (s *site) updateDecoder(w http.ResponseWriter, r *http.Request) (answer, er
 	if c.Name != "" && c.Name != name {
 		return answer{}, api.RefuseField(api.ErrUnprocessable, "name", "the decoder %s cannot be renamed. Add a new decoder instead.", name)
 	}
-	d, err := s.decoders.PutDecoder(r.Context(), callerOf(r), name, c, false)
+	d, err := s.Decoders.PutDecoder(r.Context(), callerOf(r), name, c, false)
 	return jsonAnswer(mediaDecoder, d, err)
 }
 
 func (s *site) deleteDecoder(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	return answer{}, s.decoders.RemoveDecoder(r.Context(), callerOf(r), r.PathValue("decoder"))
+	return answer{}, s.Decoders.RemoveDecoder(r.Context(), callerOf(r), r.PathValue("decoder"))
 }
 
 func (s *site) listDecoderCalls(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	list, err := s.decoders.DecoderCalls(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"))
+	list, err := s.Decoders.DecoderCalls(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"))
 	if list == nil {
 		list = []api.DecoderCall{}
 	}
@@ -192,18 +186,14 @@ func (s *site) listDecoderCalls(_ http.ResponseWriter, r *http.Request) (answer,
 // listDeadValues responds with one page of the payloads that a decoder failed to decode.
 func (s *site) listDeadValues(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	list, err := cut(g.page(), func(after string, most int) ([]api.DeadValue, error) {
-		return s.decoders.DeadValues(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), after, most)
+		return s.Decoders.DeadValues(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), after, most)
 	}, func(v *api.DeadValue) string { return v.Cursor })
 	return pageOf(r, "dead", mediaDecoders, g, list, appendJSON[api.DeadValue], err)
 }
 
 // retryDeadValues sends a payload that failed to decode to the decoder again. The request body gives
 // the payload's ID; without an ID, all failed payloads are retried.
-func (s *site) retryDeadValues(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var which api.Retry
-	if err := readStrictJSON(w, r, &which); err != nil {
-		return answer{}, err
-	}
-	n, err := s.decoders.RetryDecoder(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), which.ID)
+func (s *site) retryDeadValues(_ http.ResponseWriter, r *http.Request, which api.Retry) (answer, error) {
+	n, err := s.Decoders.RetryDecoder(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), which.ID)
 	return jsonAnswer("", api.Retried{Count: n}, err)
 }

@@ -80,7 +80,7 @@ func (s *site) tryDecoder(w http.ResponseWriter, r *http.Request) (answer, error
 	case inNode: // an HTTP service is called with an empty payload instead
 		return answer{}, api.RefuseField(api.ErrUnprocessable, "value", "specify the payload in hexadecimal, or a device whose last known value should be decoded.")
 	}
-	t.Tried, err = s.decoders.TryDecoder(r.Context(), callerOf(r).Tenant, name, v)
+	t.Tried, err = s.Decoders.TryDecoder(r.Context(), callerOf(r).Tenant, name, v)
 	return jsonAnswer("", t, err)
 }
 

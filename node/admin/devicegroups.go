@@ -28,7 +28,7 @@ func DeviceGroupRoutes(of func(tenant string) groups.TableStore) RouteSet {
 				summary: "List device groups with the numbers of their devices by state and of their open alarms",
 				query:   "cursor", parameters: deviceGroupParameters, answer: deviceGroupsSchema},
 			{id: "createDeviceGroup", method: "POST", path: groups.TablePath,
-				serve: need(access.InventoryWrite, groupStore(of).create), scope: denied,
+				serve: need(access.InventoryWrite, withJSON(groupStore(of).create)), scope: denied,
 				summary: "Create the device group with a path and any missing groups above it, unless the group exists",
 				body:    newDeviceGroupSchema, example: newDeviceGroupExample, status: http.StatusCreated,
 				answer: schemaOf[groups.Location]("DeviceGroup", nil), audit: "group.created"},
@@ -84,10 +84,10 @@ var errNoDeviceGroups = api.Refuse(api.ErrNotFound, "This server does not suppor
 
 // deviceGroups returns the device groups that the caller may see.
 func (s *site) deviceGroups(r *http.Request) (groups.TableSource, error) {
-	if s.groups == nil {
+	if s.Groups == nil {
 		return nil, errNoDeviceGroups
 	}
-	return narrowed(r, s.groups)
+	return narrowed(r, s.Groups)
 }
 
 // deviceGroupID parses the named query parameter as the ID of a device group. It returns 0 if the parameter is absent.
@@ -160,18 +160,12 @@ func (p *parameters) groupDepth() int {
 	}
 }
 
-func (of groupStore) create(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var wanted api.NewDeviceGroup
-	if err := readStrictJSON(w, r, &wanted); err != nil {
-		return answer{}, err
-	}
+func (of groupStore) create(_ http.ResponseWriter, r *http.Request, wanted api.NewDeviceGroup) (answer, error) {
 	parent, _ := ids.ParseObject(wanted.Parent)
 	if wanted.Parent != "" && parent == 0 {
 		return answer{}, groups.NoGroup(wanted.Parent)
 	}
 	made, err := of(callerOf(r).Tenant).EnsureGroupBelow(r.Context(), parent, wanted.Path)
 	a, err := jsonAnswer("", made, err)
-	a.status = http.StatusCreated
-	a.location = baseOf(r) + platform.ObjectsPath + "/" + made.ID
-	return a, err
+	return a.createdAt(r, platform.ObjectsPath+"/"+made.ID), err
 }

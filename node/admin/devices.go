@@ -36,19 +36,14 @@ func (s *site) suspendDevice(w http.ResponseWriter, r *http.Request, id ids.Obje
 	if err != nil {
 		return answer{}, err
 	}
-	if err := s.in(r).Suspend(r.Context(), id, wanted.Suspended); err != nil {
-		return answer{}, err
-	}
-	return answer{status: http.StatusOK, media: mediaSuspension, body: platform.Encode(wanted)}, nil
+	err = s.in(r).Suspend(r.Context(), id, wanted.Suspended)
+	return itemOf(r, mediaSuspension, &wanted, appendPlain, err)
 }
 
 // getRhythm says when the device was heard, and when it will be.
 func (s *site) getRhythm(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	found, err := s.in(r).Rhythm(r.Context(), id)
-	if err != nil {
-		return answer{}, err
-	}
-	return answer{status: http.StatusOK, media: mediaRhythm, body: platform.Encode(found)}, nil
+	return itemOf(r, mediaRhythm, &found, appendPlain, err)
 }
 
 // invalidateRegistration is about the registration that the device made.
@@ -83,8 +78,5 @@ func (s *site) moveDevice(w http.ResponseWriter, r *http.Request, id ids.Object)
 		return answer{}, api.Refuse(api.ErrUnprocessable, "tenant %q is not a valid tenant ID.", tenant)
 	}
 	err = s.moveAndWarn(w, r, id, to)
-	if err != nil {
-		return answer{}, err
-	}
-	return answer{status: http.StatusOK, media: mediaMove, body: platform.Encode(platform.Move{Tenant: to})}, nil
+	return itemOf(r, mediaMove, &platform.Move{Tenant: to}, appendPlain, err)
 }

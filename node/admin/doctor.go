@@ -10,11 +10,11 @@ import (
 // doctorRoutes returns the API routes that diagnose the cluster and confirm that a backup has been
 // stored.
 func (s *site) doctorRoutes() []route {
-	if s.doctor == nil {
+	if s.Doctor == nil {
 		return nil
 	}
 	diagnose := func(_ http.ResponseWriter, r *http.Request) (answer, error) {
-		d, err := s.doctor.Diagnose(r.Context())
+		d, err := s.Doctor.Diagnose(r.Context())
 		return jsonAnswer(mediaNodes, d, err)
 	}
 	const example = `{"sealKeyCopies":["73221374"]}`
@@ -24,7 +24,7 @@ func (s *site) doctorRoutes() []route {
 		if err != nil {
 			return answer{}, err
 		}
-		return answer{}, s.doctor.NoteBackup(r.Context(), receipt)
+		return answer{}, s.Doctor.NoteBackup(r.Context(), receipt)
 	}
 	return inArea("cluster", []route{
 		{id: "confirmBackup", method: "POST", path: api.BackupSavedPath, serve: need(access.Backup, saved), scope: denied,

@@ -70,12 +70,12 @@ func (s *site) reviewSelector(r *http.Request, kind, name string, selector *stri
 
 // reviewPlan returns the warnings about a change that is about to be made.
 func (s *site) reviewPlan(r *http.Request, plan api.ConfigPlan) []string {
-	if s.coverage == nil || !maySearch(r) {
+	if s.Coverage == nil || !maySearch(r) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), briefCheck)
 	defer cancel()
-	effects, err := s.coverage.Preview(ctx, callerOf(r), plan)
+	effects, err := s.Coverage.Preview(ctx, callerOf(r), plan)
 	if err != nil {
 		return []string{"The selected devices could not be counted in time."}
 	}
@@ -85,10 +85,10 @@ func (s *site) reviewPlan(r *http.Request, plan api.ConfigPlan) []string {
 // watchFor returns nil if the caller may not learn about stored items.
 func (s *site) watchFor(r *http.Request) *coverage.Watch {
 	by := callerOf(r)
-	if s.coverage == nil || by.Scope.Limited() || !by.Permissions.Has(access.InventoryRead) {
+	if s.Coverage == nil || by.Scope.Limited() || !by.Permissions.Has(access.InventoryRead) {
 		return nil
 	}
-	return s.coverage.Watch(by)
+	return s.Coverage.Watch(by)
 }
 
 // editAndWarn calls change, which edits a device, and adds a Warning header for each stored item that loses the device.
@@ -110,10 +110,10 @@ func (s *site) removeAndWarn(w http.ResponseWriter, r *http.Request, id ids.Obje
 // regroupAndWarn calls change, which carries out a plan for groups, and adds a Warning header for each item that loses devices.
 // If data would be lost, the plan needs a confirmation.
 func (s *site) regroupAndWarn(w http.ResponseWriter, r *http.Request, plan api.ConfigPlan, change func() error) error {
-	if s.coverage == nil {
+	if s.Coverage == nil {
 		return change()
 	}
-	err := s.coverage.Confirm(r.Context(), callerOf(r), plan)
+	err := s.Coverage.Confirm(r.Context(), callerOf(r), plan)
 	if err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ func (s *site) regroupAndWarn(w http.ResponseWriter, r *http.Request, plan api.C
 	}
 	err = change()
 	if errors.Is(err, api.ErrConflict) { // a concurrent change may have made this one harmful
-		return cmp.Or(s.coverage.Confirm(r.Context(), callerOf(r), plan), err)
+		return cmp.Or(s.Coverage.Confirm(r.Context(), callerOf(r), plan), err)
 	}
 	if err == nil {
 		addWarningHeaders(w, warnings)
@@ -145,10 +145,10 @@ func linkPlan(parent ids.Object, relation platform.Relation, removes bool, child
 // moveAndWarn moves a device to another tenant, and warns about the items that lose it.
 func (s *site) moveAndWarn(w http.ResponseWriter, r *http.Request, id ids.Object, to string) error {
 	move := func() error { return s.in(r).MoveDevice(r.Context(), id, to) }
-	if s.coverage == nil {
+	if s.Coverage == nil {
 		return move()
 	}
-	warnings, err := s.coverage.Move(r.Context(), id, to, move)
+	warnings, err := s.Coverage.Move(r.Context(), id, to, move)
 	addWarningHeaders(w, warnings)
 	return err
 }

@@ -12,7 +12,7 @@ import (
 // eventFileRoutes returns the API routes that manage an event's attachment. An event has at most one
 // attachment.
 func (s *site) eventFileRoutes() []route {
-	if s.reported == nil {
+	if s.Telemetry == nil {
 		return nil
 	}
 	file := tree{"*/*": tree{}, "multipart/form-data": uploadForm}

@@ -89,7 +89,7 @@ func (s *site) stopUpdatesUsing(r *http.Request, id ids.Object) error {
 	}
 	defer s.audit(r, access.Record{Activity: "firmware.withdrawn", What: r.URL.Path, Before: open})
 	for _, job := range open.Jobs {
-		err = s.cancelJob(ctx, callerOf(r).Tenant, job)
+		err = s.CancelJob(ctx, callerOf(r).Tenant, job)
 		if err != nil && !errors.Is(err, api.ErrNotFound) {
 			return err
 		}
@@ -114,7 +114,7 @@ func (s *site) deleteAndAudit(r *http.Request, id ids.Object, c api.Cascade) err
 	var deleted services.Deletions
 	err = s.in(r).DeleteObject(services.WithDeletions(r.Context(), &deleted), id, c)
 	if deleted.Count > 0 { // also if the request has failed or timed out after deleting some
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.timeout)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.Timeout)
 		defer cancel()
 		s.audit(r.WithContext(ctx), access.Record{Activity: "devices.deletedByCascade", What: r.URL.Path, Before: deleted})
 	}

@@ -148,11 +148,8 @@ func chartTable(r *http.Request, form string, c *fleetseries.Chart, zone *time.L
 		writeErr := t.Row(row...)
 		err = cmp.Or(err, writeErr)
 	}
-	if form == mediaCSV {
-		form += "; charset=utf-8"
-	}
 	err = errors.Join(err, t.Close())
-	return answer{status: http.StatusOK, form: form, body: body.Bytes()}, err
+	return tableAnswer(form, body.Bytes()), err
 }
 
 // chartRows converts a chart of a measurement series into table rows for export. The first column gives the
@@ -162,10 +159,7 @@ func chartTable(r *http.Request, form string, c *fleetseries.Chart, zone *time.L
 //   - one row per time interval for each sensor that is drawn as its own line;
 //   - one row for each other unit of measurement, whose sensors the chart leaves out.
 func chartRows(c *fleetseries.Chart, zone *time.Location) [][]table.Cell {
-	var header []table.Cell
-	for name := range strings.FieldsSeq("kind time until source device_name fragment.series unit min mean max values sensors held") {
-		header = append(header, table.Text(name))
-	}
+	header := textCells(strings.Fields("kind time until source device_name fragment.series unit min mean max values sensors held")...)
 	rows := [][]table.Cell{header}
 	empty := table.Text("")
 	count := func(n int) table.Cell { return table.Number(strconv.Itoa(n)) }

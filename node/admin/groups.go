@@ -35,7 +35,7 @@ func (s *site) groupRoutes() []route {
 	return inArea("user", []route{
 		{id: "listGroups", method: "GET", path: "/user/{tenant}/groups", serve: need(access.UserRead, withInput(s.actingFor, s.listGroups)), scope: denied,
 			summary: "List the roles, which Cumulocity IoT calls groups", query: pagingParams, answer: pageSchema("groups", shared("Group"))},
-		{id: "addUserToGroup", method: "POST", path: "/user/{tenant}/groups/{group}/users", serve: need(access.UserAdmin, s.joinGroup), scope: denied,
+		{id: "addUserToGroup", method: "POST", path: "/user/{tenant}/groups/{group}/users", serve: need(access.UserAdmin, withParsedBody(platform.ParseUserReference, s.joinGroup)), scope: denied,
 			summary: "Assign a role to a user", body: shared("UserReference"), example: `{"user":{"self":"/user/management/users/ann"}}`,
 			status: http.StatusCreated, answer: shared("GroupMember"), quotaFree: true},
 		{id: "removeUserFromGroup", method: "DELETE", path: "/user/{tenant}/groups/{group}/users/{id}", serve: need(access.UserAdmin, s.leaveGroup), scope: denied,
@@ -80,11 +80,7 @@ func (s *site) listGroups(_ http.ResponseWriter, r *http.Request, by *access.Pri
 }
 
 // joinGroup gives a role to the user whose address is in the body.
-func (s *site) joinGroup(w http.ResponseWriter, r *http.Request) (answer, error) {
-	self, err := parseBody(w, r, platform.ParseUserReference)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) joinGroup(_ http.ResponseWriter, r *http.Request, self string) (answer, error) {
 	u, a, err := s.regroup(r, path.Base(self), func(has, group access.Roles) access.Roles { return has | group })
 	if err != nil {
 		return answer{}, err
@@ -107,12 +103,12 @@ func (s *site) regroup(r *http.Request, name string, change func(has, group acce
 	if err != nil {
 		return u, "", err
 	}
-	before, err := s.access.User(by, name)
+	before, err := s.Access.User(by, name)
 	if err != nil {
 		return u, "", err
 	}
 	roles := change(before.Roles, group)
-	after, err := s.access.ChangeUser(r.Context(), by, name, access.UserChange{Roles: &roles}, before.Revision)
+	after, err := s.Access.ChangeUser(r.Context(), by, name, access.UserChange{Roles: &roles}, before.Revision)
 	if err != nil {
 		return u, "", err
 	}

@@ -64,9 +64,9 @@ func (s *site) live(http.ResponseWriter, *http.Request) (answer, error) {
 // since all conditions are always shown.
 func (s *site) readiness(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	if parseQuery(r.URL.RawQuery).bool("partial") { // an invalid value selects the stricter check
-		return answerConditions("ready", s.partlyReady())
+		return answerConditions("ready", s.PartlyReady())
 	}
-	return answerConditions("ready", s.ready())
+	return answerConditions("ready", s.Ready())
 }
 
 // servingCheck returns the handler of the health check for load balancers.
@@ -104,7 +104,7 @@ func versionOf(name string) handler {
 // explainOutage gives a 503 its cause where the cluster has lost its majority: trying again
 // does not help then. A client whose change may have been made must still read that.
 func (s *site) explainOutage(v api.Verdict, sentence string) string {
-	outage := api.DescribeOutage(s.ready())
+	outage := api.DescribeOutage(s.Ready())
 	switch {
 	case outage == "":
 		return sentence

@@ -21,7 +21,7 @@ func (s *site) identityRoutes() []route {
 			summary: "Find a managed object by an external ID; a device's endpoint name is its external ID of type c8y_Serial", answer: shared("ExternalID")},
 		{id: "deleteExternalID", method: "DELETE", path: platform.ExternalIDsPath + "/{type}/{externalId...}", serve: need(access.InventoryWrite, s.deleteExternalID), scope: denied,
 			summary: "Delete an external ID", audit: "externalId.removed", before: s.getExternalID},
-		{id: "searchExternalIDs", method: "POST", path: platform.IdentitySearchPath, serve: need(access.InventoryRead, s.searchExternalIDs), scope: denied,
+		{id: "searchExternalIDs", method: "POST", path: platform.IdentitySearchPath, serve: need(access.InventoryRead, withJSON(s.searchExternalIDs)), scope: denied,
 			summary: "Find the managed objects of many external IDs; the response omits unknown IDs", body: shared("ExternalIDSearch"),
 			example: `{"externalIds":[{"type":"c8y_Serial","externalId":"meter-1"}]}`, answer: shared("ExternalIDs"), quotaFree: true},
 		{id: "listExternalIDs", method: "GET", path: platform.GlobalIDsPath + "/{id}/externalIds", serve: need(access.InventoryRead, onObject(s.listExternalIDs)), scope: filtered,
@@ -34,18 +34,14 @@ func (s *site) identityRoutes() []route {
 
 func (s *site) getExternalID(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	e, err := s.in(r).ExternalID(r.Context(), r.PathValue("type"), r.PathValue("externalId"))
-	return itemOf(r, mediaExternalID, &e, platform.AppendExternalID, err)
+	return itemOf(r, platform.MediaExternalID, &e, platform.AppendExternalID, err)
 }
 
 // lookupsAtOnce is the number of external IDs that one request looks up concurrently, because each may be on another node.
 const lookupsAtOnce = 32
 
 // searchExternalIDs responds with the external IDs of the request that exist, each once and in the same order.
-func (s *site) searchExternalIDs(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var wanted platform.ExternalIDSearch
-	if err := readStrictJSON(w, r, &wanted); err != nil {
-		return answer{}, err
-	}
+func (s *site) searchExternalIDs(_ http.ResponseWriter, r *http.Request, wanted platform.ExternalIDSearch) (answer, error) {
 	if len(wanted.IDs) > platform.MaxPageSize {
 		return answer{}, api.Refuse(api.ErrTooLarge, "The request has %d external IDs, but the limit is %d.", len(wanted.IDs), platform.MaxPageSize)
 	}
@@ -70,7 +66,7 @@ func (s *site) searchExternalIDs(w http.ResponseWriter, r *http.Request) (answer
 		return answer{}, err
 	}
 	found = slices.DeleteFunc(found, func(e platform.ExternalID) bool { return e.Object == 0 })
-	return answer{status: http.StatusOK, media: mediaExternalIDs, body: platform.AppendFoundExternalIDs(nil, found, baseOf(r))}, nil
+	return answer{status: http.StatusOK, media: platform.MediaExternalIDs, body: platform.AppendFoundExternalIDs(nil, found, baseOf(r))}, nil
 }
 
 func (s *site) listExternalIDs(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
@@ -78,22 +74,17 @@ func (s *site) listExternalIDs(_ http.ResponseWriter, r *http.Request, id ids.Ob
 	if err != nil {
 		return answer{}, err
 	}
-	return answer{status: http.StatusOK, media: mediaExternalIDs, body: platform.AppendExternalIDs(nil, id, list, baseOf(r))}, nil
+	return answer{status: http.StatusOK, media: platform.MediaExternalIDs, body: platform.AppendExternalIDs(nil, id, list, baseOf(r))}, nil
 }
 
 func (s *site) createExternalID(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
-	wanted, err := platform.ParseNewExternalID(body, id)
+	wanted, err := parseBody(w, r, func(body []byte) (platform.ExternalID, error) { return platform.ParseNewExternalID(body, id) })
 	if err != nil {
 		return answer{}, err
 	}
 	err = s.in(r).AddExternalID(r.Context(), wanted)
-	a, err := itemOf(r, mediaExternalID, &wanted, platform.AppendExternalID, err)
-	a.status, a.location = http.StatusCreated, baseOf(r)+platform.ExternalIDAddress(wanted.Type, wanted.ID)
-	return a, err
+	a, err := itemOf(r, platform.MediaExternalID, &wanted, platform.AppendExternalID, err)
+	return a.createdAt(r, platform.ExternalIDAddress(wanted.Type, wanted.ID)), err
 }
 
 func (s *site) deleteExternalID(_ http.ResponseWriter, r *http.Request) (answer, error) {

@@ -77,3 +77,28 @@ func refuseJSON(fault error) error {
 	}
 	return api.Refuse(api.ErrUnprocessable, "%v", fault)
 }
+
+// withBody returns a handler that reads the request's body before it calls h.
+func withBody(h func(http.ResponseWriter, *http.Request, []byte) (answer, error)) handler {
+	return withParsedBody(func(body []byte) ([]byte, error) { return body, nil }, h)
+}
+
+// withJSON returns a handler that decodes the request's body, as readStrictJSON does, before it calls h.
+func withJSON[T any](h func(http.ResponseWriter, *http.Request, T) (answer, error)) handler {
+	decode := func(body []byte) (decoded T, err error) {
+		err = decodeStrictJSON(body, &decoded)
+		return decoded, err
+	}
+	return withParsedBody(decode, h)
+}
+
+// withParsedBody returns a handler that reads and parses the request's body before it calls h.
+func withParsedBody[T any](parse func([]byte) (T, error), h func(http.ResponseWriter, *http.Request, T) (answer, error)) handler {
+	return func(w http.ResponseWriter, r *http.Request) (answer, error) {
+		parsed, err := parseBody(w, r, parse)
+		if err != nil {
+			return answer{}, err
+		}
+		return h(w, r, parsed)
+	}
+}

@@ -25,10 +25,10 @@ func LoginRoutes(service login.Factors) RouteSet {
 			{id: "enrolSecondFactor", method: "POST", path: login.FactorPath, serve: authenticated(h.enrol), scope: neutral,
 				summary: "Generate a TOTP secret, which takes effect when you confirm it", answer: enrolmentSchema,
 				purpose: access.ForEnrolment, quotaFree: true},
-			{id: "confirmSecondFactor", method: "POST", path: login.ConfirmFactorPath, serve: authenticated(h.confirm), scope: neutral,
+			{id: "confirmSecondFactor", method: "POST", path: login.ConfirmFactorPath, serve: authenticated(withJSON(h.confirm)), scope: neutral,
 				summary: "Confirm your new secret with a code, which ends your other sessions", body: factorProofSchema,
 				example: factorProofExample, answer: recoveryCodesSchema, purpose: access.ForEnrolment, quotaFree: true},
-			{id: "removeSecondFactor", method: "POST", path: login.RemoveFactorPath, serve: authenticated(h.remove), scope: neutral,
+			{id: "removeSecondFactor", method: "POST", path: login.RemoveFactorPath, serve: authenticated(withJSON(h.remove)), scope: neutral,
 				summary: "Remove your own second factor", body: factorProofSchema, example: removalExample, quotaFree: true},
 			{id: "getSecondFactor", method: "GET", path: ofUser, serve: need(access.UserRead, withInput(s.actingFor, h.show)), scope: denied,
 				summary: "Show whether a user has a second factor", answer: factorSchema},
@@ -80,22 +80,12 @@ func (h loginHandlers) enrol(_ http.ResponseWriter, r *http.Request) (answer, er
 	return jsonAnswer("", enrolment, err)
 }
 
-func (h loginHandlers) confirm(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var c login.FactorConfirmation
-	err := readStrictJSON(w, r, &c)
-	if err != nil {
-		return answer{}, err
-	}
+func (h loginHandlers) confirm(_ http.ResponseWriter, r *http.Request, c login.FactorConfirmation) (answer, error) {
 	codes, err := h.service.ConfirmEnrolment(r.Context(), callerOf(r), c)
 	return jsonAnswer("", codes, err)
 }
 
-func (h loginHandlers) remove(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var c login.FactorConfirmation
-	err := readStrictJSON(w, r, &c)
-	if err != nil {
-		return answer{}, err
-	}
+func (h loginHandlers) remove(_ http.ResponseWriter, r *http.Request, c login.FactorConfirmation) (answer, error) {
 	return answer{}, h.service.RemoveFactor(r.Context(), callerOf(r), c.Password)
 }
 

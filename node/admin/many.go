@@ -16,11 +16,11 @@ const manyTimeout = time.Hour
 // many items, that limit applies to each batch of items instead.
 func (s *site) withTimeout(res resource, w http.ResponseWriter, r *http.Request) (limited context.Context, cancel func()) {
 	if m := res.methods[r.Method]; m == nil || !m.changesMany {
-		return context.WithTimeout(r.Context(), s.timeout)
+		return context.WithTimeout(r.Context(), s.Timeout)
 	}
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(manyTimeout + writeTimeout)) // where it can be set
 	ctx, cancelTotal := context.WithTimeout(r.Context(), manyTimeout)
-	ctx, cancelStall := owner.WithStallTimeout(ctx, s.timeout)
+	ctx, cancelStall := owner.WithStallTimeout(ctx, s.Timeout)
 	return ctx, func() {
 		cancelStall()
 		cancelTotal()
@@ -61,7 +61,7 @@ func (s *site) changeOnce(r *http.Request, body []byte, change func() error) err
 }
 
 // requestKeys returns the keys of the caller's tenant. They reveal no item, so a user's device groups do not limit them.
-func (s *site) requestKeys(r *http.Request) api.RequestKeys { return s.backend(callerOf(r).Tenant) }
+func (s *site) requestKeys(r *http.Request) api.RequestKeys { return s.Backend(callerOf(r).Tenant) }
 
 // distinct returns the first occurrence of each item, in the original order.
 func distinct[T comparable](items []T) (firsts []T) {

@@ -13,16 +13,12 @@ const mappingChangesExample = `{"mappings":[{"objectId":3,"version":"1.1","resou
 // MappingRoutes returns the API route that changes the mappings of many resources at once. The service's store
 // writes the audit entries.
 func MappingRoutes(service *devicetypes.Service) RouteSet {
-	change := func(w http.ResponseWriter, r *http.Request) (answer, error) {
-		var body devicetypes.MappingChanges
-		if err := readStrictJSON(w, r, &body); err != nil {
-			return answer{}, err
-		}
+	change := func(_ http.ResponseWriter, r *http.Request, body devicetypes.MappingChanges) (answer, error) {
 		return answer{}, service.MapMany(r.Context(), callerOf(r), body.Mappings)
 	}
 	return RouteSet{func(*site) []route {
 		return inArea("lwm2m", []route{{
-			id: "changeMappings", method: "POST", path: devicetypes.MappingsPath, serve: need(access.ProtocolWrite, change), scope: denied,
+			id: "changeMappings", method: "POST", path: devicetypes.MappingsPath, serve: need(access.ProtocolWrite, withJSON(change)), scope: denied,
 			summary: "Set or delete the mappings of up to 200 resources; either all changes are made or none",
 			body:    mappingChangesSchema, example: mappingChangesExample, limit: noTimeout,
 		}})

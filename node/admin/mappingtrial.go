@@ -42,7 +42,7 @@ func (s *site) tryMapping(w http.ResponseWriter, r *http.Request) (answer, error
 	if err := json.Unmarshal(body, &asked); err != nil || len(asked.Devices) > maxTrialDevices {
 		return answer{}, api.Refuse(api.ErrUnprocessable, `The request body must have the form {"mapping":{…},"value":"21.5","devices":["ID"]}, with at most %d devices.`, maxTrialDevices)
 	}
-	p, err := s.protocols.Protocol(callerOf(r).Tenant, object, v)
+	p, err := s.Protocols.Protocol(callerOf(r).Tenant, object, v)
 	if err != nil {
 		return answer{}, err
 	}
@@ -77,7 +77,7 @@ func (s *site) tryMapping(w http.ResponseWriter, r *http.Request) (answer, error
 // sent to that decoder. It returns nil if the caller may not read the inventory, or if the node has no
 // decoders.
 func (s *site) countDecoderDevices(r *http.Request, t *mappingTrial, devices []string) ([]api.DecoderReach, error) {
-	if s.decoders == nil || !callerOf(r).Permissions.Has(access.InventoryRead) {
+	if s.Decoders == nil || !callerOf(r).Permissions.Has(access.InventoryRead) {
 		return nil, nil
 	}
 	var asked []ids.Object
@@ -86,7 +86,7 @@ func (s *site) countDecoderDevices(r *http.Request, t *mappingTrial, devices []s
 			asked = append(asked, id)
 		}
 	}
-	return s.decoders.Reach(r.Context(), callerOf(r).Tenant, t.object.ID, &t.mapping, asked)
+	return s.Decoders.Reach(r.Context(), callerOf(r).Tenant, t.object.ID, &t.mapping, asked)
 }
 
 // parseTrialMapping parses the mapping to be tested for the resource r. If raw is empty or null, it
@@ -120,7 +120,7 @@ func refuseMapping(err error) (answer, error) {
 func refuseWithFaults(err error, faults []platform.Remark) (answer, error) {
 	verdict, sentence := api.Judge(err)
 	fault := platform.Fault{Error: "lwm2m/" + http.StatusText(verdict.Status), Message: sentence, Info: verdict.Info(), Faults: faults}
-	return answer{status: verdict.Status, media: "error", body: platform.Encode(fault)}, nil
+	return answer{status: verdict.Status, media: platform.MediaError, body: platform.Encode(fault)}, nil
 }
 
 // tryLastValues applies the tested mapping to a device's last known values of the resource, in all

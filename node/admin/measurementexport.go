@@ -61,21 +61,8 @@ func (s *site) exportMeasurements(w http.ResponseWriter, r *http.Request) {
 	default:
 		q.fault("format=%.40s is not valid: it must be csv or jsonl", format)
 	}
-	file.clearDeadline()
-	err := q.err
-	if err == nil && r.Method == http.MethodHead {
-		file.begin()
-	} else if err == nil {
-		err = s.writeMeasurements(r, file, filters, zone)
-	}
-	switch {
-	case err == nil:
-	case !file.begun:
-		s.refuse(w, r, "measurement", err)
-	default:
-		s.logger.Warn("a measurement export was interrupted before the file was complete", "by", callerOf(r).Actor(), "error", err)
-		panic(http.ErrAbortHandler) // status 200 was already sent, so only an aborted body can signal the failure
-	}
+	const failure = "a measurement export was interrupted before the file was complete"
+	s.sendDownload(w, r, "measurement", failure, file, q.err, func() error { return s.writeMeasurements(r, file, filters, zone) })
 }
 
 // newExportStream returns a download that waits for a slow client.

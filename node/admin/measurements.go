@@ -18,7 +18,7 @@ import (
 // measurementRoutes returns the API routes that read, store and delete measurements, or nil if the
 // server has no telemetry store.
 func (s *site) measurementRoutes() []route {
-	if s.reported == nil {
+	if s.Telemetry == nil {
 		return nil
 	}
 	fragments := s.listSupported("c8y_SupportedMeasurements", func(one series.Series) string { return one.Fragment })
@@ -35,7 +35,7 @@ func (s *site) measurementRoutes() []route {
 				"application/xlsx, or the parameter format, export them as a table",
 			query: pagingParams + measurementParams + "format timeZone", answer: pageSchema("measurements", shared("Measurement")),
 			text: mediaCSV + " " + mediaExcel, tables: true},
-		{id: "createMeasurement", method: "POST", path: platform.MeasurementsPath, serve: need(access.DataWrite, s.createMeasurement), scope: denied,
+		{id: "createMeasurement", method: "POST", path: platform.MeasurementsPath, serve: need(access.DataWrite, withBody(s.createMeasurement)), scope: denied,
 			summary: "Store one measurement, or several in the form {\"measurements\":[...]}", body: shared("NewMeasurements"),
 			example: `{"source":{"id":"1099511627777"},"time":"2026-12-01T12:00:00.000Z","type":"c8y_Temperature","c8y_Temperature":{"T":{"value":21.7,"unit":"C"}}}`,
 			status:  http.StatusCreated, answer: shared("StoredMeasurements"), transient: true, changesMany: true},
@@ -121,11 +121,7 @@ func (s *site) listMeasurements(w http.ResponseWriter, r *http.Request) (answer,
 
 // createMeasurement stores a single measurement or a list of measurements. The response has the same
 // form as the request.
-func (s *site) createMeasurement(w http.ResponseWriter, r *http.Request) (answer, error) {
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) createMeasurement(w http.ResponseWriter, r *http.Request, body []byte) (answer, error) {
 	members, err := platform.ParseFragments(body)
 	if err != nil {
 		return answer{}, err

@@ -47,10 +47,7 @@ func (s *site) measurementTable(r *http.Request, form string, f api.MeasurementF
 	if whole && next != "" {
 		return answer{}, errTableTooLong
 	}
-	a := answer{status: http.StatusOK, form: form, body: body.Bytes()}
-	if form == mediaCSV {
-		a.form += "; charset=utf-8"
-	}
+	a := tableAnswer(form, body.Bytes())
 	if next != "" {
 		a.next = linkTo(r, g.number+1, g.size, next)
 	}
@@ -124,9 +121,7 @@ type measurementRows struct {
 // newMeasurementRows writes the header to t.
 func newMeasurementRows(t table.Writer, zone *time.Location) (*measurementRows, error) {
 	rows := &measurementRows{table: t, zone: zone, time: -1}
-	for _, name := range []string{"time", "source", "device_name", "fragment.series", "value", "unit"} {
-		rows.cells = append(rows.cells, table.Text(name))
-	}
+	rows.cells = textCells("time", "source", "device_name", "fragment.series", "value", "unit")
 	return rows, t.Row(rows.cells...)
 }
 

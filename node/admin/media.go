@@ -18,8 +18,6 @@ const vendor = "application/vnd.com.nsn.cumulocity."
 
 // Names of media types, without the platform's prefix.
 const (
-	mediaObject             = "managedobject"
-	mediaObjects            = "managedobjectcollection"
 	mediaOperation          = "operation"
 	mediaOperations         = "operationcollection"
 	mediaValues             = "lwm2mvaluecollection"
@@ -39,8 +37,6 @@ const (
 	mediaRotated            = "lwm2mrotationcollection"
 	mediaRegistrationSchema = "lwm2mdeviceregistrationschema"
 	mediaStatus             = "status"
-	mediaExternalID         = platform.MediaExternalID
-	mediaExternalIDs        = platform.MediaExternalIDs
 )
 
 // mediaCapture is that of capture files.

@@ -117,7 +117,7 @@ func (s *site) exportMessages(w http.ResponseWriter, r *http.Request, id ids.Obj
 	if len(m.Exchanges) == 0 {
 		return answer{}, api.Refuse(api.ErrNotFound, "There are no messages to export. Either the device has not sent any, or message recording is not enabled for the device.")
 	}
-	if err := s.access.Record(r.Context(), callerOf(r), access.Record{Activity: "messages.exported", What: r.URL.Path}); err != nil {
+	if err := s.Access.Record(r.Context(), callerOf(r), access.Record{Activity: "messages.exported", What: r.URL.Path}); err != nil {
 		return answer{}, err
 	}
 	w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": m.Endpoint + ".pcapng"}))

@@ -66,7 +66,7 @@ func (n notifications) routes() []route {
 			parameters: []parameter{contextParameter,
 				{name: "subscription", schema: tree{"type": "string"}, description: "List only the subscriptions with this name."},
 				{name: "typeFilter", schema: tree{"type": "string"}, description: "List only the subscriptions whose typeFilter contains this type."}}},
-		{id: "createNotificationSubscription", method: "POST", path: path, serve: need(streams.NotificationNeeds, n.create), scope: denied, status: http.StatusCreated,
+		{id: "createNotificationSubscription", method: "POST", path: path, serve: need(streams.NotificationNeeds, withJSON(n.create)), scope: denied, status: http.StatusCreated,
 			summary: "Create a subscription of Notifications 2.0", body: notificationSchema, example: notificationExample, answer: notificationSchema},
 		{id: "deleteNotificationSubscriptions", method: "DELETE", path: path, serve: need(access.TenantAdmin, n.removeSelected), scope: denied,
 			summary: "Delete the subscriptions of a source, or all subscriptions whose context is tenant", query: "source", parameters: []parameter{contextParameter}},
@@ -74,7 +74,7 @@ func (n notifications) routes() []route {
 			summary: "Show a subscription of Notifications 2.0", answer: notificationSchema},
 		{id: "deleteNotificationSubscription", method: "DELETE", path: path + "/{notification}", serve: need(access.TenantAdmin, n.remove), scope: denied,
 			summary: "Delete a subscription of Notifications 2.0"},
-		{id: "createNotificationToken", method: "POST", path: streams.TokenPath, serve: need(streams.NotificationNeeds, n.makeToken), scope: denied, quotaFree: true,
+		{id: "createNotificationToken", method: "POST", path: streams.TokenPath, serve: need(streams.NotificationNeeds, withJSON(n.makeToken)), scope: denied, quotaFree: true,
 			summary: "Create the token with which a subscriber connects", body: notificationTokenRequestSchema, example: notificationTokenExample,
 			answer: schemaOf[notificationToken]("NotificationToken", nil)},
 		{id: "unsubscribeNotificationSubscriber", method: "POST", path: streams.UnsubscribePath, serve: need(access.TenantAdmin, n.unsubscribe), scope: denied, quotaFree: true,
@@ -133,11 +133,7 @@ func (n notifications) list(_ http.ResponseWriter, r *http.Request) (answer, err
 	return pageOf(r, "subscriptions", "subscriptioncollection", g, list, appendNotification, err)
 }
 
-func (n notifications) create(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var sub streams.NotificationSubscription
-	if err := readStrictJSON(w, r, &sub); err != nil {
-		return answer{}, err
-	}
+func (n notifications) create(_ http.ResponseWriter, r *http.Request, sub streams.NotificationSubscription) (answer, error) {
 	if err := streams.CheckNotificationSubscription(&sub); err != nil {
 		return answer{}, err
 	}
@@ -186,11 +182,7 @@ func (n notifications) removeSelected(_ http.ResponseWriter, r *http.Request) (a
 
 // makeToken creates the token with which a Notifications 2.0 subscriber connects. It writes its own
 // audit entry, because a route's automatic audit entry would contain the token.
-func (n notifications) makeToken(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var want streams.TokenRequest
-	if err := readStrictJSON(w, r, &want); err != nil {
-		return answer{}, err
-	}
+func (n notifications) makeToken(_ http.ResponseWriter, r *http.Request, want streams.TokenRequest) (answer, error) {
 	g, err := grantOf(n.service.Hub(), r)
 	if err != nil {
 		return answer{}, err

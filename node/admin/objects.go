@@ -16,7 +16,7 @@ func (s *site) objectRoutes() []route {
 		{id: "listManagedObjects", method: "GET", path: platform.ObjectsPath, serve: need(access.InventoryRead, s.listObjects), scope: filtered,
 			summary: "List managed objects, including devices", query: pagingParams + selectionParams + viewParams,
 			answer: pageSchema("managedObjects", shared("ManagedObject"))},
-		{id: "createManagedObject", method: "POST", path: platform.ObjectsPath, serve: need(access.InventoryWrite, s.createObject), scope: denied,
+		{id: "createManagedObject", method: "POST", path: platform.ObjectsPath, serve: need(access.InventoryWrite, withBody(s.createObject)), scope: denied,
 			summary: "Create a managed object that is not a device", body: shared("ObjectChange"),
 			example: `{"name":"Plant","type":"c8y_DeviceGroup","c8y_IsDeviceGroup":{}}`, status: http.StatusCreated, answer: shared("ManagedObject"),
 			audit: "object.created"},
@@ -48,7 +48,7 @@ func onObject(h func(http.ResponseWriter, *http.Request, ids.Object) (answer, er
 }
 
 func objectAnswer(r *http.Request, status int, m *platform.ManagedObject) answer {
-	return answer{status: status, media: mediaObject, body: platform.AppendManagedObject(nil, m, baseOf(r))}
+	return answer{status: status, media: platform.MediaObject, body: platform.AppendManagedObject(nil, m, baseOf(r))}
 }
 
 func (s *site) listObjects(_ http.ResponseWriter, r *http.Request) (answer, error) {
@@ -61,7 +61,7 @@ func (s *site) listObjects(_ http.ResponseWriter, r *http.Request) (answer, erro
 	if err == nil {
 		err = s.applyView(r, view, list.Items)
 	}
-	return pageOf(r, platform.ManagedObjects, mediaObjects, g, list, platform.AppendManagedObject, err)
+	return pageOf(r, platform.ManagedObjects, platform.MediaObjects, g, list, platform.AppendManagedObject, err)
 }
 
 // countObjects answers with a bare number.
@@ -76,22 +76,11 @@ func (s *site) countObjects(_ http.ResponseWriter, r *http.Request) (answer, err
 	if err != nil {
 		return answer{}, err
 	}
-	return countAnswer(r, mediaObjects, list.Total), nil
+	return countAnswer(r, platform.MediaObjects, list.Total), nil
 }
 
-func (s *site) createObject(w http.ResponseWriter, r *http.Request) (answer, error) {
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
-	key, err := keyOf(r, platform.ObjectsPath, body)
-	if err != nil {
-		return answer{}, err
-	}
-	change, err := platform.ParseObjectChange(body)
-	if err == nil {
-		err = s.checkServerFragments(r, 0, body)
-	}
+func (s *site) createObject(_ http.ResponseWriter, r *http.Request, body []byte) (answer, error) {
+	change, key, err := s.parseNewObject(r, platform.ObjectsPath, body)
 	if err != nil {
 		return answer{}, err
 	}
@@ -145,10 +134,7 @@ func (s *site) updateObject(w http.ResponseWriter, r *http.Request, id ids.Objec
 		m, err = s.in(r).UpdateObject(r.Context(), id, change)
 		return err
 	})
-	if err != nil {
-		return answer{}, err
-	}
-	return objectAnswer(r, http.StatusOK, &m), nil
+	return itemOf(r, platform.MediaObject, &m, platform.AppendManagedObject, err)
 }
 
 func (s *site) deleteObject(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
@@ -169,4 +155,16 @@ func (s *site) deleteObject(w http.ResponseWriter, r *http.Request, id ids.Objec
 		return answer{}, s.regroupAndWarn(w, r, api.ConfigPlan{Groups: []api.GroupChange{{ID: id, Removed: true}}}, remove)
 	}
 	return answer{}, s.removeAndWarn(w, r, id, remove)
+}
+
+// parseNewObject reads a request that creates a managed object in a collection, and its idempotency key.
+func (s *site) parseNewObject(r *http.Request, collection string, body []byte) (change platform.ObjectChange, key api.IdempotencyKey, err error) {
+	key, err = keyOf(r, collection, body)
+	if err == nil {
+		change, err = platform.ParseObjectChange(body)
+	}
+	if err == nil {
+		err = s.checkServerFragments(r, 0, body)
+	}
+	return change, key, err
 }

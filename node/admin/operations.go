@@ -24,7 +24,7 @@ func (s *site) operationRoutes() []route {
 		{id: "listOperations", method: "GET", path: platform.OperationsPath, serve: need(access.OperationRead, s.listOperations), scope: filtered,
 			summary: "List operations", query: pagingParams + operationParams + "bulkOperationId withTextDetails", parameters: operationStatus,
 			answer: pageSchema("operations", operationSchema)},
-		{id: "createOperation", method: "POST", path: platform.OperationsPath, serve: need(access.OperationCreate, s.createOperation), scope: filtered,
+		{id: "createOperation", method: "POST", path: platform.OperationsPath, serve: need(access.OperationCreate, withBody(s.createOperation)), scope: filtered,
 			summary: "Create an operation, which runs as soon as the device is reachable", body: shared("NewOperation"),
 			example: `{"deviceId":"1099511627777","c8y_Command":{"text":"read /3/0/0"}}`, status: http.StatusCreated, answer: operationSchema,
 			audit: "operation.created"},
@@ -74,11 +74,7 @@ func (s *site) listOperations(_ http.ResponseWriter, r *http.Request) (answer, e
 	return pageOf(r, platform.Operations, mediaOperations, g, list, appendOperation, err)
 }
 
-func (s *site) createOperation(w http.ResponseWriter, r *http.Request) (answer, error) {
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) createOperation(_ http.ResponseWriter, r *http.Request, body []byte) (answer, error) {
 	key, err := keyOf(r, platform.OperationsPath, body)
 	if err != nil {
 		return answer{}, err
@@ -104,10 +100,7 @@ func (s *site) createOperation(w http.ResponseWriter, r *http.Request) (answer, 
 
 func (s *site) getOperation(_ http.ResponseWriter, r *http.Request, id ids.Operation) (answer, error) {
 	p, err := s.in(r).Operation(r.Context(), id)
-	if err != nil {
-		return answer{}, err
-	}
-	return operationAnswer(r, http.StatusOK, &p), nil
+	return itemOf(r, mediaOperation, &p, platform.AppendOperation, err)
 }
 
 func (s *site) updateOperation(w http.ResponseWriter, r *http.Request, id ids.Operation) (answer, error) {

@@ -30,11 +30,11 @@ func (s *site) optionRoutes(store api.TenantOptions) []route {
 	return inArea("tenant", []route{
 		{id: "listOptions", method: "GET", path: optionsPath, serve: authenticated(withInput(pagingOf, t.list)), scope: denied,
 			summary: "List the options that clients have stored for the tenant", query: pagingParams, answer: pageSchema("options", shared("Option"))},
-		{id: "createOption", method: "POST", path: optionsPath, serve: need(access.TenantAdmin, t.put), scope: denied,
+		{id: "createOption", method: "POST", path: optionsPath, serve: need(access.TenantAdmin, withBody(t.put)), scope: denied,
 			summary: "Store an option", body: shared("Option"), example: `{"category":"ui","key":"theme","value":"dark"}`, answer: shared("Option")},
 		{id: "getOption", method: "GET", path: optionsPath + "/{category}/{key}", serve: authenticated(t.get), scope: denied,
 			summary: "Show an option", answer: shared("Option")},
-		{id: "setOption", method: "PUT", path: optionsPath + "/{category}/{key}", serve: need(access.TenantAdmin, t.put), scope: denied,
+		{id: "setOption", method: "PUT", path: optionsPath + "/{category}/{key}", serve: need(access.TenantAdmin, withBody(t.put)), scope: denied,
 			summary: "Store the value of an option", body: shared("Option"), example: `{"value":"dark"}`, answer: shared("Option")},
 		{id: "deleteOption", method: "DELETE", path: optionsPath + "/{category}/{key}", serve: need(access.TenantAdmin, t.remove), scope: denied,
 			summary: "Remove an option"},
@@ -56,11 +56,7 @@ func (t tenantOptions) get(_ http.ResponseWriter, r *http.Request) (answer, erro
 
 // put creates or replaces a tenant option. Like Cumulocity, it responds with status 200 even for a new
 // option.
-func (t tenantOptions) put(w http.ResponseWriter, r *http.Request) (answer, error) {
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
+func (t tenantOptions) put(_ http.ResponseWriter, r *http.Request, body []byte) (answer, error) {
 	members, err := platform.ParseFragments(body)
 	if err != nil {
 		return answer{}, err

@@ -15,7 +15,7 @@ import (
 func (s *site) overviewRoutes(upkeep api.Upkeep) []route {
 	o := overview{s, upkeep}
 	routes := []route{
-		{id: "cancelOperations", method: "POST", path: api.CancelOperationsPath, serve: need(access.InventoryRead|access.OperationCreate, s.cancelOperations), scope: denied,
+		{id: "cancelOperations", method: "POST", path: api.CancelOperationsPath, serve: need(access.InventoryRead|access.OperationCreate, withJSON(s.cancelOperations)), scope: denied,
 			summary: "Cancel the PENDING operations of all devices that match a search filter; " +
 				"repeat the request while the response's field more is true",
 			body: shared("CancelOperations"), example: cancelExample, answer: cancelledSchema, audit: "operations.cancelled", quotaFree: true},
@@ -36,7 +36,7 @@ func (s *site) overviewRoutes(upkeep api.Upkeep) []route {
 				quotaFree: true},
 		}...)
 	}
-	if s.reported != nil {
+	if s.Telemetry != nil {
 		routes = append(routes, route{id: "listAlarmGroups", method: "GET", path: api.AlarmGroupsPath, serve: need(access.DataRead, o.getAlarmGroups), scope: filtered,
 			summary: "Count the alarms that are not cleared, by severity and type", parameters: []parameter{alarmGroupParameter}, answer: alarmGroupsSchema})
 	}

@@ -23,7 +23,7 @@ import (
 // device, it returns nil.
 func (s *site) connectorChanges(r *http.Request, n platform.NewOperation) (changes []access.Record, err error) {
 	by := callerOf(r)
-	if n.Device != s.bulk(by.Tenant).Connector() {
+	if n.Device != s.Bulk(by.Tenant).Connector() {
 		return nil, nil
 	}
 	commands, _ := connector.Parse(n.Text) // the connector device itself rejects an invalid text
@@ -54,8 +54,8 @@ func (s *site) connectorChanges(r *http.Request, n platform.NewOperation) (chang
 // audit writes the audit entry for a change that has already been made. If writing fails, the error is
 // logged and the change remains in effect.
 func (s *site) audit(r *http.Request, change access.Record) {
-	if err := s.access.Record(r.Context(), callerOf(r), change); err != nil {
-		s.logger.Error("a change was applied, but its audit record could not be written", "who", callerOf(r).Actor(), "did", change.Activity, "to", change.What, "error", err)
+	if err := s.Access.Record(r.Context(), callerOf(r), change); err != nil {
+		s.Logger.Error("a change was applied, but its audit record could not be written", "who", callerOf(r).Actor(), "did", change.Activity, "to", change.What, "error", err)
 	}
 }
 

@@ -25,17 +25,17 @@ func (s *site) postOperationsRoutes() []route {
 var postOperationsSchema = schemaOf[api.CommandText]("PostOperations", notes{"faults": "The errors in the commands. Included only in the response to a dry run."})
 
 func (s *site) getPostOperations(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	if s.postOperations == nil {
+	if s.PostOperations == nil {
 		return answer{}, api.ErrNotFound
 	}
-	text, err := s.postOperations.PostOperations(callerOf(r))
+	text, err := s.PostOperations.PostOperations(callerOf(r))
 	return jsonAnswer("", api.CommandText{Text: &text}, err)
 }
 
 // putPostOperations stores the tenant's post-registration commands. In a dry run, it only responds with
 // their validation errors.
 func (s *site) putPostOperations(w http.ResponseWriter, r *http.Request) (answer, error) {
-	if s.postOperations == nil {
+	if s.PostOperations == nil {
 		return answer{}, api.ErrNotFound
 	}
 	q := parseQuery(r.URL.RawQuery)
@@ -52,10 +52,10 @@ func (s *site) putPostOperations(w http.ResponseWriter, r *http.Request) (answer
 		return answer{}, api.Refuse(api.ErrUnprocessable, `The request body must have the form {"text":"COMMANDS"}, with one command per line. An empty text removes all commands.`)
 	}
 	if dry {
-		wanted.Faults = s.postOperations.CheckPostOperations(*wanted.Text)
+		wanted.Faults = s.PostOperations.CheckPostOperations(*wanted.Text)
 		return jsonAnswer("", wanted, nil)
 	}
-	if err := s.postOperations.SetPostOperations(r.Context(), callerOf(r), *wanted.Text); err != nil {
+	if err := s.PostOperations.SetPostOperations(r.Context(), callerOf(r), *wanted.Text); err != nil {
 		return answer{}, err
 	}
 	return s.getPostOperations(w, r)

@@ -30,10 +30,10 @@ func (p ownPreferences) routes(*site) []route {
 	return inArea("user", []route{
 		{id: "getPreferences", method: "GET", path: preferences.Path, serve: authenticated(p.get), scope: neutral,
 			summary: "Show your preferences and saved views", answer: preferencesSchema},
-		{id: "updatePreferences", method: "PUT", path: preferences.Path, serve: authenticated(p.update), scope: neutral,
+		{id: "updatePreferences", method: "PUT", path: preferences.Path, serve: authenticated(withJSON(p.update)), scope: neutral,
 			summary: "Change your preferences; omitted fields keep their values", body: schemaOf[preferences.Change]("PreferencesChange", preferenceNotes),
 			example: preferencesExample, answer: preferencesSchema},
-		{id: "saveView", method: "POST", path: preferences.ViewsPath, serve: authenticated(p.saveView), scope: neutral,
+		{id: "saveView", method: "POST", path: preferences.ViewsPath, serve: authenticated(withJSON(p.saveView)), scope: neutral,
 			summary: "Save a view, replacing any view with the same page and name", body: schemaOf[preferences.NewView]("NewView", viewNotes).enum("page", viewPages),
 			example: viewExample, answer: viewSchema},
 		{id: "pinView", method: "PUT", path: preferences.ViewsPath + "/{view}", serve: authenticated(withInput(viewID, p.pinView)), scope: neutral,
@@ -61,20 +61,12 @@ func (p ownPreferences) get(_ http.ResponseWriter, r *http.Request) (answer, err
 	return jsonAnswer(mediaPreferences, all, err)
 }
 
-func (p ownPreferences) update(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var change preferences.Change
-	if err := readStrictJSON(w, r, &change); err != nil {
-		return answer{}, err
-	}
+func (p ownPreferences) update(_ http.ResponseWriter, r *http.Request, change preferences.Change) (answer, error) {
 	all, err := p.store.Change(r.Context(), callerOf(r), change)
 	return jsonAnswer(mediaPreferences, all, err)
 }
 
-func (p ownPreferences) saveView(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var n preferences.NewView
-	if err := readStrictJSON(w, r, &n); err != nil {
-		return answer{}, err
-	}
+func (p ownPreferences) saveView(_ http.ResponseWriter, r *http.Request, n preferences.NewView) (answer, error) {
 	saved, err := p.store.SaveView(r.Context(), callerOf(r), n)
 	return jsonAnswer(mediaPreferences, saved, err)
 }

@@ -26,7 +26,7 @@ const (
 // protocolRoutes returns the API routes that manage LwM2M object definitions and the mappings of their
 // resources. The protocol store writes the audit entries.
 func (s *site) protocolRoutes() []route {
-	if s.protocols == nil {
+	if s.Protocols == nil {
 		return nil
 	}
 	const mappingPath = api.ProtocolsPath + "/{objectId}/resources/{resourceId}"
@@ -45,7 +45,7 @@ func (s *site) protocolRoutes() []route {
 		{id: "deleteProtocol", method: "DELETE", path: api.ProtocolsPath + "/{objectId}", serve: need(access.ProtocolWrite, s.removeProtocol), scope: denied,
 			summary: "Delete the tenant's own definition of an object and its mappings, so " +
 				"that any inherited definition and mappings apply again", query: "version"},
-		{id: "setMapping", method: "PUT", path: mappingPath, serve: need(access.ProtocolWrite, s.setMapping), scope: denied,
+		{id: "setMapping", method: "PUT", path: mappingPath, serve: need(access.ProtocolWrite, withBody(s.storeMapping)), scope: denied,
 			summary: "Map the values of a resource to measurements, events, alarms or custom actions", query: "version", body: shared("Mapping"),
 			example: `{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T","unit":"C"},"autoObserve":true}`, answer: shared("Mapping")},
 		{id: "deleteMapping", method: "DELETE", path: mappingPath, serve: need(access.ProtocolWrite, s.deleteMapping), scope: denied,
@@ -108,7 +108,7 @@ func (s *site) listProtocols(_ http.ResponseWriter, r *http.Request, g paging) (
 		}
 		return string([]byte{byte(o.ID >> 8), byte(o.ID), builtIn, o.Version.Major, o.Version.Minor})
 	}
-	all, err := s.protocols.InForce(callerOf(r).Tenant)
+	all, err := s.Protocols.InForce(callerOf(r).Tenant)
 	if err != nil {
 		return answer{}, err
 	}
@@ -124,7 +124,7 @@ func (s *site) getProtocol(_ http.ResponseWriter, r *http.Request) (answer, erro
 	if err != nil {
 		return answer{}, err
 	}
-	p, err := s.protocols.Protocol(callerOf(r).Tenant, object, v)
+	p, err := s.Protocols.Protocol(callerOf(r).Tenant, object, v)
 	if err != nil {
 		return answer{}, err
 	}
@@ -144,7 +144,7 @@ func (s *site) removeProtocol(_ http.ResponseWriter, r *http.Request) (answer, e
 	if err != nil {
 		return answer{}, err
 	}
-	return answer{}, s.protocols.RemoveProtocol(r.Context(), callerOf(r), object, v)
+	return answer{}, s.Protocols.RemoveProtocol(r.Context(), callerOf(r), object, v)
 }
 
 // uploadProtocols stores the object definitions of an uploaded DDF file. It responds with status 201,
@@ -159,7 +159,7 @@ func (s *site) uploadProtocols(w http.ResponseWriter, r *http.Request) (answer, 
 	if err != nil {
 		return answer{}, err
 	}
-	u, err := s.protocols.Upload(r.Context(), callerOf(r), file, how)
+	u, err := s.Protocols.Upload(r.Context(), callerOf(r), file, how)
 	if errors.Is(err, api.ErrUnprocessable) {
 		return refuseDefinitions(err, file)
 	}
@@ -205,21 +205,13 @@ func refuseDefinitions(err error, file []byte) (answer, error) {
 	return refuseWithFaults(err, definitionNotes(faulty.Faults))
 }
 
-func (s *site) setMapping(w http.ResponseWriter, r *http.Request) (answer, error) {
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
-	return s.storeMapping(r, body)
-}
-
-func (s *site) deleteMapping(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	return s.storeMapping(r, nil)
+func (s *site) deleteMapping(w http.ResponseWriter, r *http.Request) (answer, error) {
+	return s.storeMapping(w, r, nil)
 }
 
 // storeMapping stores the mapping of the resource named in the request path. A nil body deletes the
 // mapping.
-func (s *site) storeMapping(r *http.Request, body []byte) (answer, error) {
+func (s *site) storeMapping(_ http.ResponseWriter, r *http.Request, body []byte) (answer, error) {
 	object, v, err := objectVersion(r)
 	if err != nil {
 		return answer{}, err
@@ -228,7 +220,7 @@ func (s *site) storeMapping(r *http.Request, body []byte) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	m, err := s.protocols.Map(r.Context(), callerOf(r), object, v, id, body)
+	m, err := s.Protocols.Map(r.Context(), callerOf(r), object, v, id, body)
 	if err != nil || body == nil {
 		return answer{}, err
 	}

@@ -32,7 +32,7 @@ const (
 // storageRoutes returns the API route that reports a tenant's storage usage, or nil if storage is not
 // tracked.
 func (s *site) storageRoutes() []route {
-	if s.storage == nil {
+	if s.Storage == nil {
 		return nil
 	}
 	return inArea("tenant", []route{
@@ -47,11 +47,11 @@ var storageUseSchema = schemaOf[api.StorageUse]("StorageUse", notes{
 })
 
 func (s *site) getStorage(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	t, err := s.access.Tenant(callerOf(r), r.PathValue("id"))
+	t, err := s.Access.Tenant(callerOf(r), r.PathValue("id"))
 	if err != nil {
 		return answer{}, err
 	}
-	use, err := s.storage.Use(r.Context(), t.ID)
+	use, err := s.Storage.Use(r.Context(), t.ID)
 	return jsonAnswer("tenantstorage", use, err)
 }
 
@@ -61,10 +61,10 @@ func (s *site) getStorage(_ http.ResponseWriter, r *http.Request) (answer, error
 // mode.
 func (s *site) needsQuotaCheck(m *route, r *http.Request) bool {
 	writes := r.Method == http.MethodPost || r.Method == http.MethodPut
-	if !writes || s.storage == nil || m.area == "cluster" {
+	if !writes || s.Storage == nil || m.area == "cluster" {
 		return false
 	}
-	if m.quotaFree || isTransient(r) || callerOf(r) == nil || !s.storage.Limited(callerOf(r).Tenant) {
+	if m.quotaFree || isTransient(r) || callerOf(r) == nil || !s.Storage.Limited(callerOf(r).Tenant) {
 		return false
 	}
 	dryRun := slices.Contains(m.parameterNames(), "dryRun") && parseQuery(r.URL.RawQuery).bool("dryRun")
@@ -84,7 +84,7 @@ func (s *site) doWithinQuota(res resource, m *route, w http.ResponseWriter, r *h
 	if err != nil {
 		return answer{}, err
 	}
-	room, err := s.storage.Reserve(r.Context(), callerOf(r).Tenant, int64(len(body))+recordOverhead)
+	room, err := s.Storage.Reserve(r.Context(), callerOf(r).Tenant, int64(len(body))+recordOverhead)
 	switch {
 	case err == nil:
 		defer func() { room.End(err) }()
@@ -164,7 +164,7 @@ func sameJSON(a, b json.RawMessage) bool {
 // fits into the tenant's storage quota.
 func (s *site) uploadWithinQuota(m *route, w http.ResponseWriter, r *http.Request) (a answer, err error) {
 	body := &meteredBody{ReadCloser: r.Body, ctx: r.Context(), reserved: max(0, r.ContentLength)}
-	body.room, err = s.storage.Reserve(r.Context(), callerOf(r).Tenant, 0)
+	body.room, err = s.Storage.Reserve(r.Context(), callerOf(r).Tenant, 0)
 	if err == nil {
 		defer func() { body.room.End(err) }()
 		err = body.room.Grow(r.Context(), body.reserved)

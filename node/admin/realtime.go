@@ -105,9 +105,9 @@ func (b bayeux) login(ctx context.Context, r *http.Request, c streams.RealtimeCr
 	if err != nil {
 		return streams.Grant{}, err
 	}
-	by, err := b.site.access.Login(ctx, access.Request{Authorization: authorization, Tenant: r.Header.Get(tenantHeader), Source: b.site.source(r)})
+	by, err := b.site.Access.Login(ctx, access.Request{Authorization: authorization, Tenant: r.Header.Get(tenantHeader), Source: b.site.source(r)})
 	if err == nil {
-		err = b.site.access.Admit(&by)
+		err = b.site.Access.Admit(&by)
 	}
 	if err != nil {
 		return streams.Grant{}, err

@@ -27,7 +27,7 @@ func (s *site) redecode(w http.ResponseWriter, r *http.Request) (answer, error) 
 		_, err = s.readLastValues(r, which.Device, lwm2m.Path{})
 	}
 	if err == nil {
-		err = s.decoders.Redecode(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), which)
+		err = s.Decoders.Redecode(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), which)
 	}
 	a, err := jsonAnswer("", which, err)
 	a.status = http.StatusAccepted

@@ -166,7 +166,7 @@ func (s *site) addAllOrNone(r *http.Request, parent ids.Object, relation platfor
 	if err == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.timeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.Timeout)
 	defer cancel()
 	added := slices.DeleteFunc(slices.Clone(children), func(child ids.Object) bool { return before[child].isChild })
 	if _, failed := s.in(r).RemoveChildren(api.WithConfirmed(ctx, api.ExpireData), parent, relation, added); failed != nil {
@@ -193,7 +193,7 @@ func (s *site) removeChildren(relation platform.Relation) handler {
 		}
 		remove := func() error {
 			removed, err := s.in(r).RemoveChildren(r.Context(), id, relation, children)
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.timeout)
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.Timeout)
 			defer cancel()
 			for _, child := range removed { // also if the request has failed after removing some
 				s.audit(r.WithContext(ctx), access.Record{Activity: childRemoved, What: r.URL.Path + "/" + child.String()})
@@ -221,14 +221,7 @@ func isObject(r *http.Request, body []byte) bool {
 
 // createChild leaves no object behind that is no child.
 func (s *site) createChild(r *http.Request, parent ids.Object, relation platform.Relation, body []byte) (answer, error) {
-	key, err := keyOf(r, platform.RelationAddress(parent, relation), body)
-	if err != nil {
-		return answer{}, err
-	}
-	change, err := platform.ParseObjectChange(body)
-	if err == nil {
-		err = s.checkServerFragments(r, 0, body)
-	}
+	change, key, err := s.parseNewObject(r, platform.RelationAddress(parent, relation), body)
 	if err != nil {
 		return answer{}, err
 	}

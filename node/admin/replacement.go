@@ -40,7 +40,7 @@ func (x replacementRoutes) routes() []route {
 		{id: "getReplacement", method: "GET", path: path, scope: filtered,
 			serve:   need(access.InventoryRead, withInput(x.deviceNamed, x.get)),
 			summary: "Show which device a device replaces, and by which device it has been replaced", answer: replacementSchema},
-		{id: "replaceDevice", method: "PUT", path: path, scope: denied, serve: need(needs, x.replace),
+		{id: "replaceDevice", method: "PUT", path: path, scope: denied, serve: need(needs, withJSON(x.replace)),
 			summary: "Replace a device with another one; repeat the request if it was interrupted",
 			body:    replaceRequestSchema, example: replaceExample, answer: replacementSchema, audit: "device.replaced"},
 		{id: "undoReplacement", method: "DELETE", path: path, scope: denied, serve: need(needs, withInput(x.deviceNamed, x.undo)),
@@ -78,11 +78,7 @@ func (x replacementRoutes) get(_ http.ResponseWriter, r *http.Request, id ids.Ob
 	return jsonAnswer("", shown, err)
 }
 
-func (x replacementRoutes) replace(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var wanted replacement.Request
-	if err := readStrictJSON(w, r, &wanted); err != nil {
-		return answer{}, err
-	}
+func (x replacementRoutes) replace(_ http.ResponseWriter, r *http.Request, wanted replacement.Request) (answer, error) {
 	if wanted.Device == "" {
 		return answer{}, api.RefuseField(api.ErrUnprocessable, "device", "specify the endpoint name or the ID of the new device.")
 	}
@@ -99,15 +95,15 @@ func (x replacementRoutes) replace(w http.ResponseWriter, r *http.Request) (answ
 	if err != nil || shown.ReplacedBy == nil {
 		return jsonAnswer("", shown, err)
 	}
-	if x.coverage != nil {
+	if x.Coverage != nil {
 		var warnings []string
-		shown.Followed, warnings, err = x.coverage.Follow(r.Context(), callerOf(r), old, successor)
+		shown.Followed, warnings, err = x.Coverage.Follow(r.Context(), callerOf(r), old, successor)
 		if err != nil {
 			warnings = append(warnings, "The rules, reports and subscriptions of the old device could not be checked. Repeat the request to do so.")
 		}
 		shown.Warnings = append(shown.Warnings, warnings...)
 	}
-	if x.reported != nil {
+	if x.Telemetry != nil {
 		shown.Warnings = append(shown.Warnings, x.storeReadings(r, readings, shown.ReplacedBy.At)...)
 		shown.Warnings = append(shown.Warnings, x.checkTime(r, old, successor, shown.ReplacedBy.At)...)
 	}

@@ -21,7 +21,7 @@ import (
 // planReadings turns the dial readings of a replacement into measurements without a time. Each has the type and the unit
 // of its meter's last reading. A new meter without readings takes them from the old one.
 func (x replacementRoutes) planReadings(r *http.Request, wanted replacement.Request, old, successor ids.Object) (list []platform.Measurement, err error) {
-	if wanted.OldReading == "" && wanted.NewReading == "" || x.reported == nil {
+	if wanted.OldReading == "" && wanted.NewReading == "" || x.Telemetry == nil {
 		return nil, nil
 	}
 	if err := callerOf(r).Must(access.DataRead | access.DataWrite); err != nil {

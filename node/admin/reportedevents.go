@@ -15,7 +15,7 @@ import (
 func (s *site) eventRoutes() []route {
 	list := s.listReportedEvents
 	get := s.getReportedEvent
-	if s.reported == nil {
+	if s.Telemetry == nil {
 		list = s.listEvents
 		get = s.getEvent
 	}
@@ -23,7 +23,7 @@ func (s *site) eventRoutes() []route {
 		{id: "listEvents", method: "GET", path: platform.EventsPath, serve: need(access.DataRead, list), scope: filtered,
 			summary: "List events, newest first", query: pagingParams + eventParams,
 			answer: pageSchema("events", shared("Event"))},
-		{id: "createEvent", method: "POST", path: platform.EventsPath, serve: need(access.DataWrite, s.createEvent), scope: denied,
+		{id: "createEvent", method: "POST", path: platform.EventsPath, serve: need(access.DataWrite, withParsedBody(platform.ParseNewEvent, s.createEvent)), scope: denied,
 			summary: "Store an event", body: shared("NewEvent"),
 			example: `{"source":{"id":"1099511627777"},"time":"2026-12-01T12:00:00.000Z","type":"c8y_DoorEvent","text":"The door was opened"}`,
 			status:  http.StatusCreated, answer: shared("Event"), transient: true},
@@ -31,13 +31,13 @@ func (s *site) eventRoutes() []route {
 			summary: "Delete the events of a source or in a time range", query: eventParams, changesMany: true, audit: "events.removed"},
 		{id: "getEvent", method: "GET", path: platform.EventsPath + "/{id}", serve: need(access.DataRead, get), scope: filtered,
 			summary: "Show an event", answer: shared("Event")},
-		{id: "updateEvent", method: "PUT", path: platform.EventsPath + "/{id}", serve: need(access.DataWrite, s.updateEvent), scope: denied,
+		{id: "updateEvent", method: "PUT", path: platform.EventsPath + "/{id}", serve: need(access.DataWrite, withBody(s.updateEvent)), scope: denied,
 			summary: "Change the text and fragments of an event", body: shared("EventChange"), example: `{"text":"The door was shut"}`,
 			answer: shared("Event"), audit: "event.changed", before: s.getReportedEvent},
 		{id: "deleteEvent", method: "DELETE", path: platform.EventsPath + "/{id}", serve: need(access.DataWrite, s.deleteEvent), scope: denied,
 			summary: "Delete an event", audit: "event.removed", before: s.getReportedEvent},
 	})
-	return slices.DeleteFunc(routes, func(r route) bool { return s.reported == nil && r.method != "GET" })
+	return slices.DeleteFunc(routes, func(r route) bool { return s.Telemetry == nil && r.method != "GET" })
 }
 
 // eventFilter parses the query parameters that select events. It records any error in q.
@@ -70,23 +70,13 @@ func (s *site) getReportedEvent(_ http.ResponseWriter, r *http.Request) (answer,
 	return itemOf(r, platform.MediaEvent, &e, platform.AppendEvent, err)
 }
 
-func (s *site) createEvent(w http.ResponseWriter, r *http.Request) (answer, error) {
-	wanted, err := parseBody(w, r, platform.ParseNewEvent)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) createEvent(_ http.ResponseWriter, r *http.Request, wanted platform.Event) (answer, error) {
 	made, err := s.telemetry(r).CreateEvent(r.Context(), wanted)
 	a, err := itemOf(r, platform.MediaEvent, &made, platform.AppendEvent, err)
-	a.status = http.StatusCreated
-	a.location = baseOf(r) + platform.EventsPath + "/" + made.ID
-	return a, err
+	return a.createdAt(r, platform.EventsPath+"/"+made.ID), err
 }
 
-func (s *site) updateEvent(w http.ResponseWriter, r *http.Request) (answer, error) {
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) updateEvent(_ http.ResponseWriter, r *http.Request, body []byte) (answer, error) {
 	before, err := s.telemetry(r).ReportedEvent(r.Context(), r.PathValue("id"))
 	if err != nil {
 		return answer{}, err

@@ -20,7 +20,7 @@ const (
 // retentionRoutes returns the API routes that manage retention rules. The routes declare no audit
 // entries, because the rule store writes them.
 func (s *site) retentionRoutes() []route {
-	if s.retention == nil {
+	if s.Retention == nil {
 		return nil
 	}
 	return inArea("retention", []route{
@@ -47,7 +47,7 @@ func (s *site) retentionRoutes() []route {
 // listRetention responds with a page of the tenant's retention rules. A rule that has no effect
 // includes a warning.
 func (s *site) listRetention(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
-	all, err := s.retention.Rules(callerOf(r))
+	all, err := s.Retention.Rules(callerOf(r))
 	if err != nil {
 		return answer{}, err
 	}
@@ -87,25 +87,23 @@ func retentionAnswer(r *http.Request, status int, rule *platform.RetentionRule) 
 }
 
 func (s *site) getRetention(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	rule, err := s.retention.Rule(callerOf(r), r.PathValue("id"))
+	rule, err := s.Retention.Rule(callerOf(r), r.PathValue("id"))
 	warnIfSourceMissing(r.Context(), s.in(r), &rule)
 	return retentionAnswer(r, http.StatusOK, &rule), err
 }
 
 func (s *site) getRetentionDefaults(http.ResponseWriter, *http.Request) (answer, error) {
-	defaults, err := s.retention.Defaults()
+	defaults, err := s.Retention.Defaults()
 	return jsonAnswer("", defaults, err)
 }
 
 func (s *site) createRetention(w http.ResponseWriter, r *http.Request) (answer, error) {
 	a, id, err := s.putRetention(w, r, nil)
-	a.status = http.StatusCreated
-	a.location = baseOf(r) + platform.RetentionPath + "/" + id
-	return a, err
+	return a.createdAt(r, platform.RetentionPath+"/"+id), err
 }
 
 func (s *site) updateRetention(w http.ResponseWriter, r *http.Request) (answer, error) {
-	old, err := s.retention.Rule(callerOf(r), r.PathValue("id"))
+	old, err := s.Retention.Rule(callerOf(r), r.PathValue("id"))
 	if err != nil {
 		return answer{}, err
 	}
@@ -127,7 +125,7 @@ func (s *site) putRetention(w http.ResponseWriter, r *http.Request, old *platfor
 	if source, err := ids.ParseObject(rule.Source); rule.Source != "*" && (err != nil || source == 0) {
 		return a, "", api.Refuse(api.ErrUnprocessable, "The field \"source\" must be the ID of a managed object, or *.")
 	}
-	if rule, err = s.retention.PutRule(r.Context(), callerOf(r), rule); err != nil {
+	if rule, err = s.Retention.PutRule(r.Context(), callerOf(r), rule); err != nil {
 		return a, "", err
 	}
 	warnIfSourceMissing(r.Context(), s.in(r), &rule)
@@ -138,5 +136,5 @@ func (s *site) putRetention(w http.ResponseWriter, r *http.Request, old *platfor
 }
 
 func (s *site) deleteRetention(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	return answer{}, s.retention.RemoveRule(r.Context(), callerOf(r), r.PathValue("id"))
+	return answer{}, s.Retention.RemoveRule(r.Context(), callerOf(r), r.PathValue("id"))
 }

@@ -13,7 +13,7 @@ var offered = map[string]string{"inventory": "/inventory", "identity": "/identit
 
 // offers reports a part: measurements and alarms only where they are kept.
 func (s *site) offers(part string) bool {
-	return offered[part] != "" && (s.reported != nil || part != "measurement" && part != "alarm")
+	return offered[part] != "" && (s.Telemetry != nil || part != "measurement" && part != "alarm")
 }
 
 // rootRoutes are the documents that lead to all others.

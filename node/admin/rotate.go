@@ -25,11 +25,7 @@ func (s *site) rotateCredentials(w http.ResponseWriter, r *http.Request) (answer
 		}
 		return s.rotateSelected(r)
 	}
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
-	wanted, err := s.rotation(r, body)
+	wanted, err := parseBody(w, r, func(body []byte) (platform.NewCredentials, error) { return s.rotation(r, body) })
 	if err != nil {
 		return answer{}, err
 	}
@@ -128,7 +124,7 @@ func (s *site) appendRotated(dst []byte, d *rotated, _ string) []byte {
 	}
 	v, sentence := api.Judge(d.err)
 	if v.Kind == nil {
-		s.logger.Error("could not rotate the key of a device", "device", d.object.ID.String(), "err", d.err)
+		s.Logger.Error("could not rotate the key of a device", "device", d.object.ID.String(), "err", d.err)
 	}
 	shown.Reason = sentence
 	return appendPlain(dst, &shown, "")

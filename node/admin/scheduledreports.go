@@ -36,13 +36,13 @@ func ScheduledReportRoutes(service *mail.Reports) RouteSet {
 			{id: "listReports", method: "GET", path: mail.ReportsPath, serve: admin(withInput(pagingOf, h.list)), scope: denied,
 				summary: "List the reports that are sent by email, with the state of their delivery",
 				query:   pagingParams, answer: pageSchema("reports", scheduledReportSchema)},
-			{id: "createReport", method: "POST", path: mail.ReportsPath, serve: admin(h.create), scope: denied,
+			{id: "createReport", method: "POST", path: mail.ReportsPath, serve: admin(withJSON(h.create)), scope: denied,
 				summary: "Create a report; the latest period that is due is sent soon afterwards",
 				body:    scheduledReportChangeSchema, example: scheduledReportExample,
 				status: http.StatusCreated, answer: scheduledReportSchema},
 			{id: "getReport", method: "GET", path: one, serve: admin(h.get), scope: denied,
 				summary: "Show a report with the state of its delivery", answer: scheduledReportSchema},
-			{id: "updateReport", method: "PUT", path: one, serve: admin(h.update), scope: denied, quotaFree: true,
+			{id: "updateReport", method: "PUT", path: one, serve: admin(withJSON(h.update)), scope: denied, quotaFree: true,
 				summary: "Change, pause or resume a report; omitted fields keep their values",
 				body:    scheduledReportChangeSchema, example: `{"paused":true}`, answer: scheduledReportSchema},
 			{id: "deleteReport", method: "DELETE", path: one, serve: admin(h.remove), scope: denied, summary: "Remove a report"},
@@ -86,27 +86,17 @@ func withReportEnums(s *schema) *schema {
 
 func (h scheduledReportHandlers) list(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	all, err := h.service.List(callerOf(r).Tenant)
-	if err != nil {
-		return answer{}, err
-	}
-	list, err := cutSorted(g.page(), all, func(one *mail.Report) string { return one.Name })
-	return pageOf(r, "reports", "", g, list, appendJSON[mail.Report], err)
+	return sortedPageOf(r, "reports", "", g, all, func(one *mail.Report) string { return one.Name }, err)
 }
 
-func (h scheduledReportHandlers) create(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var c mail.ReportChange
-	if err := readStrictJSON(w, r, &c); err != nil {
-		return answer{}, err
-	}
+func (h scheduledReportHandlers) create(_ http.ResponseWriter, r *http.Request, c mail.ReportChange) (answer, error) {
 	warnings := h.site.reviewSelector(r, api.ConfigReports, c.Name, c.Query)
 	made, err := h.service.Create(r.Context(), callerOf(r), c)
 	if err == nil {
 		made.Warnings = append(warnings, h.site.warnOfExclusions(r, c.Filter())...)
 	}
 	a, err := jsonAnswer("", made, err)
-	a.status = http.StatusCreated
-	a.location = baseOf(r) + mail.ReportsPath + "/" + url.PathEscape(c.Name)
-	return a, err
+	return a.createdAt(r, mail.ReportsPath+"/"+url.PathEscape(c.Name)), err
 }
 
 func (h scheduledReportHandlers) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
@@ -114,11 +104,7 @@ func (h scheduledReportHandlers) get(_ http.ResponseWriter, r *http.Request) (an
 	return jsonAnswer("", one, err)
 }
 
-func (h scheduledReportHandlers) update(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var c mail.ReportChange
-	if err := readStrictJSON(w, r, &c); err != nil {
-		return answer{}, err
-	}
+func (h scheduledReportHandlers) update(_ http.ResponseWriter, r *http.Request, c mail.ReportChange) (answer, error) {
 	warnings := h.site.reviewSelector(r, api.ConfigReports, r.PathValue("report"), c.Query)
 	changed, err := h.service.Update(r.Context(), callerOf(r), r.PathValue("report"), c)
 	if err == nil {

@@ -49,7 +49,7 @@ func (s *site) authorize(r *http.Request, m *route) (*http.Request, error) {
 	err := by.Must(m.serve.needs)
 	var restricted scopedRequest
 	if err == nil && m.scope == filtered {
-		whole := s.backend(by.Tenant)
+		whole := s.Backend(by.Tenant)
 		restricted.scope, err = scope.Resolve(r.Context(), whole, by.Scope)
 		if err == nil {
 			restricted.backend, err = scope.NewBackend(restricted.scope, whole)

@@ -17,10 +17,10 @@ import (
 // definitionsOf returns the LwM2M object definitions of the caller's tenant. The definitions specify which
 // resources hold secrets.
 func (s *site) definitionsOf(by *access.Principal) *model.Registry {
-	if s.model == nil {
+	if s.Model == nil {
 		return model.Core()
 	}
-	return s.model(by.Tenant)
+	return s.Model(by.Tenant)
 }
 
 // redactedAudit wraps the audit log and redacts secrets when entries are read, because older releases
@@ -32,7 +32,7 @@ type redactedAudit struct {
 }
 
 func (s *site) auditOf(r *http.Request) api.Access {
-	return redactedAudit{s.access, s.definitionsOf(callerOf(r))}
+	return redactedAudit{s.Access, s.definitionsOf(callerOf(r))}
 }
 
 // Audit returns the entries of the underlying audit log, with the secrets in their commands redacted.
@@ -82,7 +82,7 @@ func (a redactedAudit) redactCommands(object json.RawMessage) json.RawMessage {
 // not be copied to devices, such as secrets. A stored profile can contain such values if an older release
 // saved it, or if the tenant's object definitions excluded them only later.
 func (s *site) readableProfile(r *http.Request, name string) (profile.Profile, error) {
-	p, err := s.profiles.Get(callerOf(r), name)
+	p, err := s.Profiles.Get(callerOf(r), name)
 	registry := s.definitionsOf(callerOf(r))
 	p.Values = slices.DeleteFunc(p.Values, func(v profile.Setting) bool { return profile.Excluded(v.Path, registry) })
 	return p, err

@@ -20,13 +20,8 @@ func seriesFile(r *http.Request, form string, q *api.SeriesQuery, found *platfor
 	}
 	var body bytes.Buffer
 	t := newTableWriter(r, form, &body)
-	if err := errors.Join(writeSeriesRows(t, q, found), t.Close()); err != nil {
-		return answer{}, err
-	}
-	if form == mediaCSV {
-		form += "; charset=utf-8"
-	}
-	return answer{status: http.StatusOK, form: form, body: body.Bytes()}, nil
+	err := errors.Join(writeSeriesRows(t, q, found), t.Close())
+	return tableAnswer(form, body.Bytes()), err
 }
 
 // writeSeriesRows writes the result of a series query to t: a header, and one row for each combination

@@ -32,7 +32,7 @@ func ServerCertificateRoutes(service *pki.ServerCertificates) RouteSet {
 			{id: "listServerCertificates", method: "GET", path: pki.ServerCertificatesPath, serve: need(access.InventoryRead, h.list), scope: denied,
 				summary: "List the server certificates; the cluster generates the first two automatically when they are needed",
 				answer:  listSchema("ServerCertificates", "certificates", serverCertificateSchema)},
-			{id: "createServerCertificate", method: "POST", path: pki.ServerCertificatesPath, serve: need(access.PlatformAdmin, h.create), scope: denied, quotaFree: true,
+			{id: "createServerCertificate", method: "POST", path: pki.ServerCertificatesPath, serve: need(access.PlatformAdmin, withJSON(h.create)), scope: denied, quotaFree: true,
 				summary: "Add a server certificate with its key, or let the cluster generate a certificate", body: newServerCertificateSchema, example: serverCertificateExample,
 				status: http.StatusCreated, answer: serverCertificateSchema},
 			{id: "getServerCertificate", method: "GET", path: one, serve: need(access.InventoryRead, h.get), scope: denied,
@@ -96,18 +96,12 @@ func (h serverCertificateHandlers) get(_ http.ResponseWriter, r *http.Request) (
 	return h.show(r, r.PathValue("serverCertificate"))
 }
 
-func (h serverCertificateHandlers) create(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var n pki.NewServerCertificate
-	if err := readStrictJSON(w, r, &n); err != nil {
-		return answer{}, err
-	}
+func (h serverCertificateHandlers) create(_ http.ResponseWriter, r *http.Request, n pki.NewServerCertificate) (answer, error) {
 	if err := h.service.Add(r.Context(), callerOf(r), n); err != nil {
 		return answer{}, err
 	}
 	a, err := h.show(r, n.Name)
-	a.status = http.StatusCreated
-	a.location = baseOf(r) + pki.ServerCertificatesPath + "/" + url.PathEscape(n.Name)
-	return a, err
+	return a.createdAt(r, pki.ServerCertificatesPath+"/"+url.PathEscape(n.Name)), err
 }
 
 func (h serverCertificateHandlers) makeDefault(w http.ResponseWriter, r *http.Request) (answer, error) {

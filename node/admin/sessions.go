@@ -63,7 +63,7 @@ func (s *site) signIn(w http.ResponseWriter, r *http.Request) (answer, error) {
 	if tenant := q.text("tenant_id"); tenant != "" && name != "" {
 		name = tenant + "/" + name
 	}
-	session, err := login.BeginSession(r.Context(), s.access, login.Person{
+	session, err := login.BeginSession(r.Context(), s.Access, login.Person{
 		Name: name, Password: access.Secret(r.PostForm.Get("password")), Source: s.source(r), Browser: r.UserAgent(),
 		Code: access.Secret(r.PostForm.Get("tfa_code")),
 	})
@@ -76,7 +76,7 @@ func (s *site) signIn(w http.ResponseWriter, r *http.Request) (answer, error) {
 }
 
 func (s *site) signOut(w http.ResponseWriter, r *http.Request) (answer, error) {
-	if err := login.EndSession(r.Context(), s.access, callerOf(r), false); err != nil {
+	if err := login.EndSession(r.Context(), s.Access, callerOf(r), false); err != nil {
 		return answer{}, err
 	}
 	login.KeepSession(w, "", Encrypted(r))

@@ -138,34 +138,12 @@ func (o Options) withDefaults() Options {
 
 // site is the tree of resources.
 type site struct {
-	backend        func(tenant string) api.Backend
-	access         api.Access
-	cluster        api.Cluster
-	doctor         api.Doctor
-	coverage       coverage.API
-	bulk           func(tenant string) api.Bulk
-	cancelJob      func(ctx context.Context, tenant string, id int64) error
-	reported       func(tenant string) api.Telemetry
-	groups         func(tenant string) groups.TableSource
-	postOperations api.PostOperations
-	protocols      Protocols
-	model          func(tenant string) *model.Registry
-	profiles       api.Profiles
-	decoders       api.Decoders
-	retention      api.Retention
-	storage        api.Storage
-	claims         *claims.Service
-	pages          bool // there is a web interface
-	anyHost        bool
-	proxied        bool
-	logger         *slog.Logger
-	timeout        time.Duration
-	ready          func() []api.Condition
-	partlyReady    func() []api.Condition
-	inFlight       chan struct{}
-	files          chan struct{}       // a place for each file that comes or goes
-	table          map[string]resource // by pattern: all that there is
-	filters        filterNames
+	Options
+	pages    bool // there is a web interface
+	inFlight chan struct{}
+	files    chan struct{}       // a place for each file that comes or goes
+	table    map[string]resource // by pattern: all that there is
+	filters  filterNames
 }
 
 // NewHandler is the whole face without a listener.
@@ -176,12 +154,7 @@ func NewHandler(o Options) http.Handler {
 
 func newSite(o Options) (*site, *http.ServeMux) {
 	o = o.withDefaults()
-	s := &site{
-		backend: o.Backend, access: o.Access, cluster: o.Cluster, bulk: o.Bulk, reported: o.Telemetry, retention: o.Retention, postOperations: o.PostOperations, protocols: o.Protocols, decoders: o.Decoders, anyHost: o.AnyHost, proxied: o.Proxied,
-		logger: o.Logger, timeout: o.Timeout, ready: o.Ready, partlyReady: o.PartlyReady, inFlight: make(chan struct{}, o.InFlight),
-		model: o.Model, files: make(chan struct{}, maxFiles), table: map[string]resource{}, storage: o.Storage, profiles: o.Profiles, doctor: o.Doctor,
-		coverage: o.Coverage, cancelJob: o.CancelJob, groups: o.Groups, claims: o.Claims,
-	}
+	s := &site{Options: o, inFlight: make(chan struct{}, o.InFlight), files: make(chan struct{}, maxFiles), table: map[string]resource{}}
 	mux := http.NewServeMux()
 	if o.BulkOperations != nil {
 		o.Routes = append(slices.Clone(o.Routes), BulkOperationRoutes(o.BulkOperations))

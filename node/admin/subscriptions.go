@@ -127,11 +127,7 @@ func readSubscriptionJSON(w http.ResponseWriter, r *http.Request, into any) erro
 
 func (h subscriptionHandlers) list(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	all, err := h.service.List(r.Context(), callerOf(r).Tenant)
-	if err != nil {
-		return answer{}, err
-	}
-	list, err := cutSorted(g.page(), all, func(s *subscriptions.Subscription) string { return s.Name })
-	return pageOf(r, "subscriptions", "", g, list, appendJSON[subscriptions.Subscription], err)
+	return sortedPageOf(r, "subscriptions", "", g, all, func(s *subscriptions.Subscription) string { return s.Name }, err)
 }
 
 func (h subscriptionHandlers) create(w http.ResponseWriter, r *http.Request) (answer, error) {
@@ -143,9 +139,7 @@ func (h subscriptionHandlers) create(w http.ResponseWriter, r *http.Request) (an
 	made, err := h.service.Create(r.Context(), callerOf(r), c)
 	made.Warnings = warnings
 	a, err := jsonAnswer("", made, err)
-	a.status = http.StatusCreated
-	a.location = baseOf(r) + subscriptions.Path + "/" + url.PathEscape(c.Name)
-	return a, err
+	return a.createdAt(r, subscriptions.Path+"/"+url.PathEscape(c.Name)), err
 }
 
 func (h subscriptionHandlers) get(_ http.ResponseWriter, r *http.Request) (answer, error) {

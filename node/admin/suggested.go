@@ -33,7 +33,7 @@ type Protocols interface {
 // suggestedRoutes returns the API routes that list the built-in registry of LwM2M objects and create
 // device types from it, without uploading a definition file.
 func (s *site) suggestedRoutes() []route {
-	if s.protocols == nil {
+	if s.Protocols == nil {
 		return nil
 	}
 	list := func(http.ResponseWriter, *http.Request) (answer, error) {
@@ -50,7 +50,7 @@ func (s *site) suggestedRoutes() []route {
 		if err != nil {
 			return answer{}, err
 		}
-		result, err := s.protocols.Record(r.Context(), callerOf(r), object, v, dryRun)
+		result, err := s.Protocols.Record(r.Context(), callerOf(r), object, v, dryRun)
 		return jsonAnswer(mediaProtocols, result, err)
 	}
 	return inArea("lwm2m", []route{

@@ -88,3 +88,19 @@ func newTableWriter(r *http.Request, form string, body io.Writer) table.Writer {
 	}
 	return table.CSV(body)
 }
+
+// tableAnswer is the response with a CSV file or a workbook.
+func tableAnswer(form string, file []byte) answer {
+	if form == mediaCSV {
+		form += "; charset=utf-8"
+	}
+	return answer{status: http.StatusOK, form: form, body: file}
+}
+
+// textCells returns a row of a table that consists of texts.
+func textCells(texts ...string) (cells []table.Cell) {
+	for _, text := range texts {
+		cells = append(cells, table.Text(text))
+	}
+	return cells
+}

@@ -23,7 +23,7 @@ var leftoverKinds = []struct{ noun, condition string }{
 // checkTenantIsEmpty returns a conflict that names the managed objects of a tenant, if it has any. The connector device
 // does not count, because it is deleted with the tenant.
 func (s *site) checkTenantIsEmpty(ctx context.Context, tenant string) error {
-	connector := s.bulk(tenant).Connector()
+	connector := s.Bulk(tenant).Connector()
 	var parts []string
 	for _, kind := range leftoverKinds {
 		q := parseQuery("")
@@ -32,7 +32,7 @@ func (s *site) checkTenantIsEmpty(ctx context.Context, tenant string) error {
 		if q.err != nil {
 			return q.err
 		}
-		list, err := s.backend(tenant).Objects(ctx, selection, api.Page{Size: maxNamedLeftovers + 2})
+		list, err := s.Backend(tenant).Objects(ctx, selection, api.Page{Size: maxNamedLeftovers + 2})
 		if err != nil {
 			return err
 		}

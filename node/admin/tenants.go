@@ -68,7 +68,7 @@ func tenantAnswer(r *http.Request, status int, t *access.Tenant, err error) (ans
 // not read the tenant is told the name, which he came with.
 func (s *site) currentTenant(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	by := callerOf(r)
-	t, err := s.access.Tenant(by, by.Tenant)
+	t, err := s.Access.Tenant(by, by.Tenant)
 	if errors.Is(err, access.ErrForbidden) {
 		t, err = access.Tenant{ID: by.Tenant, Status: access.Active}, nil
 	}
@@ -90,7 +90,7 @@ func (s *site) listTenants(_ http.ResponseWriter, r *http.Request) (answer, erro
 		if wanted != nil {
 			limit = maxWhole
 		}
-		list, err := s.access.Tenants(callerOf(r), after, limit)
+		list, err := s.Access.Tenants(callerOf(r), after, limit)
 		return slices.DeleteFunc(list, func(t access.Tenant) bool {
 			shown := shownTenant(&t, baseOf(r))
 			return wanted != nil && !wanted(&shown)
@@ -104,7 +104,7 @@ func (s *site) listTenants(_ http.ResponseWriter, r *http.Request) (answer, erro
 }
 
 func (s *site) getTenant(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	t, err := s.access.Tenant(callerOf(r), r.PathValue("id"))
+	t, err := s.Access.Tenant(callerOf(r), r.PathValue("id"))
 	return tenantAnswer(r, http.StatusOK, &t, err)
 }
 
@@ -158,10 +158,10 @@ func (s *site) createTenant(w http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, err
 	}
 	by := *callerOf(r)
-	t, err := s.access.CreateTenant(r.Context(), &by, n)
+	t, err := s.Access.CreateTenant(r.Context(), &by, n)
 	if err == nil && first.Name != "" {
 		by.Tenant = t.ID
-		if _, err = s.access.CreateUser(r.Context(), &by, first); err != nil {
+		if _, err = s.Access.CreateUser(r.Context(), &by, first); err != nil {
 			return answer{}, fmt.Errorf("the tenant %s was created, but its first user could not be created: %w", t.ID, err)
 		}
 	}
@@ -169,7 +169,7 @@ func (s *site) createTenant(w http.ResponseWriter, r *http.Request) (answer, err
 }
 
 func (s *site) updateTenant(w http.ResponseWriter, r *http.Request) (answer, error) {
-	is, err := s.access.Tenant(callerOf(r), r.PathValue("id"))
+	is, err := s.Access.Tenant(callerOf(r), r.PathValue("id"))
 	if err != nil {
 		return answer{}, err
 	}
@@ -204,22 +204,22 @@ func (s *site) updateTenant(w http.ResponseWriter, r *http.Request) (answer, err
 	if kept != is.Details {
 		change.Details, revision = &kept, is.Revision // a change between the two would be lost
 	}
-	t, err := s.access.ChangeTenant(r.Context(), callerOf(r), is.ID, change, revision)
+	t, err := s.Access.ChangeTenant(r.Context(), callerOf(r), is.ID, change, revision)
 	return tenantAnswer(r, http.StatusOK, &t, err)
 }
 
 // deleteTenant removes one that has no devices and objects any more: what it has would be
 // nobody's.
 func (s *site) deleteTenant(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	t, err := s.access.Tenant(callerOf(r), r.PathValue("id"))
+	t, err := s.Access.Tenant(callerOf(r), r.PathValue("id"))
 	if err != nil {
 		return answer{}, err
 	}
 	if err := s.checkTenantIsEmpty(r.Context(), t.ID); err != nil {
 		return answer{}, err
 	}
-	if err := s.bulk(t.ID).Retire(r.Context()); err != nil {
+	if err := s.Bulk(t.ID).Retire(r.Context()); err != nil {
 		return answer{}, err
 	}
-	return answer{}, s.access.RemoveTenant(r.Context(), callerOf(r), t.ID, t.Revision)
+	return answer{}, s.Access.RemoveTenant(r.Context(), callerOf(r), t.ID, t.Revision)
 }

@@ -27,7 +27,7 @@ func (s *site) tokenRoutes() []route {
 		{id: "listTokens", method: "GET", path: tokensPath, serve: authenticated(s.listTokens), scope: neutral,
 			summary: "List your own API tokens, or the tokens of a specified user", query: pagingParams + "userName",
 			answer: pageSchema("tokens", shared("Token"))},
-		{id: "createToken", method: "POST", path: tokensPath, serve: authenticated(s.createToken), scope: neutral,
+		{id: "createToken", method: "POST", path: tokensPath, serve: authenticated(withBody(s.createToken)), scope: neutral,
 			summary: "Create an API token; its secret value is shown only in this response", body: shared("NewToken"),
 			example: `{"label":"dashboard","permissions":["inventory:read"]}`, status: http.StatusCreated, answer: shared("Token"), quotaFree: true},
 		{id: "revokeToken", method: "DELETE", path: tokensPath + "/{id}", serve: authenticated(s.revokeToken), scope: neutral,
@@ -44,7 +44,7 @@ func (s *site) listTokens(_ http.ResponseWriter, r *http.Request) (answer, error
 	}
 	by := callerOf(r)
 	list, err := cut(g.page(), func(after string, _ int) (list []access.Token, _ error) {
-		all, err := s.access.Tokens(by, user)
+		all, err := s.Access.Tokens(by, user)
 		for _, t := range all {
 			if t.ID.String() > after {
 				list = append(list, t)
@@ -56,11 +56,7 @@ func (s *site) listTokens(_ http.ResponseWriter, r *http.Request) (answer, error
 }
 
 // createToken answers with the token's text, this once.
-func (s *site) createToken(w http.ResponseWriter, r *http.Request) (answer, error) {
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) createToken(w http.ResponseWriter, r *http.Request, body []byte) (answer, error) {
 	f, err := platform.ParseFragments(body)
 	if err != nil {
 		return answer{}, err
@@ -88,7 +84,7 @@ func (s *site) createToken(w http.ResponseWriter, r *http.Request) (answer, erro
 			return answer{}, fmt.Errorf("expires: %w", err)
 		}
 	}
-	t, text, err := s.access.MakeToken(r.Context(), callerOf(r), n)
+	t, text, err := s.Access.MakeToken(r.Context(), callerOf(r), n)
 	if err != nil {
 		return answer{}, err
 	}
@@ -103,5 +99,5 @@ func (s *site) revokeToken(_ http.ResponseWriter, r *http.Request) (answer, erro
 	if err != nil {
 		return answer{}, api.Refuse(api.ErrNotFound, "There is no token %q.", r.PathValue("id"))
 	}
-	return answer{}, s.access.RevokeToken(r.Context(), callerOf(r), id)
+	return answer{}, s.Access.RevokeToken(r.Context(), callerOf(r), id)
 }

@@ -115,7 +115,7 @@ func (h trustHandlers) inTenant(do trustHandler) handler {
 	return func(w http.ResponseWriter, r *http.Request) (answer, error) {
 		by := *callerOf(r)
 		if owner := r.PathValue("owner"); owner != by.Tenant {
-			t, err := h.access.Tenant(&by, owner)
+			t, err := h.Access.Tenant(&by, owner)
 			if err != nil {
 				return answer{}, err
 			}

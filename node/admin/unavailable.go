@@ -31,5 +31,5 @@ func answerUnavailable(path string, unmet api.Condition) (answer, error) {
 		return answerConditions("serving", []api.Condition{unmet})
 	}
 	fault := platform.Fault{Error: "general/" + http.StatusText(http.StatusServiceUnavailable), Message: unmet.Detail}
-	return answer{status: http.StatusServiceUnavailable, media: "error", body: platform.Encode(fault)}, nil
+	return answer{status: http.StatusServiceUnavailable, media: platform.MediaError, body: platform.Encode(fault)}, nil
 }

@@ -21,7 +21,7 @@ func (s *site) userRoutes() []route {
 		{id: "updateCurrentUser", method: "PUT", path: platform.CurrentUserPath, serve: authenticated(s.updateCurrentUser), scope: neutral,
 			summary: "Change the current user; changing any field other than customProperties requires the permission user:admin", body: shared("UserChange"),
 			example: `{"firstName":"Ann"}`, answer: shared("User"), freeMembers: "password"},
-		{id: "changePassword", method: "PUT", path: platform.CurrentUserPath + "/password", serve: authenticated(s.changePassword), scope: neutral,
+		{id: "changePassword", method: "PUT", path: platform.CurrentUserPath + "/password", serve: authenticated(withBody(s.changePassword)), scope: neutral,
 			summary: "Change your own password", body: shared("PasswordChange"),
 			example: `{"currentUserPassword":"the password of admin","newPassword":"the password of admin"}`, answer: shared("User"), quotaFree: true},
 		{id: "getUserByName", method: "GET", path: "/user/{tenant}/userByName/{id}", serve: need(access.UserRead, withInput(s.actingFor, s.getUser)), scope: denied,
@@ -58,7 +58,7 @@ func (s *site) actingFor(r *http.Request) (*access.Principal, error) {
 	if err != nil || !by.Permissions.Has(access.PlatformAdmin) {
 		return nil, api.Refuse(api.ErrNotFound, "There is no tenant %q.", r.PathValue("tenant"))
 	}
-	if _, err := s.access.Tenant(&by, id); err != nil {
+	if _, err := s.Access.Tenant(&by, id); err != nil {
 		return nil, err
 	}
 	by.Tenant = id
@@ -112,7 +112,7 @@ func (s *site) userAnswer(r *http.Request, status int, u *access.User, err error
 
 // currentUser has two shapes, of which a client chooses one by the Accept header.
 func (s *site) currentUser(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	u, err := s.access.Self(callerOf(r))
+	u, err := s.Access.Self(callerOf(r))
 	if err != nil || !accepts(r, platform.MediaCurrentUser) {
 		return s.userAnswer(r, http.StatusOK, &u, err)
 	}
@@ -142,7 +142,7 @@ func (s *site) listUsers(_ http.ResponseWriter, r *http.Request, by *access.Prin
 		if wanted != nil {
 			limit = maxWhole
 		}
-		list, err := s.access.Users(by, after, limit)
+		list, err := s.Access.Users(by, after, limit)
 		return slices.DeleteFunc(list, func(u access.User) bool { return wanted != nil && !wanted(&u) }), err
 	}
 	list, err := cut(g.page(), read, func(u *access.User) string { return u.Name })
@@ -154,7 +154,7 @@ func (s *site) listUsers(_ http.ResponseWriter, r *http.Request, by *access.Prin
 }
 
 func (s *site) getUser(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
-	u, err := s.access.User(by, r.PathValue("id"))
+	u, err := s.Access.User(by, r.PathValue("id"))
 	return s.userAnswer(r, http.StatusOK, &u, err)
 }
 
@@ -189,7 +189,7 @@ func (s *site) createUser(w http.ResponseWriter, r *http.Request, by *access.Pri
 		return answer{}, err
 	}
 	n.Scope = deref(limit)
-	u, err := s.access.CreateUser(r.Context(), by, n)
+	u, err := s.Access.CreateUser(r.Context(), by, n)
 	return s.userAnswer(r, http.StatusCreated, &u, err)
 }
 
@@ -218,7 +218,7 @@ func deref[T any](p *T) (v T) {
 }
 
 func (s *site) updateUser(w http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
-	before, err := s.access.User(by, r.PathValue("id"))
+	before, err := s.Access.User(by, r.PathValue("id"))
 	if err != nil {
 		return answer{}, err
 	}
@@ -228,7 +228,7 @@ func (s *site) updateUser(w http.ResponseWriter, r *http.Request, by *access.Pri
 func (s *site) updateCurrentUser(w http.ResponseWriter, r *http.Request) (answer, error) {
 	by := *callerOf(r)
 	by.Tenant = by.Home
-	before, err := s.access.Self(&by)
+	before, err := s.Access.Self(&by)
 	if err != nil {
 		return answer{}, err
 	}
@@ -258,7 +258,7 @@ func (s *site) changeUser(w http.ResponseWriter, r *http.Request, by *access.Pri
 	if err != nil {
 		return answer{}, err
 	}
-	u, err := s.access.ChangeUser(r.Context(), by, before.Name, access.UserChange{
+	u, err := s.Access.ChangeUser(r.Context(), by, before.Name, access.UserChange{
 		FirstName: other(c.FirstName, before.FirstName), LastName: other(c.LastName, before.LastName), Email: other(c.Email, before.Email),
 		Phone: other(c.Phone, before.Phone), Enabled: other(c.Enabled, before.Enabled), Roles: roles, Password: (*access.Secret)(c.Password),
 		Custom: other(ownIn(c.Custom), before.Custom), Scope: limit,
@@ -275,35 +275,31 @@ func other[T comparable](p *T, has T) *T {
 }
 
 func (s *site) deleteUser(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
-	return answer{}, s.access.RemoveUser(r.Context(), by, r.PathValue("id"), 0)
+	return answer{}, s.Access.RemoveUser(r.Context(), by, r.PathValue("id"), 0)
 }
 
 func (s *site) unlockUser(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
-	return answer{}, s.access.UnlockUser(r.Context(), by, r.PathValue("id"))
+	return answer{}, s.Access.UnlockUser(r.Context(), by, r.PathValue("id"))
 }
 
 // changePassword is of who is logged in, and says the one that he has.
-func (s *site) changePassword(w http.ResponseWriter, r *http.Request) (answer, error) {
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) changePassword(_ http.ResponseWriter, r *http.Request, body []byte) (answer, error) {
 	old, fresh, err := platform.ParsePasswordChange(body)
 	if err != nil {
 		return answer{}, err
 	}
 	by := callerOf(r)
-	if err := s.access.ChangePassword(r.Context(), by, access.Secret(old), access.Secret(fresh)); err != nil {
+	if err := s.Access.ChangePassword(r.Context(), by, access.Secret(old), access.Secret(fresh)); err != nil {
 		return answer{}, err
 	}
-	u, err := s.access.Self(by)
+	u, err := s.Access.Self(by)
 	return s.userAnswer(r, http.StatusOK, &u, err)
 }
 
 // setPassword is of another user, or one's own as changePassword has it.
 func (s *site) setPassword(w http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
 	if name, _ := access.ParseUserName(r.PathValue("id")); name == by.User && by.Tenant == by.Home {
-		return s.changePassword(w, r)
+		return withBody(s.changePassword)(w, r)
 	}
 	body, err := readBody(w, r)
 	if err != nil {
@@ -313,6 +309,6 @@ func (s *site) setPassword(w http.ResponseWriter, r *http.Request, by *access.Pr
 	if err != nil {
 		return answer{}, err
 	}
-	u, err := s.access.ChangeUser(r.Context(), by, r.PathValue("id"), access.UserChange{Password: (*access.Secret)(&fresh)}, 0)
+	u, err := s.Access.ChangeUser(r.Context(), by, r.PathValue("id"), access.UserChange{Password: (*access.Secret)(&fresh)}, 0)
 	return s.userAnswer(r, http.StatusOK, &u, err)
 }

@@ -29,7 +29,7 @@ func (s *site) preloadGroupsOf(r *http.Request, tenant string, users ...access.U
 			groups = append(groups, assigned.ID)
 		}
 	}
-	return preloadObjects(r.Context(), s.backend(tenant), groups)
+	return preloadObjects(r.Context(), s.Backend(tenant), groups)
 }
 
 func showUserWith(ctx context.Context, inventory api.Inventory, u *access.User, base string) platform.User {
@@ -74,7 +74,7 @@ func (s *site) scopeChange(r *http.Request, by *access.Principal, body []byte, u
 	var groups []access.ScopeGroup
 	for _, text := range distinct {
 		id, _ := ids.ParseObject(text) // no object has the ID 0
-		group, err := scope.LookUpGroup(r.Context(), s.backend(by.Tenant), id)
+		group, err := scope.LookUpGroup(r.Context(), s.Backend(by.Tenant), id)
 		if errors.Is(err, api.ErrNotFound) {
 			err = api.RefuseField(api.ErrUnprocessable, "deviceGroups", "%.40q is not the ID of a device group.", text)
 		}

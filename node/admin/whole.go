@@ -2,6 +2,7 @@ package admin
 
 import (
 	"encoding/base64"
+	"net/http"
 	"slices"
 
 	"dormouse/node/api"
@@ -44,4 +45,13 @@ func cutSorted[T any](p api.Page, all []T, key func(*T) string) (api.List[T], er
 	return cut(p, func(after string, _ int) ([]T, error) {
 		return slices.DeleteFunc(slices.Clone(all), func(item T) bool { return key(&item) <= after }), nil
 	}, key)
+}
+
+// sortedPageOf responds with one page of all, which is sorted by key, or returns err if that is not nil.
+func sortedPageOf[T any](r *http.Request, name, media string, g paging, all []T, key func(*T) string, err error) (answer, error) {
+	if err != nil {
+		return answer{}, err
+	}
+	list, err := cutSorted(g.page(), all, key)
+	return pageOf(r, name, media, g, list, appendJSON[T], err)
 }
