@@ -20,8 +20,8 @@ import (
 // Root is the path prefix of all pages.
 const Root = "/ui/"
 
-// Options holds what the pages need from the node. It has the same fields as ui.Options, which is the
-// public form of this type.
+// Options holds what the pages need from the node. Now, Logger and the fields whose comment explains an empty value are
+// optional.
 type Options struct {
 	// API serves the API requests that pages make. It identifies the user with api.Caller.
 	API http.Handler
