@@ -6,10 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"os/signal"
 	"strings"
-	"syscall"
 	"time"
 
 	"dormouse/codec/platform"
@@ -98,9 +95,8 @@ func (a *askCommand) run() error {
 		return err
 	}
 	a.warnOfHazards(a.text, a.group != "")
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := untilSignal()
 	defer stop()
-	context.AfterFunc(ctx, stop) // a second signal ends the process
 	a.signalled = ctx
 	limit := cmp.Or(a.timeout, askTimeout)
 	ctx, cancel := context.WithTimeout(ctx, limit)

@@ -178,13 +178,7 @@ func (inv *invocation) groupsNamed(name, parentID string) (found []platform.Mana
 	if parentID != "" {
 		filter += " and bygroupid(" + parentID + ")"
 	}
-	for g, err := range inv.queryObjects(filter) {
-		if err != nil {
-			return nil, err
-		}
-		found = append(found, g)
-	}
-	return found, nil
+	return listAll[platform.ManagedObjectJSON](inv.api, platform.ObjectsPath, objectQuery(filter), platform.ManagedObjects)
 }
 
 // groupsAtPath returns the device groups at the end of a path of group names, which is ordered from
@@ -203,11 +197,6 @@ func (inv *invocation) groupsAtPath(path []string) (found []platform.ManagedObje
 		}
 	}
 	return found, nil
-}
-
-// queryObjects iterates over the managed objects that match an inventory filter.
-func (inv *invocation) queryObjects(filter string) func(func(platform.ManagedObjectJSON, error) bool) {
-	return listed[platform.ManagedObjectJSON](inv.api, platform.ObjectsPath, objectQuery(filter), platform.ManagedObjects, all)
 }
 
 func objectQuery(filter string) url.Values {

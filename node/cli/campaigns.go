@@ -132,15 +132,11 @@ type receivedCampaign struct {
 }
 
 // call sends an API request and decodes the response as a campaign. It prints the response's warnings.
-func (c *campaignsCommand) call(method, path string, body any) (got receivedCampaign, err error) {
-	if err = c.ask(method, path, body, &got.raw); err != nil {
-		return got, err
-	}
-	if err := json.Unmarshal(got.raw, &got.Campaign); err != nil {
-		return got, fmt.Errorf("cannot read the server's response: %w", err)
-	}
-	c.printWarnings(got.Warnings)
-	return got, nil
+func (c *campaignsCommand) call(method, path string, body any) (receivedCampaign, error) {
+	var got withJSON[rollout.Campaign]
+	err := c.ask(method, path, body, &got)
+	c.printWarnings(got.value.Warnings)
+	return receivedCampaign{got.value, got.raw}, err
 }
 
 func (c *campaignsCommand) get() (receivedCampaign, error) {

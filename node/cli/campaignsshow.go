@@ -224,17 +224,12 @@ func (c *campaignsCommand) printCampaign(got *rollout.Campaign) error {
 // preview asks the node what a campaign plan would do, and prints the device counts, waves, forecast
 // and warnings.
 func (c *campaignsCommand) preview(plan platform.Members) error {
-	var raw json.RawMessage
-	if err := c.ask(http.MethodPost, rollout.Path+"/preview", plan, &raw); err != nil {
-		return err
+	var response withJSON[rollout.Preview]
+	err := c.ask(http.MethodPost, rollout.Path+"/preview", plan, &response)
+	if err != nil || c.json {
+		return c.printJSON(response.raw, err)
 	}
-	if c.json {
-		return c.printJSON(raw, nil)
-	}
-	var p rollout.Preview
-	if err := json.Unmarshal(raw, &p); err != nil {
-		return fmt.Errorf("cannot read the server's response: %w", err)
-	}
+	p := &response.value
 	devices := fmt.Sprintf("%d in all, %d eligible, %d already have the change", p.Total, p.Fit, p.Already)
 	if p.Estimated {
 		devices += " (estimated from a sample)"

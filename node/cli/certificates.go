@@ -102,13 +102,8 @@ func (c *certificatesCommand) readAll() (path string, list []pki.Certificate, er
 	if path, err = c.path(); err != nil {
 		return "", nil, err
 	}
-	for one, err := range listed[pki.Certificate](c.api, path, nil, "certificates", all) {
-		if err != nil {
-			return "", nil, err
-		}
-		list = append(list, one)
-	}
-	return path, list, nil
+	list, err = listAll[pki.Certificate](c.api, path, nil, "certificates")
+	return path, list, err
 }
 
 // onCA builds a subcommand that operates on one trusted CA certificate. The returned function finds the

@@ -106,7 +106,7 @@ func (c *consumptionCommand) run() error {
 	case format != "":
 		return c.export(query, format)
 	case c.json:
-		return c.printJSON(address)
+		return c.printJSON(c.api.do(http.MethodGet, address, nil))
 	case c.by == "group":
 		return c.printGroups(address)
 	default:
@@ -223,7 +223,7 @@ func (c *consumptionCommand) selectDevices(query url.Values) error {
 // proposals asks the node which series the selected devices have.
 func (c *consumptionCommand) proposals(query url.Values) (list consumption.Proposals, err error) {
 	selection := url.Values{"q": query["q"], "source": query["source"]}
-	err = c.ask(http.MethodGet, consumption.SeriesPath+"?"+selection.Encode(), nil, &list)
+	err = c.fetch(consumption.SeriesPath, selection, &list)
 	return list, err
 }
 

@@ -22,14 +22,6 @@ import (
 	"dormouse/node/service/consumption"
 )
 
-func (c *consumptionCommand) printJSON(address string) error {
-	body, err := c.api.do(http.MethodGet, address, nil)
-	if err == nil {
-		_, err = fmt.Fprintf(c.Out, "%s\n", bytes.TrimSpace(body))
-	}
-	return err
-}
-
 // saySampleSize warns if the node has examined only some of the devices for its proposals.
 func (c *consumptionCommand) saySampleSize(list *consumption.Proposals) {
 	if int64(list.Sampled) < list.Devices {
@@ -186,22 +178,8 @@ func (c *consumptionCommand) exportFormat() (string, error) {
 
 // export downloads the file to --output, or prints it as CSV.
 func (c *consumptionCommand) export(query url.Values, format string) error {
-	ctx, stop, err := c.untilSignal()
-	if err != nil {
-		return err
-	}
-	defer stop()
 	query.Set("format", format)
-	if c.output != "" {
-		err = replaceFile(c.output, func(file io.Writer) error { return c.download(ctx, query, file, true) })
-	} else if err = c.download(ctx, query, c.Out, false); err != nil {
-		fmt.Fprint(c.Out, incompleteMark)
-	}
-	if err != nil && ctx.Err() != nil {
-		_ = c.say("The export was interrupted.")
-		return ending(Interrupted)
-	}
-	return err
+	return c.exportTo(c.output, func(ctx context.Context, to io.Writer, isFile bool) error { return c.download(ctx, query, to, isFile) })
 }
 
 // download copies the export to a writer. Unless toFile is true, it writes only whole lines of CSV, without the byte

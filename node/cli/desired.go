@@ -57,18 +57,12 @@ func (inv *invocation) stopKeeping() error {
 }
 
 func (inv *invocation) showDesiredState(asJSON bool) error {
-	address, err := inv.deviceAddress("desired")
-	if err != nil {
-		return err
-	}
-	body, err := inv.api.do(http.MethodGet, address, nil)
+	var response withJSON[platform.DesiredState]
+	err := inv.askDesired(http.MethodGet, nil, &response)
 	if err != nil || asJSON {
-		return inv.printJSON(body, err)
+		return inv.printJSON(response.raw, err)
 	}
-	var s platform.DesiredState
-	if err := json.Unmarshal(body, &s); err != nil {
-		return fmt.Errorf("cannot read the server's response: %w", err)
-	}
+	s := response.value
 	fmt.Fprintf(inv.Out, "Profile %s, revision %d: %s, with %d of %d repair attempts "+
 		"(strikes) used.\n", shown(s.Profile), s.Revision, s.State, s.Strikes, desired.MaxStrikes)
 	next, due := view.DescribeNextRepair(&s, time.Now())

@@ -4,8 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"net/http"
-	"net/url"
 	"strings"
 
 	"dormouse/internal/domain/search"
@@ -59,10 +57,8 @@ func (s *deviceSearch) find(p *people) error {
 	if !s.json {
 		err = printRow(&api.FoundDevice{}, func(f view.Field) string { return strings.ToUpper(f.Header) })
 	}
-	get := func(path string, query url.Values, result any) error {
-		return p.ask(http.MethodGet, path+"?"+query.Encode(), nil, result)
-	}
-	for d, listErr := range list.All(context.Background(), get, parsed) {
+
+	for d, listErr := range list.All(context.Background(), p.fetch, parsed) {
 		if err = errors.Join(err, listErr); err != nil {
 			break
 		}

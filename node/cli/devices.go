@@ -2,7 +2,6 @@ package cli
 
 import (
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
@@ -180,10 +179,7 @@ func (p *people) moveDevice() error {
 	if t, err := p.findDevice(p.arguments[0]); err == nil { // afterwards they are another tenant's
 		along = p.describeEndDevices(t.id)
 	}
-	if _, err := p.api.do(http.MethodPost, address, []byte(platform.Encode(platform.Move{Tenant: p.arguments[1]}))); err != nil {
-		return err
-	}
-	return p.say("%s was moved to the tenant %s.%s", shown(p.arguments[0]), shown(p.arguments[1]), along)
+	return p.askAndSay(http.MethodPost, address, platform.Move{Tenant: p.arguments[1]}, "%s was moved to the tenant %s.%s", shown(p.arguments[0]), shown(p.arguments[1]), along)
 }
 
 func (p *people) suspendDevice(suspended bool) error {
@@ -191,7 +187,7 @@ func (p *people) suspendDevice(suspended bool) error {
 	if err != nil {
 		return err
 	}
-	if err := p.ask(http.MethodPut, address, json.RawMessage([]byte(platform.Encode(platform.Suspension{Suspended: suspended}))), nil); err != nil {
+	if err := p.ask(http.MethodPut, address, platform.Suspension{Suspended: suspended}, nil); err != nil {
 		return err
 	}
 	if suspended {

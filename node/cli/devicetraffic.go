@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -89,15 +88,13 @@ func (t *trafficCommand) read(visit func([]traffic.Device) error) error {
 	if filter := search.String(); filter != "" {
 		query.Set("q", filter)
 	}
-	get := func(path string, query url.Values, result any) error {
-		return t.ask(http.MethodGet, path+"?"+query.Encode(), nil, result)
-	}
+
 	if t.all {
 		t.warnUnused("with --all", "by", "limit")
-		return traffic.EachPage(get, query, visit)
+		return traffic.EachPage(t.fetch, query, visit)
 	}
 	var ranking traffic.Ranking
-	err = get(platform.TrafficPath, query, &ranking)
+	err = t.fetch(platform.TrafficPath, query, &ranking)
 	if err != nil {
 		return err
 	}

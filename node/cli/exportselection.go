@@ -60,7 +60,7 @@ func (s exportSelection) search(inv *invocation) (search.Search, error) {
 	}
 	var found api.Found
 	query := url.Values{"q": {s.filter}, "pageSize": {"1"}, "strict": {"true"}}
-	err = inv.ask(http.MethodGet, platform.DevicesPath+"?"+query.Encode(), nil, &found)
+	err = inv.fetch(platform.DevicesPath, query, &found)
 	inv.printWarnings(found.Warnings)
 	return search, err
 }
@@ -75,7 +75,7 @@ func (s exportSelection) confirm(inv *invocation) error {
 		return err
 	}
 	query := url.Values{"q": {search.String()}, "pageSize": {"1"}, "forAction": {"true"}}
-	return inv.ask(http.MethodGet, platform.DevicesPath+"?"+query.Encode(), nil, nil)
+	return inv.fetch(platform.DevicesPath, query, nil)
 }
 
 // devices returns the IDs and the endpoint names of the selected devices. It fails if there are none.
@@ -87,7 +87,7 @@ func (s exportSelection) devices(inv *invocation) (ids, endpoints []string, err 
 	parsed.Order = search.Name
 	get := func(path string, query url.Values, result any) error {
 		query.Set("strict", "true")
-		return inv.ask(http.MethodGet, path+"?"+query.Encode(), nil, result)
+		return inv.fetch(path, query, result)
 	}
 	for d, err := range (view.Columns{}).All(context.Background(), get, parsed) {
 		if err != nil {

@@ -80,7 +80,7 @@ const (
 func (inv *invocation) readGroupPage(query url.Values) (groups.Table, error) {
 	for try := 1; ; try++ {
 		var page groups.Table
-		switch err := inv.ask(http.MethodGet, groups.TablePath+"?"+query.Encode(), nil, &page); {
+		switch err := inv.fetch(groups.TablePath, query, &page); {
 		case err != nil || page.None():
 			return page, err
 		case len(page.Missing) > 0:

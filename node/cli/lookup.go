@@ -130,3 +130,14 @@ func shrinkPage(query url.Values, err error) bool {
 	query.Set("pageSize", strconv.Itoa(refusal.MaxPageSize))
 	return true
 }
+
+// listAll reads all pages of a list.
+func listAll[T any](a *nodeAPI, path string, query url.Values, list string) (items []T, err error) {
+	for item, err := range listed[T](a, path, query, list, all) {
+		if err != nil {
+			return nil, err
+		}
+		items = append(items, item)
+	}
+	return items, nil
+}

@@ -10,10 +10,8 @@ import (
 	"io/fs"
 	"net/url"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strings"
-	"syscall"
 )
 
 // incompleteMark is appended to the output of an export that has failed. It contains an unclosed quote,
@@ -33,26 +31,32 @@ func (m *measurementsCommand) export() error {
 	if err != nil {
 		return err
 	}
-	ctx, stop, err := m.untilSignal()
+	x := measurementExport{measurementsCommand: m, node: m.api.withoutTimeout()}
+	return m.exportTo(m.output, func(ctx context.Context, to io.Writer, isFile bool) error {
+		x.to = to
+		x.forExcel = isFile
+		return x.copyAll(ctx, query, sources)
+	})
+}
+
+// exportTo lets write export to a file, or to standard output if path is empty or a dash. A signal ends the export.
+// An incomplete export does not replace the file, and ends with incompleteMark on standard output.
+func (inv *invocation) exportTo(path string, write func(ctx context.Context, to io.Writer, isFile bool) error) error {
+	ctx, stop, err := inv.untilSignal()
 	if err != nil {
 		return err
 	}
 	defer stop()
-	x := measurementExport{measurementsCommand: m, node: m.api.withoutTimeout(), to: m.Out}
-	if m.output != "" && m.output != "-" {
-		x.forExcel = true
-		err = replaceFile(m.output, func(file io.Writer) error {
-			x.to = file
-			return x.copyAll(ctx, query, sources)
-		})
+	if path != "" && path != "-" {
+		err = replaceFile(path, func(file io.Writer) error { return write(ctx, file, true) })
 	} else {
-		err = x.copyAll(ctx, query, sources)
+		err = write(ctx, inv.Out, false)
 		if err != nil {
-			fmt.Fprint(m.Out, incompleteMark)
+			fmt.Fprint(inv.Out, incompleteMark)
 		}
 	}
 	if err != nil && ctx.Err() != nil {
-		_ = m.say("The export was interrupted.")
+		_ = inv.say("The export was interrupted.")
 		return ending(Interrupted)
 	}
 	return err
@@ -78,8 +82,7 @@ func (inv *invocation) untilSignal() (ctx context.Context, stop func(), err erro
 			return nil, nil, err
 		}
 	}
-	ctx, stop = signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // a second signal ends the process
+	ctx, stop = untilSignal()
 	return ctx, stop, nil
 }
 

@@ -19,16 +19,14 @@ import (
 
 // operationsCommand holds the flags of `dormouse operations`.
 type operationsCommand struct {
-	*invocation
-	deviceName, status, since string
-	last                      int
-	json                      bool
+	dataFilter
+	status string
 }
 
 func init() { register(declareOperations) }
 
 func declareOperations(inv *invocation) command {
-	o := &operationsCommand{invocation: inv}
+	o := &operationsCommand{dataFilter: dataFilter{invocation: inv}}
 	const since = "select only operations created since this `TIME`: 2026-01-31T12:00:00Z, 2026-01-31 (in UTC), or a relative time " +
 		"such as 2h or 7d"
 	return command{
@@ -37,7 +35,7 @@ func declareOperations(inv *invocation) command {
 until the device can be reached, then executing, and finally successful or failed. DEVICE is the endpoint name or the ID of a device.`,
 		Verbs: []command{
 			{Use: "list [DEVICE]", Short: "list operations, newest first", Run: o.list, Flags: func(f *flagSet) {
-				f.StringVar(&o.deviceName, "device", "", "list only the operations of this `DEVICE`")
+				f.StringVar(&o.device, "device", "", "list only the operations of this `DEVICE`")
 				f.StringVar(&o.status, "status", "", "list only operations with this `STATUS`: pending, executing, successful or failed")
 				f.StringVar(&o.since, "since", "", since)
 				f.IntVar(&o.last, "last", 50, "list only the newest `N` operations")
@@ -49,7 +47,7 @@ until the device can be reached, then executing, and finally successful or faile
 			{Use: "cancel [ID...]", Short: "cancel pending operations", Run: o.cancel,
 				Long: "A cancelled operation gets the status failed, and is not sent to the device any more. " +
 					"If the device has already received the request without responding, it may still carry it out.", Flags: func(f *flagSet) {
-					f.StringVar(&o.deviceName, "device", "", "cancel all pending operations of this `DEVICE`, instead of specifying "+
+					f.StringVar(&o.device, "device", "", "cancel all pending operations of this `DEVICE`, instead of specifying "+
 						"operation IDs")
 					f.StringVar(&o.since, "since", "", "with --device, "+since)
 				}},
@@ -75,8 +73,8 @@ func (o *operationsCommand) query() (url.Values, error) {
 		}
 		q.Set("dateFrom", string(platform.AppendTime(nil, from)))
 	}
-	if o.deviceName != "" {
-		t, err := o.findDevice(o.deviceName)
+	if o.device != "" {
+		t, err := o.findDevice(o.device)
 		if err != nil {
 			return nil, err
 		}
@@ -120,11 +118,8 @@ func (l *listedOperation) UnmarshalJSON(text []byte) (err error) {
 
 // list prints the newest operations that the flags select.
 func (o *operationsCommand) list() error {
-	switch {
-	case len(o.arguments) == 1 && o.deviceName != "" && o.deviceName != o.arguments[0]:
-		return wrong("the DEVICE argument and --device name different devices: specify only one device")
-	case len(o.arguments) == 1:
-		o.deviceName = o.arguments[0]
+	if err := o.deviceFromArgument(); err != nil {
+		return err
 	}
 	if o.last < 1 {
 		return wrong("--last must be 1 or more")
@@ -228,13 +223,13 @@ func (o *operationsCommand) cancel() error {
 		}
 	}
 	switch {
-	case len(list) == 0 && o.deviceName == "":
+	case len(list) == 0 && o.device == "":
 		return wrong("specify the IDs of the operations to cancel, or use --device to cancel all pending operations of a device")
-	case len(list) > 0 && o.deviceName != "":
+	case len(list) > 0 && o.device != "":
 		return wrong("operation IDs cannot be combined with --device")
-	case o.since != "" && o.deviceName == "":
+	case o.since != "" && o.device == "":
 		return wrong("when cancelling operations, --since can be used only with --device")
-	case o.deviceName != "":
+	case o.device != "":
 		o.status = string(platform.Pending)
 		query, err := o.query()
 		if err != nil {

@@ -51,12 +51,22 @@ func (p *people) ask(method, path string, v, to any) error {
 	return nil
 }
 
-// deleteAndSay deletes what is at a path, and then says the sentence.
-func (p *people) deleteAndSay(path, format string, args ...any) error {
-	if err := p.ask(http.MethodDelete, path, nil, nil); err != nil {
+// askAndSay sends a request whose response is of no interest. If it succeeds, a message is printed.
+func (p *people) askAndSay(method, path string, body any, format string, args ...any) error {
+	if err := p.ask(method, path, body, nil); err != nil {
 		return err
 	}
 	return p.say(format, args...)
+}
+
+// deleteAndSay is askAndSay for a DELETE request.
+func (p *people) deleteAndSay(path, format string, args ...any) error {
+	return p.askAndSay(http.MethodDelete, path, nil, format, args...)
+}
+
+// fetch sends a GET request with a query, and decodes the response into result.
+func (p *people) fetch(path string, query url.Values, result any) error {
+	return p.ask(http.MethodGet, path+"?"+query.Encode(), nil, result)
 }
 
 // printTable prints a list of which each item is a row.

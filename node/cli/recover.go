@@ -127,10 +127,6 @@ Continue with the next step only when dormouse doctor reports no problems.`,
 }
 
 func (c *clusterCommand) reload() error {
-	if _, err := c.api.do(http.MethodPost, "/cluster/keys", nil); err != nil {
-		return err
-	}
-	fmt.Fprintln(c.Err, "All nodes have reloaded their settings, keys and certificates. If a changed setting requires a restart, each "+
+	return c.askAndSay(http.MethodPost, "/cluster/keys", nil, "All nodes have reloaded their settings, keys and certificates. If a changed setting requires a restart, each "+
 		"node lists it in its log.")
-	return nil
 }

@@ -126,10 +126,7 @@ func (r *reportsCommand) update(c mail.ReportChange, outcome string) error {
 }
 
 func (r *reportsCommand) remove() error {
-	if _, err := r.api.do(http.MethodDelete, r.path(), nil); err != nil {
-		return err
-	}
-	return r.say("The report %s is removed.", shown(r.name()))
+	return r.deleteAndSay(r.path(), "The report %s is removed.", shown(r.name()))
 }
 
 func (r *reportsCommand) list() error {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -200,7 +199,7 @@ func (a *resultPrinter) sensorUnitOf(instance lwm2m.Path) string {
 	a.units[at] = ""
 	query := url.Values{"path": {instance.Child(sensorUnitsID).String()}}
 	var page platform.Page[platform.LastValueJSON]
-	err := a.ask(http.MethodGet, platform.DeviceAddress(a.device.String(), "values")+"?"+query.Encode(), nil, &page)
+	err := a.fetch(platform.DeviceAddress(a.device.String(), "values"), query, &page)
 	if err != nil || len(page.Items) != 1 {
 		return "" // the value is printed without a unit
 	}

@@ -115,13 +115,10 @@ func (inv *invocation) listFactors() error {
 
 func (inv *invocation) removeFactor() error {
 	password, err := inv.api.password()
-	if err == nil {
-		err = inv.ask(http.MethodPost, login.RemoveFactorPath, login.FactorConfirmation{Password: password}, nil)
-	}
 	if err != nil {
 		return err
 	}
-	return inv.say("Your second factor was removed.")
+	return inv.askAndSay(http.MethodPost, login.RemoveFactorPath, login.FactorConfirmation{Password: password}, "Your second factor was removed.")
 }
 
 func (inv *invocation) resetFactor() error {

@@ -137,10 +137,7 @@ func (p *people) addTenant(admin string) (err error) {
 }
 
 func (p *people) changeTenant(c platform.TenantChange, done string) error {
-	if err := p.ask(http.MethodPut, platform.TenantAddress(p.arguments[0]), c, nil); err != nil {
-		return err
-	}
-	return p.say(done, shown(p.arguments[0]))
+	return p.askAndSay(http.MethodPut, platform.TenantAddress(p.arguments[0]), c, done, shown(p.arguments[0]))
 }
 
 func (p *people) setStatus(s platform.TenantStatus) error {

@@ -115,10 +115,7 @@ func (p *people) change(c platform.UserChange, done string) error {
 	if err != nil {
 		return err
 	}
-	if err := p.ask(http.MethodPut, path, c, nil); err != nil {
-		return err
-	}
-	return p.say(done, shown(p.arguments[0]))
+	return p.askAndSay(http.MethodPut, path, c, done, shown(p.arguments[0]))
 }
 
 func (p *people) setRoles() error {
