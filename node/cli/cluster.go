@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"dormouse/internal/util/cmdtree"
@@ -104,12 +103,11 @@ func (c *clusterCommand) shards() error {
 	if err != nil || c.json {
 		return c.printJSON(body, err)
 	}
-	table := tabwriter.NewWriter(c.Out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "SHARD\tLEADER\tCOPIES\tWANTED")
+	rows := [][]string{{"SHARD", "LEADER", "COPIES", "WANTED"}}
 	for _, g := range groups {
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", g.Shard, orNone(g.Leader), orNone(copies(g)), orNone(wanted(g)))
+		rows = append(rows, []string{g.Shard, orNone(g.Leader), orNone(copies(g)), orNone(wanted(g))})
 	}
-	if err := flushed(table); err != nil {
+	if err := c.printRows(rows); err != nil {
 		return err
 	}
 	c.printNotes(c.describeProgress())
@@ -154,12 +152,12 @@ func (c *clusterCommand) list() error {
 	if layout.Shards, _, err = c.groups(); err != nil {
 		return err
 	}
-	table := tabwriter.NewWriter(c.Out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "NODE\tSTATE\tCOPIES\tLEADS\tADDRESS\tZONE\tFORMATS\tID")
+	rows := [][]string{{"NODE", "STATE", "COPIES", "LEADS", "ADDRESS", "ZONE", "FORMATS", "ID"}}
 	for _, n := range nodes {
-		fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%s\t%s\t%s\t%s\n", shown(n.Name), n.State, countCopies(layout, n), n.Leads, orNone(n.Address), orNone(n.Zone), orNone(n.Formats), n.ID)
+		rows = append(rows, []string{shown(n.Name), n.State, fmt.Sprint(countCopies(layout, n)), fmt.Sprint(n.Leads),
+			orNone(n.Address), orNone(n.Zone), orNone(n.Formats), n.ID})
 	}
-	if err := flushed(table); err != nil {
+	if err := c.printRows(rows); err != nil {
 		return err
 	}
 	for _, n := range nodes {
@@ -198,13 +196,6 @@ func (c *clusterCommand) finalize() error {
 	}
 	fmt.Fprintf(c.Err, "The cluster now writes data at format level %d. You can no longer downgrade to a release that cannot read "+
 		"this format.\n", f.Level)
-	return nil
-}
-
-func flushed(table *tabwriter.Writer) error {
-	if err := table.Flush(); err != nil {
-		return fmt.Errorf("cannot print the list: %w", err)
-	}
 	return nil
 }
 
