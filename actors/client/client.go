@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/timing"
 )
 
 // Client is the state of one LwM2M client. One goroutine owns it.
@@ -106,7 +107,7 @@ func (c *Client) dispatch(now time.Time, ev endpoint.Event, fx *endpoint.Effects
 		c.toEndpoint(now, ev, fx)
 	}
 	if fx.Wake = c.endpoint.Wake(); c.bootstrap != nil {
-		fx.Wake = earlier(fx.Wake, c.bootstrap.wake)
+		fx.Wake = timing.Earlier(fx.Wake, c.bootstrap.wake)
 	}
 }
 
@@ -172,10 +173,3 @@ func (c *Client) Template() uint64 { return c.endpoint.Template() }
 
 // Left is that of the endpoint.
 func (c *Client) Left() { c.endpoint.Left() }
-
-func earlier(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
-}

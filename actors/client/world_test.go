@@ -20,6 +20,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 	"dormouse/internal/testkit/storetest"
+	"dormouse/internal/util/timing"
 )
 
 const testName = "urn:dev:1"
@@ -248,7 +249,7 @@ func (w *world) advance(d time.Duration) {
 	w.t.Helper()
 	for end := w.now.Add(d); ; {
 		timer := w.timer()
-		next := earlier(w.wake, timer)
+		next := timing.Earlier(w.wake, timer)
 		if next.IsZero() || next.After(end) {
 			w.now = end
 			return

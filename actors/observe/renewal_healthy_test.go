@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/internal/testkit/suite"
+	"dormouse/internal/util/timing"
 )
 
 // healthyGaps gives the time before change number n of a value, for several kinds of values.
@@ -96,10 +97,10 @@ func runHealthyDevice(random *rand.Rand, values []*healthyValue, window time.Dur
 			}
 			if listens {
 				f.Confirmed = v.confirmed
-				next = earliest(next, v.QuietAt(f))
+				next = timing.Earlier(next, v.QuietAt(f))
 			}
-			if next = earliest(next, v.next); window == 0 || !v.RenewAt(f).After(f.SurelyAwakeUntil()) {
-				next = earliest(next, v.RenewAt(f))
+			if next = timing.Earlier(next, v.next); window == 0 || !v.RenewAt(f).After(f.SurelyAwakeUntil()) {
+				next = timing.Earlier(next, v.RenewAt(f))
 			}
 		}
 		f.Now = next

@@ -95,7 +95,7 @@ func (s *RenewalState) PeriodMissedAt(f *RenewalFacts) time.Time {
 
 // OverdueAt returns the time at which the observation has been quiet for too long.
 func (s *RenewalState) OverdueAt(f *RenewalFacts) time.Time {
-	return earliest(s.PeriodMissedAt(f), f.Confirmed.Add(s.toleratedSilence()))
+	return timing.Earlier(s.PeriodMissedAt(f), f.Confirmed.Add(s.toleratedSilence()))
 }
 
 // noteSilence starts the wait for a renewal if the silence calls for one.
@@ -108,9 +108,9 @@ func (s *RenewalState) noteSilence(f *RenewalFacts) {
 	switch {
 	case missed.IsZero():
 	case f.Window == 0 && (!at.IsZero() || !f.Now.Before(missed)):
-		at = earliest(at, missed)
+		at = timing.Earlier(at, missed)
 	case f.Window != 0 && !f.Heard.Before(missed): // the device may have been asleep until this message
-		at = earliest(at, f.Heard.Add(min(quietPeriods*s.maxPeriod(), f.Window)))
+		at = timing.Earlier(at, f.Heard.Add(min(quietPeriods*s.maxPeriod(), f.Window)))
 	}
 	if !at.IsZero() {
 		s.silenceWait = instantOf(at.Truncate(time.Second))
@@ -139,12 +139,4 @@ func (s *RenewalState) deadlineByPace(f *RenewalFacts) time.Time {
 		wait = min(RenewalGrace, f.Window/3)
 	}
 	return timing.Max(overdue, f.Heard.Add(wait))
-}
-
-// earliest returns the earlier of two times. The zero time means never.
-func earliest(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
 }

@@ -222,7 +222,7 @@ func (s *RenewalState) RenewAt(f *RenewalFacts) time.Time {
 	if s.silenceWait == 0 {
 		return s.hintDueAt(f)
 	}
-	return earliest(s.hintDueAt(f), s.affordableAt(s.silenceWait, allowance))
+	return timing.Earlier(s.hintDueAt(f), s.affordableAt(s.silenceWait, allowance))
 }
 
 // affordableAt returns the first time, from the end of a wait on, at which less than limit of the allowance is spent.

@@ -13,6 +13,7 @@ import (
 	"dormouse/actors/overload"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/stage"
+	"dormouse/internal/util/timing"
 )
 
 // maxTurn is how many messages a loop handles before it proposes and sends.
@@ -113,7 +114,7 @@ func (l *loop) run() {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	for {
-		if l.shell.stopped() {
+		if timing.IsClosed(l.shell.stop) {
 			l.abandon()
 			return
 		}

@@ -26,15 +26,6 @@ func (s *Shell) Stop() {
 	})
 }
 
-func (s *Shell) stopped() bool {
-	select {
-	case <-s.stop:
-		return true
-	default:
-		return false
-	}
-}
-
 // drain waits until nothing is in flight. A loop that is quiet may be woken by
 // another; so the loops are asked twice, and must have handed nothing to one
 // another in between.

@@ -87,14 +87,8 @@ func (c *clients) pace(rate int, stop <-chan struct{}) {
 		<-stop
 		return
 	}
-	ticker := time.NewTicker(time.Second / time.Duration(rate))
-	defer ticker.Stop()
-	for op := uint32(1); ; {
-		select {
-		case <-stop:
-			return
-		case <-ticker.C:
-		}
+	op := uint32(1)
+	for range timing.Ticks(stop, time.Second/time.Duration(rate)) {
 		select {
 		case c.orders <- c.order(op):
 			c.left.Add(1)

@@ -118,11 +118,9 @@ func (t *trouble) disk(ctx context.Context, i int) error {
 	if err := unix.Prlimit(p.PID(), unix.RLIMIT_FSIZE, limit, nil); err != nil {
 		return fmt.Errorf("chaos: cannot limit the file size of node %d: %w", i, err)
 	}
-	timer := time.NewTimer(noticed)
-	defer timer.Stop()
 	select {
 	case <-p.Ended():
-	case <-timer.C:
+	case <-time.After(noticed):
 	}
 	t.note(history.Killed, i, "disk") // only now the others are without it
 	if err := p.Kill(); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/bench/device/objects"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/util/timing"
 )
 
 const (
@@ -185,14 +186,7 @@ func (m *meter) Delivered() {
 	}
 }
 
-func (m *meter) hasUploaded() bool {
-	select {
-	case <-m.uploaded:
-		return true
-	default:
-		return false
-	}
-}
+func (m *meter) hasUploaded() bool { return timing.IsClosed(m.uploaded) }
 
 // NextCheckIn gives each meter its own moment within checkInEvery, so that the meters do not wake up together.
 // A meter sleeps for at least half of that interval, because the server would otherwise consider it irregular.

@@ -6,13 +6,13 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/codec/coap"
-	"dormouse/codec/exchange"
-	"dormouse/codec/lwm2m"
-
 	"dormouse/bench/device/access"
 	"dormouse/bench/device/objects"
 	"dormouse/bench/device/report"
+	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
+	"dormouse/codec/lwm2m"
+	"dormouse/internal/util/timing"
 )
 
 // Client is one device. It starts no goroutine and reads no clock: whoever drives
@@ -220,22 +220,14 @@ func (c *Client) finish(now time.Time) [][]byte {
 
 // Deadline is when Tick must be called, the zero time for never.
 func (c *Client) Deadline() time.Time {
-	next := earlier(earlier(c.firmwareDeadline(), c.partsDeadline()), c.driftAt)
+	next := timing.Earlier(timing.Earlier(c.firmwareDeadline(), c.partsDeadline()), c.driftAt)
 	if c.pushed() {
 		return next
 	}
 	for _, t := range [...]time.Time{c.up.Deadline(), c.upload.Deadline(), c.noticeDeadline(), c.longDeadline(), c.watchDeadline(), c.ownDeadline(), c.meterDeadline()} {
-		next = earlier(next, t)
+		next = timing.Earlier(next, t)
 	}
 	return next
-}
-
-// earlier takes the zero time for never.
-func earlier(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
 }
 
 // send encodes a message of our own making.

@@ -4,11 +4,11 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/bench/device/fota"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
-
-	"dormouse/bench/device/fota"
+	"dormouse/internal/util/timing"
 )
 
 // Resources that the firmware object is joined to.
@@ -257,5 +257,5 @@ func (c *Client) firmwareDeadline() time.Time {
 	if c.firmware == nil {
 		return time.Time{}
 	}
-	return earlier(c.firmware.Deadline(), c.firmware.heldUntil)
+	return timing.Earlier(c.firmware.Deadline(), c.firmware.heldUntil)
 }

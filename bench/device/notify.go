@@ -4,12 +4,12 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/bench/device/access"
+	"dormouse/bench/device/report"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
-
-	"dormouse/bench/device/access"
-	"dormouse/bench/device/report"
+	"dormouse/internal/util/timing"
 )
 
 // confirmEvery is how often at least a notification is Confirmable, so that a
@@ -180,18 +180,18 @@ func (c *Client) watchDeadline() time.Time {
 	if c.phase != registered {
 		return next
 	}
-	c.eachObserved(func() { next = earlier(next, c.watchDeadline()) })
+	c.eachObserved(func() { next = timing.Earlier(next, c.watchDeadline()) })
 	for _, w := range c.watches {
 		now := w.LookedAt()
 		set := c.settings(w, now)
 		if w.measured {
 			sensors := c.tree.Sensors()
-			next = earlier(next, w.LooksAt(set, sensors.SampledAt(w.Seen().Sample+1)))
+			next = timing.Earlier(next, w.LooksAt(set, sensors.SampledAt(w.Seen().Sample+1)))
 		}
 		if c.busy() && !c.offline && c.confirms(now, w, set) {
 			continue // it waits for the exchange that is under way
 		}
-		next = earlier(next, w.DueAt(set))
+		next = timing.Earlier(next, w.DueAt(set))
 	}
 	return next
 }

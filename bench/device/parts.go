@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/bench/device/fota"
+	"dormouse/bench/device/objects"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
-
-	"dormouse/bench/device/fota"
-	"dormouse/bench/device/objects"
+	"dormouse/internal/util/timing"
 )
 
 // Software says which images a device has beside its firmware. An image begins with lines such as
@@ -238,7 +238,7 @@ func (c *Client) rebootParts(now time.Time) (longer time.Duration) {
 
 func (c *Client) partsDeadline() (next time.Time) {
 	for _, p := range c.parts {
-		next = earlier(next, p.Deadline())
+		next = timing.Earlier(next, p.Deadline())
 	}
 	return next
 }

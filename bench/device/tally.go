@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/coap"
+	"dormouse/internal/util/timing"
 )
 
 // tellEvery is how often a tally tells what has changed.
@@ -42,17 +43,10 @@ func (t *tally) start(n int) (stop func()) {
 	done := make(chan struct{})
 	var teller sync.WaitGroup
 	teller.Go(func() {
-		ticker := time.NewTicker(tellEvery)
-		defer ticker.Stop()
-		for {
-			select {
-			case <-ticker.C:
-				t.tell()
-			case <-done:
-				t.tell()
-				return
-			}
+		for range timing.Ticks(done, tellEvery) {
+			t.tell()
 		}
+		t.tell()
 	})
 	return func() {
 		close(done)

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"strings"
 	"time"
+
+	"dormouse/internal/util/timing"
 )
 
 // The schemes of CoAP over TCP and TLS (RFC 8323 section 8).
@@ -112,6 +114,6 @@ func (c *Client) connectionLost(now time.Time) {
 	c.notice = nil
 	c.eachObserved(func() { c.watches = nil })
 	if c.phase == registered {
-		c.at = earlier(c.at, now.Add(reconnectDelay))
+		c.at = timing.Earlier(c.at, now.Add(reconnectDelay))
 	}
 }

@@ -4,12 +4,12 @@ import (
 	"encoding/binary"
 	"time"
 
+	"dormouse/bench/device/access"
+	"dormouse/bench/device/report"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
-
-	"dormouse/bench/device/access"
-	"dormouse/bench/device/report"
+	"dormouse/internal/util/timing"
 )
 
 // bootTime is how long a device is deaf while it restarts; actDelay is between
@@ -59,9 +59,9 @@ func (c *Client) ownDeadline() time.Time {
 	}
 	switch c.phase {
 	case waiting, bootstrapping:
-		next = earlier(next, c.at)
+		next = timing.Earlier(next, c.at)
 	case registered:
-		next = earlier(earlier(next, c.at), c.sendAt)
+		next = timing.Earlier(timing.Earlier(next, c.at), c.sendAt)
 	}
 	return next
 }

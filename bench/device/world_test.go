@@ -17,6 +17,7 @@ import (
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
+	"dormouse/internal/util/timing"
 )
 
 var seedFlag = flag.Uint64("seed", 0, "run the simulation with this seed alone")
@@ -124,9 +125,9 @@ func (w *world) until(end time.Time, holds func() bool) bool {
 
 // next is when something happens.
 func (w *world) next() time.Time {
-	next := earlier(w.device.Deadline(), w.asking.Deadline())
+	next := timing.Earlier(w.device.Deadline(), w.asking.Deadline())
 	for _, x := range w.wires {
-		next = earlier(next, x.at)
+		next = timing.Earlier(next, x.at)
 	}
 	return next
 }

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"dormouse/internal/util/timing"
 )
 
 const (
@@ -75,14 +77,7 @@ func (c *client) close() {
 	c.loops.Wait()
 }
 
-func (c *client) stopped() bool {
-	select {
-	case <-c.stopping:
-		return true
-	default:
-		return false
-	}
-}
+func (c *client) stopped() bool { return timing.IsClosed(c.stopping) }
 
 // slot is one of the datagrams in flight.
 type slot struct {
@@ -162,20 +157,15 @@ func (c *client) askAgain(slots []slot, now uint64, payload []byte) error {
 func (c *client) sendAtRate() error {
 	payload := make([]byte, c.options.PayloadBytes)
 	began := time.Now()
-	ticker := time.NewTicker(pace)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-c.stopping:
-			return nil
-		case now := <-ticker.C:
-			for due := uint64(now.Sub(began).Seconds() * float64(c.options.Rate)); c.sent.Load() < due; {
-				if err := c.write(payload); err != nil {
-					return err
-				}
+	for now := range timing.Ticks(c.stopping, pace) {
+		for due := uint64(now.Sub(began).Seconds() * float64(c.options.Rate)); c.sent.Load() < due; {
+			err := c.write(payload)
+			if err != nil {
+				return err
 			}
 		}
 	}
+	return nil
 }
 
 // countAnswers counts until it was told to stop and nothing more comes.

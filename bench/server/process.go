@@ -16,6 +16,7 @@ import (
 
 	"dormouse/bench/api"
 	"dormouse/internal/util/ports"
+	"dormouse/internal/util/timing"
 )
 
 // stopPatience is how long a server may take to end by itself.
@@ -193,26 +194,17 @@ func (p *Process) end(signal syscall.Signal) error {
 	if err := p.command.Process.Signal(signal); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return fmt.Errorf("server: cannot stop the process: %w", err)
 	}
-	timer := time.NewTimer(stopPatience)
-	defer timer.Stop()
 	select {
 	case <-p.ended:
 		return nil
-	case <-timer.C:
+	case <-time.After(stopPatience):
 		err := p.command.Process.Kill()
 		<-p.ended
 		return errors.Join(fmt.Errorf("server: the process did not exit within %v after the signal %v", stopPatience, signal), err)
 	}
 }
 
-func (p *Process) running() bool {
-	select {
-	case <-p.ended:
-		return false
-	default:
-		return true
-	}
-}
+func (p *Process) running() bool { return !timing.IsClosed(p.ended) }
 
 // Close stops it and removes what Start made.
 func (p *Process) Close() error {

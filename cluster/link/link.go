@@ -9,6 +9,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/timing"
 )
 
 // Link sends datagrams to other nodes and receives theirs, on one socket. Its
@@ -140,14 +141,7 @@ func (l *Link) Close() error {
 	return err
 }
 
-func (l *Link) isClosed() bool {
-	select {
-	case <-l.closed:
-		return true
-	default:
-		return false
-	}
-}
+func (l *Link) isClosed() bool { return timing.IsClosed(l.closed) }
 
 // pause waits, unless the Link is closed before.
 func (l *Link) pause(d time.Duration) {

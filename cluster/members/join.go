@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"dormouse/internal/util/timing"
 )
 
 const (
@@ -74,21 +76,10 @@ func (j *joiner) run(ctx context.Context) {
 			pause = j.reconnect
 		}
 		j.reach(time.Now())
-		select {
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, jitter(pause)) {
 			return
-		case <-time.After(jitter(pause)):
 		}
 		pause = min(2*pause, lastRetry)
-	}
-}
-
-func hasMet(met <-chan struct{}) bool {
-	select {
-	case <-met:
-		return true
-	default:
-		return false
 	}
 }
 
@@ -135,7 +126,7 @@ func (j *joiner) try(ctx context.Context, host string) (answered bool, err error
 		if err := explain(j.dial(addr)); err != nil {
 			errs = append(errs, fmt.Errorf("members: cannot contact %s: %w", host, err))
 		} else {
-			answered = answered || hasMet(j.met)
+			answered = answered || timing.IsClosed(j.met)
 		}
 	}
 	return answered, errors.Join(errs...)

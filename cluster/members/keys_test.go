@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"dormouse/internal/util/timing"
 )
 
 // A stranger asks, is refused, and learns something of it; those asked count it.
@@ -30,10 +32,10 @@ func TestStrangers(t *testing.T) {
 			if err := s.JoinError(); err == nil || !strings.Contains(err.Error(), c.says) {
 				t.Errorf("the stranger learns %v", err)
 			}
-			if got := namesOf(s.List()); len(got) != 1 || hasMet(s.Met()) {
+			if got := namesOf(s.List()); len(got) != 1 || timing.IsClosed(s.Met()) {
 				t.Errorf("it sees %v", got)
 			}
-			if got := namesOf(a.List()); len(got) != 1 || hasMet(a.Met()) {
+			if got := namesOf(a.List()); len(got) != 1 || timing.IsClosed(a.Met()) {
 				t.Errorf("it is seen among %v", got)
 			}
 			if a.Stats().Strangers == 0 {
@@ -67,7 +69,7 @@ func TestKeysRotate(t *testing.T) {
 	}
 	late := begin(t, options("late", a))
 	late.joiner.round(t.Context())
-	if err := late.JoinError(); err == nil || hasMet(late.Met()) {
+	if err := late.JoinError(); err == nil || timing.IsClosed(late.Met()) {
 		t.Error("the old key lets in")
 	}
 	o := options("d", a)

@@ -12,12 +12,13 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/internal/testkit/suite"
 	"dormouse/internal/util/ports/portstest"
+	"dormouse/internal/util/timing"
 )
 
 func TestThreeNodesMeet(t *testing.T) {
 	a := begin(t, options("a"))
 	a.awaitList(t, "a")
-	if hasMet(a.Met()) {
+	if timing.IsClosed(a.Met()) {
 		t.Error("alone, it has met a peer")
 	}
 	b := begin(t, options("b", a))
@@ -262,7 +263,7 @@ func TestJoinSelf(t *testing.T) {
 	a := begin(t, o)
 	a.awaitList(t, "a")
 	a.joiner.round(t.Context())
-	if hasMet(a.Met()) {
+	if timing.IsClosed(a.Met()) {
 		t.Error("it has met itself")
 	}
 }

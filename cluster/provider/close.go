@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"dormouse/internal/util/timing"
 )
 
 // Close ends the node: from now on nothing new is served, what is being served
@@ -53,20 +55,13 @@ func (n *Node) flush(ctx context.Context) {
 }
 
 func (p *peer) flush(ctx context.Context) {
-	again := time.NewTicker(time.Millisecond)
-	defer again.Stop()
-	for {
+	for range timing.NowAndTicks(ctx.Done(), time.Millisecond) {
 		l, waiting := p.current()
 		if l == nil {
 			return
 		}
 		if !waiting {
 			l.hangUp(ctx)
-			return
-		}
-		select {
-		case <-again.C:
-		case <-ctx.Done():
 			return
 		}
 	}

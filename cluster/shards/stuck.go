@@ -6,6 +6,8 @@ import (
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"dormouse/internal/util/timing"
 )
 
 // If a storage write hangs, the engine's goroutine waits for it after hungTicks. No heartbeats are sent then, so the
@@ -58,15 +60,8 @@ const stuckChecksPerPeriod = 10
 
 // watch is the watchdog goroutine for hanging storage writes. It runs until the engine stops.
 func (e *Engine) watch() {
-	t := time.NewTicker(max(e.o.Stuck/stuckChecksPerPeriod, time.Millisecond))
-	defer t.Stop()
-	for {
-		select {
-		case <-t.C:
-			e.look(time.Now())
-		case <-e.ctx.Done():
-			return
-		}
+	for range timing.Ticks(e.ctx.Done(), max(e.o.Stuck/stuckChecksPerPeriod, time.Millisecond)) {
+		e.look(time.Now())
 	}
 }
 

@@ -56,14 +56,7 @@ func (e *Engine) perform(w *write) {
 	close(w.done)
 }
 
-func (w *write) isDone() bool {
-	select {
-	case <-w.done:
-		return true
-	default:
-		return false
-	}
-}
+func (w *write) isDone() bool { return timing.IsClosed(w.done) }
 
 // startWriters starts n goroutines that perform writes until the returned channel is closed. The name appears in
 // CPU profiles.

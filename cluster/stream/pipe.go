@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/codec/wire"
+	"dormouse/internal/util/timing"
 )
 
 const (
@@ -68,14 +69,7 @@ func (c *pipe) fail(cause error) {
 	})
 }
 
-func (c *pipe) isBroken() bool {
-	select {
-	case <-c.broken:
-		return true
-	default:
-		return false
-	}
-}
+func (c *pipe) isBroken() bool { return timing.IsClosed(c.broken) }
 
 // heard reads from the connection, and notes that something came.
 type heard struct{ c *pipe }

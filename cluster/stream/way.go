@@ -195,13 +195,7 @@ func (c *pipe) readNothing() error {
 
 // wait pauses, unless the peer is said to be elsewhere, or ctx ends.
 func (w *way) wait(ctx context.Context, pause time.Duration) {
-	t := time.NewTimer(pause - rand.N(pause/2))
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-w.nudge:
-	case <-ctx.Done():
-	}
+	timing.SleepOrWake(ctx, pause-rand.N(pause/2), w.nudge)
 }
 
 // caller waits for the attempt under way where the last one succeeded or there

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/shell"
+	"dormouse/internal/util/timing"
 	"dormouse/node/core/owner"
 	"dormouse/node/ops/metrics"
 )
@@ -17,20 +18,13 @@ const sampleWaitingEvery = 500 * time.Millisecond
 // The node's other statistics are collected by recordVitals, which is unsuitable here: it reads the store, so
 // it can be delayed exactly when the node is overloaded.
 func (a *App) sampleWaitingRoom(ctx context.Context) {
-	next := time.NewTicker(sampleWaitingEvery)
-	defer next.Stop()
 	a.store.GiveWay(true) // until the first sample, because devices are most likely to be waiting right after a start
 	defer a.store.GiveWay(false)
-	for {
-		select {
-		case <-next.C:
-			room := a.shell.Waiting()
-			stats := a.shell.Stats()
-			a.store.GiveWay(a.pressure() == owner.PressureOverloaded)
-			a.vitals.RecordWaiting(time.Now(), metrics.RoomSample{Devices: room.Devices, Longest: room.Longest, Shed: stats.Shed, Expired: stats.Expired})
-		case <-ctx.Done():
-			return
-		}
+	for range timing.Ticks(ctx.Done(), sampleWaitingEvery) {
+		room := a.shell.Waiting()
+		stats := a.shell.Stats()
+		a.store.GiveWay(a.pressure() == owner.PressureOverloaded)
+		a.vitals.RecordWaiting(time.Now(), metrics.RoomSample{Devices: room.Devices, Longest: room.Longest, Shed: stats.Shed, Expired: stats.Expired})
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/ops/doctor"
 	"dormouse/node/ops/health"
@@ -25,9 +26,7 @@ var ErrStopAsked = errors.New("app: the node was asked to stop")
 // recordVitals periodically records the node's resource usage and the state of the cluster's nodes, until
 // ctx is done.
 func (a *App) recordVitals(ctx context.Context) {
-	next := time.NewTicker(vitalsEvery)
-	defer next.Stop()
-	for {
+	for range timing.NowAndTicks(ctx.Done(), vitalsEvery) {
 		r := metrics.ReadProcess()
 		disk := a.store.Metrics()
 		r.Data = disk.DiskBytes
@@ -39,11 +38,6 @@ func (a *App) recordVitals(ctx context.Context) {
 		r.Nodes, err = a.cluster().Nodes(ctx)
 		if err == nil { // on failure, the web pages show the same error
 			a.vitals.Record(r)
-		}
-		select {
-		case <-next.C:
-		case <-ctx.Done():
-			return
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/timing"
 	"dormouse/node/api/access"
 	"dormouse/node/service/login"
 	"dormouse/node/service/quota"
@@ -54,17 +55,10 @@ func (a *App) deviceDefaults() settings.Defaults { return settings.Defaults{Grou
 
 // keepTenants looks again and again, and counts what those with a quota have.
 func (a *App) keepTenants(ctx context.Context) {
-	next := time.NewTicker(lookEvery)
-	defer next.Stop()
-	for {
-		select {
-		case <-next.C:
-			a.lookAtTenants()
-			a.tenants.devices.Recount(ctx, a.devicesOf)
-			a.tenants.operations.Recount(ctx, a.operationsOf)
-		case <-ctx.Done():
-			return
-		}
+	for range timing.Ticks(ctx.Done(), lookEvery) {
+		a.lookAtTenants()
+		a.tenants.devices.Recount(ctx, a.devicesOf)
+		a.tenants.operations.Recount(ctx, a.operationsOf)
 	}
 }
 

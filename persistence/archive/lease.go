@@ -12,6 +12,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"dormouse/internal/util/timing"
 )
 
 // A lease is an object with which a running command asks pruning to leave packs alone. It makes no command wait. If a
@@ -67,13 +69,8 @@ func takeLease(ctx context.Context, store Store) (*heldLease, error) {
 	}
 	ctx, h.stop = context.WithCancel(context.WithoutCancel(ctx))
 	h.renewing.Go(func() {
-		for {
-			select {
-			case <-time.After(leaseRenewal):
-				_ = h.renew(ctx) // the lease survives many failed renewals
-			case <-ctx.Done():
-				return
-			}
+		for timing.Sleep(ctx, leaseRenewal) {
+			_ = h.renew(ctx) // the lease survives many failed renewals
 		}
 	})
 	return h, nil

@@ -7,9 +7,10 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dormouse/internal/util/timing"
 )
 
 // A file that is deleted while it is open still accepts writes, but those writes vanish when the
@@ -37,15 +38,8 @@ func DamageOfLostFile(file string) Damage {
 // watchFiles checks periodically that the store's files still exist. The check can block on Pebble, so it has
 // its own goroutine and does not hold up the store's other periodic checks (Store.watch).
 func (s *Store) watchFiles(o Options) {
-	t := time.NewTicker(measureEvery)
-	defer t.Stop()
-	for {
-		select {
-		case <-t.C:
-			s.checkFiles(o)
-		case <-s.quit:
-			return
-		}
+	for range timing.Ticks(s.quit, measureEvery) {
+		s.checkFiles(o)
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dormouse/internal/util/timing"
 )
 
 // These constants throttle Pebble's flushes and compactions. A compaction can occupy a CPU for seconds, which
@@ -84,31 +86,22 @@ func (s *Store) GiveWay(on bool) { s.givesWay.Store(on) }
 // hurries reports whether flushes and compactions must run at full speed. That is the case while the
 // store is opening or closing, while writes are stalled, and when read amplification is high.
 func (s *Store) hurries() bool {
-	select {
-	case <-s.quit:
+	if timing.IsClosed(s.quit) {
 		return true
-	default:
-		m := s.measured.Load()
-		limit := hurryFrom
-		if s.givesWay.Load() {
-			limit = hurryFromAtPeak
-		}
-		return m == nil || m.ReadAmp >= limit || s.stalled.Load()
 	}
+	m := s.measured.Load()
+	limit := hurryFrom
+	if s.givesWay.Load() {
+		limit = hurryFromAtPeak
+	}
+	return m == nil || m.ReadAmp >= limit || s.stalled.Load()
 }
 
 // watchTables periodically refreshes the Pebble metrics from which Store.hurries decides whether to throttle
 // compactions. Reading the metrics can block on Pebble, and Pebble can be waiting for the goroutine of
 // Store.watch. To avoid a deadlock, watchTables has its own goroutine.
 func (s *Store) watchTables() {
-	t := time.NewTicker(measureEvery)
-	defer t.Stop()
-	for {
+	for range timing.NowAndTicks(s.quit, measureEvery) {
 		s.Metrics()
-		select {
-		case <-t.C:
-		case <-s.quit:
-			return
-		}
 	}
 }

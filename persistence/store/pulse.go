@@ -3,6 +3,8 @@ package store
 import (
 	"sync/atomic"
 	"time"
+
+	"dormouse/internal/util/timing"
 )
 
 // These constants define when the disk counts as stuck. It becomes stuck when one operation has been running
@@ -111,17 +113,10 @@ func (s *Store) Stuck() (since time.Time, stuck bool) {
 // feel checks periodically whether the disk hangs, and reports changes to Events.Stuck. It has its own
 // goroutine, because the store's other periodic checks (Store.watch) can themselves block on a hanging disk.
 func (s *Store) feel() {
-	t := time.NewTicker(feelEvery)
-	defer t.Stop()
-	for {
-		select {
-		case now := <-t.C:
-			if s.pulse.checkStuck(now) && s.events.Stuck != nil {
-				since, stuck := s.Stuck()
-				s.events.Stuck(stuck, since)
-			}
-		case <-s.quit:
-			return
+	for now := range timing.Ticks(s.quit, feelEvery) {
+		if s.pulse.checkStuck(now) && s.events.Stuck != nil {
+			since, stuck := s.Stuck()
+			s.events.Stuck(stuck, since)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/util/timing"
 )
 
 // Store is the open data of a node. Its methods may be called concurrently.
@@ -237,16 +238,9 @@ func (s *Store) Close() error {
 // watch looks at the disk, off the path of writes.
 func (s *Store) watch(every time.Duration) {
 	defer close(s.watched)
-	t := time.NewTicker(every)
-	defer t.Stop()
-	for {
-		select {
-		case now := <-t.C:
-			s.ahead.expire(now)
-			s.space.measure()
-		case <-s.quit:
-			return
-		}
+	for now := range timing.Ticks(s.quit, every) {
+		s.ahead.expire(now)
+		s.space.measure()
 	}
 }
 

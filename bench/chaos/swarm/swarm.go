@@ -11,6 +11,7 @@ import (
 	"dormouse/bench/chaos/history"
 	"dormouse/bench/crowd"
 	"dormouse/bench/device/secure"
+	"dormouse/internal/util/timing"
 )
 
 // Counts is what happened beside the history. Counts only grow.
@@ -131,14 +132,7 @@ func (s *Swarm) Setup(ctx context.Context) error {
 
 // Run has the devices do what they do until stop is closed.
 func (s *Swarm) Run(ctx context.Context, stop <-chan struct{}) error {
-	return s.drive(ctx, running, func() bool {
-		select {
-		case <-stop:
-			return false
-		default:
-			return true
-		}
-	})
+	return s.drive(ctx, running, func() bool { return !timing.IsClosed(stop) })
 }
 
 // RollCall has every device that was registered update once, until all were

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/bench/scenario"
+	"dormouse/internal/util/timing"
 )
 
 const (
@@ -74,9 +75,7 @@ func (r *Recovery) hadWork(from, to time.Time, idle []time.Time) bool {
 	if !to.After(r.offeredUntil) {
 		return true
 	}
-	if from.Before(r.offeredUntil) {
-		from = r.offeredUntil
-	}
+	from = timing.Max(from, r.offeredUntil)
 	return !slices.ContainsFunc(idle, func(at time.Time) bool {
 		return at.After(from.Add(-idleMargin)) && at.Before(to.Add(idleMargin))
 	})

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/bench/scenario/results"
 	"dormouse/bench/server"
+	"dormouse/internal/util/timing"
 )
 
 // usage reads what the server and this process use. What cannot be read stays
@@ -45,12 +46,8 @@ func (u *usage) restarted(pid int) {
 
 // watchDisk runs beside the devices: a walk through a directory would delay them.
 func (u *usage) watchDisk(ctx context.Context) {
-	for ticks := time.Tick(time.Second); ; u.readDisk() {
-		select {
-		case <-ticks:
-		case <-ctx.Done():
-			return
-		}
+	for range timing.Ticks(ctx.Done(), time.Second) {
+		u.readDisk()
 	}
 }
 

@@ -2,6 +2,7 @@ package timing
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -35,4 +36,27 @@ func TestMinAndMax(t *testing.T) {
 			t.Errorf("%v: %v, %v", pair, a, b)
 		}
 	}
+}
+
+func TestTicksEndWithTheChannelOrTheLoop(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		ctx, cancel := context.WithTimeout(t.Context(), 2500*time.Millisecond)
+		defer cancel()
+		var got []time.Duration
+		for now := range Ticks(ctx.Done(), time.Second) {
+			got = append(got, now.Sub(began))
+		}
+		for now := range NowAndTicks(ctx.Done(), time.Second) {
+			got = append(got, now.Sub(began))
+		}
+		for now := range Ticks(nil, time.Second) {
+			got = append(got, now.Sub(began))
+			break
+		}
+		want := []time.Duration{time.Second, 2 * time.Second, 2500 * time.Millisecond, 3500 * time.Millisecond}
+		if !slices.Equal(got, want) {
+			t.Errorf("the ticks came after %v, want %v", got, want)
+		}
+	})
 }

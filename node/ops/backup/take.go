@@ -20,6 +20,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/ops/clock"
@@ -81,15 +82,8 @@ func (s *Service) Take(ctx context.Context, request io.Reader, to io.Writer) err
 // renewSnapshots periodically renews the backup's shard snapshots on all nodes, until ctx is cancelled.
 // Otherwise a snapshot could expire while it waits for other shards to be copied.
 func (r *run) renewSnapshots(ctx context.Context) {
-	tick := time.NewTicker(snapshotLifetime / 4)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			r.broadcastStep(ctx, stepRenew)
-		case <-ctx.Done():
-			return
-		}
+	for range timing.Ticks(ctx.Done(), snapshotLifetime/4) {
+		r.broadcastStep(ctx, stepRenew)
 	}
 }
 

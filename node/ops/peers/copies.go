@@ -8,6 +8,7 @@ import (
 
 	"dormouse/cluster/ring"
 	"dormouse/codec/ids"
+	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 )
 
@@ -35,18 +36,11 @@ func (p *Peers) Copying() (f api.Finding, copying bool) {
 
 // awaitCopies polls the leaders of all shards until this node's replicas have caught up or ctx is done.
 func (p *Peers) awaitCopies(ctx context.Context) {
-	next := time.NewTicker(copiesEvery)
-	defer next.Stop()
-	for {
+	for range timing.NowAndTicks(ctx.Done(), copiesEvery) {
 		done := p.countCopies(ctx)
 		p.copiesDone.Store(int64(done))
 		if done == len(p.o.Shards.All()) {
 			p.hasCopies.Store(true)
-			return
-		}
-		select {
-		case <-next.C:
-		case <-ctx.Done():
 			return
 		}
 	}

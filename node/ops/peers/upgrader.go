@@ -170,16 +170,9 @@ const (
 // While an upgrade is unfinished, it logs a reminder once a day. A pending migration is completed first.
 func (u Upgrader) Run(ctx context.Context) {
 	u.CompleteMigration(ctx)
-	t := time.NewTicker(min(riseEvery, max(u.FinalizeAfter()/4, shortestRisePause)))
-	defer t.Stop()
 	var reminded, refused time.Time
 	reason := ""
-	for {
-		select {
-		case <-t.C:
-		case <-ctx.Done():
-			return
-		}
+	for range timing.Ticks(ctx.Done(), min(riseEvery, max(u.FinalizeAfter()/4, shortestRisePause))) {
 		now := time.Now()
 		if now.Sub(reminded) >= remindsEvery && u.logUpgradeReminder(ctx) {
 			reminded = now

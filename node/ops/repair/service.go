@@ -154,11 +154,7 @@ func (s *Scrubber) Run(ctx context.Context) {
 				s.compare(ctx, group)
 			}
 		}
-		select {
-		case <-time.After(checkEvery):
-		case <-s.news:
-		case <-ctx.Done():
-		}
+		timing.SleepOrWake(ctx, checkEvery, s.news)
 	}
 }
 

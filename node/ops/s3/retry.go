@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"sync/atomic"
 	"time"
+
+	"dormouse/internal/util/timing"
 )
 
 // With these limits, a command fails within 30 seconds if the endpoint refuses connections or never responds. A
@@ -57,10 +59,8 @@ func (b watchedBody) Read(p []byte) (int, error) {
 func (w *watchdog) retry(ctx context.Context, attempt func(context.Context) error) error {
 	err := w.supervise(ctx, firstSilence, attempt)
 	for first := time.Now(); err != nil && ctx.Err() == nil && isTemporary(err) && time.Since(first) < retryPeriod; {
-		select {
-		case <-time.After(rand.N(100*time.Millisecond + time.Since(first)/8)):
+		if timing.Sleep(ctx, rand.N(100*time.Millisecond+time.Since(first)/8)) {
 			err = w.supervise(ctx, laterSilence, attempt)
-		case <-ctx.Done():
 		}
 	}
 	return err
@@ -74,9 +74,7 @@ func (w *watchdog) supervise(ctx context.Context, limit time.Duration, attempt f
 	defer cancel(nil)
 	go func() {
 		for seen, silence := w.moved.Load(), time.Duration(0); silence < limit; silence += step {
-			select {
-			case <-time.After(step):
-			case <-ctx.Done():
+			if !timing.Sleep(ctx, step) {
 				return
 			}
 			if moved := w.moved.Load(); moved != seen {

@@ -23,6 +23,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 
+	"dormouse/internal/util/timing"
 	"dormouse/persistence/archive"
 )
 
@@ -110,13 +111,8 @@ func (s *Store) List(ctx context.Context, folder string) (objects []archive.Obje
 func (s *Store) probe(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
-	for {
-		select {
-		case <-time.After(laterSilence / 4):
-			_, _ = s.client.StatObject(ctx, s.Bucket, s.Prefix+"dormouse-backup", minio.StatObjectOptions{})
-		case <-ctx.Done():
-			return
-		}
+	for timing.Sleep(ctx, laterSilence/4) {
+		_, _ = s.client.StatObject(ctx, s.Bucket, s.Prefix+"dormouse-backup", minio.StatObjectOptions{})
 	}
 }
 

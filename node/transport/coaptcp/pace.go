@@ -3,6 +3,8 @@ package coaptcp
 import (
 	"sync"
 	"time"
+
+	"dormouse/internal/util/timing"
 )
 
 // This file limits the rate of local frames, which are the frames that the relay handles without an endpoint: signals
@@ -44,9 +46,7 @@ type turnQueue struct {
 func (q *turnQueue) reserve(now time.Time) time.Duration {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.last.Before(now) {
-		q.last = now
-	}
+	q.last = timing.Max(q.last, now)
 	q.last = q.last.Add(turnInterval)
 	return q.last.Sub(now)
 }

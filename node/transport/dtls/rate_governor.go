@@ -5,6 +5,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"dormouse/internal/util/timing"
 )
 
 // period is the interval between two adjustments of the handshake rate. To measure the CPU load reliably, it
@@ -45,15 +47,8 @@ func (g *Governor) Fix(perSecond int) {
 // Run adjusts the handshake rate once per period until ctx is cancelled. Fix must have been called
 // first.
 func (g *Governor) Run(ctx context.Context) {
-	ticker := time.NewTicker(period)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-			g.decide(time.Now())
-		}
+	for range timing.Ticks(ctx.Done(), period) {
+		g.decide(time.Now())
 	}
 }
 

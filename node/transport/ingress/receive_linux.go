@@ -11,6 +11,7 @@ import (
 
 	"dormouse/codec/wire"
 	"dormouse/internal/util/arrival"
+	"dormouse/internal/util/timing"
 )
 
 // A reader that fails again and again waits this long between attempts, so
@@ -90,12 +91,7 @@ func (r *reader) run(receive func([]In)) {
 }
 
 func (r *reader) closed(err error) bool {
-	select {
-	case <-r.closing:
-		return true
-	default:
-		return errors.Is(err, os.ErrClosed)
-	}
+	return timing.IsClosed(r.closing) || errors.Is(err, os.ErrClosed)
 }
 
 // tryRead is false where there is nothing to read: the poller then waits.

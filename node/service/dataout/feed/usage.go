@@ -7,6 +7,7 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/codec/ids"
+	"dormouse/internal/util/timing"
 	"dormouse/node/core/owner"
 )
 
@@ -30,9 +31,7 @@ func (l *Log) Usage(ctx context.Context, tenant string) (Usage, error) {
 	for _, u := range all {
 		sum.Bytes += u.Bytes
 		sum.Reach = min(sum.Reach, u.Reach)
-		if sum.Oldest.IsZero() || !u.Oldest.IsZero() && u.Oldest.Before(sum.Oldest) {
-			sum.Oldest = u.Oldest
-		}
+		sum.Oldest = timing.Earlier(sum.Oldest, u.Oldest)
 	}
 	return sum, err
 }

@@ -96,7 +96,7 @@ func (f *Follower) Next(ctx context.Context, stop <-chan struct{}) (Batch, bool,
 			}
 			b, moved, err := f.readShard(ctx, shard)
 			switch {
-			case ctx.Err() != nil || err != nil && isClosed(stop): // check stop here, because a read can take a long time to fail
+			case ctx.Err() != nil || err != nil && timing.IsClosed(stop): // check stop here, because a read can take a long time to fail
 				return Batch{}, false, context.Cause(ctx)
 			case err != nil:
 				retry = time.After(retryPause)
@@ -114,15 +114,6 @@ func (f *Follower) Next(ctx context.Context, stop <-chan struct{}) (Batch, bool,
 		case <-f.wake:
 		case <-retry:
 		}
-	}
-}
-
-func isClosed(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
 	}
 }
 

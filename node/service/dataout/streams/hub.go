@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/feed"
@@ -65,16 +66,9 @@ func (h *Hub) Run(ctx context.Context) {
 		defer h.mu.Unlock()
 		h.stop()
 	}()
-	tick := time.NewTicker(upkeepInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			h.pages.dropOld()
-			h.maintainTenants(ctx)
-		}
+	for range timing.Ticks(ctx.Done(), upkeepInterval) {
+		h.pages.dropOld()
+		h.maintainTenants(ctx)
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"dormouse/internal/util/timing"
 )
 
 // restartCharge is added to a script's run time, for the purpose of fair scheduling, if its worker process
@@ -73,7 +75,7 @@ func (p *Pool) Check(ctx context.Context, tenant string, program *Program) (prob
 // than once.
 func (p *Pool) Close() {
 	p.mu.Lock()
-	if !isClosed(p.closed) {
+	if !timing.IsClosed(p.closed) {
 		close(p.closed)
 	}
 	for w := p.popIdleLocked(); w != nil; w = p.popIdleLocked() {
@@ -115,7 +117,7 @@ func (p *Pool) runWhenScheduled(ctx context.Context, c *Call, q request, previou
 	case <-p.closed:
 	}
 	cancelled := func() error {
-		if isClosed(p.closed) {
+		if timing.IsClosed(p.closed) {
 			return errClosed
 		}
 		return ctx.Err()
@@ -143,7 +145,7 @@ func (p *Pool) runWhenScheduled(ctx context.Context, c *Call, q request, previou
 func (p *Pool) addTicket(t *ticket) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if isClosed(p.closed) {
+	if timing.IsClosed(p.closed) {
 		return errClosed
 	}
 	p.busy.Add(1)
@@ -173,7 +175,7 @@ func (p *Pool) acquireWorker(fresh bool, cancelled func() error) (*process, erro
 	w := p.popIdleLocked()
 	p.mu.Unlock()
 	if w != nil {
-		if !fresh && !isClosed(w.exited) {
+		if !fresh && !timing.IsClosed(w.exited) {
 			return w, nil
 		}
 		w.stop()
@@ -200,7 +202,7 @@ func (p *Pool) popIdleLocked() *process {
 func (p *Pool) releaseWorker(w *process) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if isClosed(p.closed) {
+	if timing.IsClosed(p.closed) {
 		w.kill()
 		return
 	}
@@ -214,14 +216,5 @@ func (p *Pool) expireWorker(w *process) {
 	if i := slices.Index(p.idle, w); i >= 0 {
 		p.idle = slices.Delete(p.idle, i, i+1)
 		w.kill()
-	}
-}
-
-func isClosed(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"dormouse/internal/testkit/suite"
+	"dormouse/internal/util/timing"
 )
 
 // idleWorker runs a script, and returns the worker that gets the next call.
@@ -77,8 +78,8 @@ func TestSignalsFailNoCall(t *testing.T) {
 			if err := w.command.Process.Signal(signal); err != nil {
 				t.Fatal(err)
 			}
-			if same := idleWorker(t, p) == w; same != survives || isClosed(w.exited) == survives {
-				t.Errorf("the same worker: %v; it has exited: %v", same, isClosed(w.exited))
+			if same := idleWorker(t, p) == w; same != survives || timing.IsClosed(w.exited) == survives {
+				t.Errorf("the same worker: %v; it has exited: %v", same, timing.IsClosed(w.exited))
 			}
 		})
 	}
@@ -91,7 +92,7 @@ func TestTimeOutRunsAgain(t *testing.T) {
 	began := clock.read()
 	r := runScript(t, p, decoder("for (;;);"))
 	// On a busy machine the guard can be so late that it gives up the worker.
-	if used := clock.read() - began; r.Took < p.options.CPU || used < 2*p.options.CPU && !isClosed(w.exited) {
+	if used := clock.read() - began; r.Took < p.options.CPU || used < 2*p.options.CPU && !timing.IsClosed(w.exited) {
 		t.Errorf("%+v after %v", r, used)
 	}
 }
@@ -123,7 +124,7 @@ func TestEndlessCallsYieldAndCanBeEnded(t *testing.T) {
 				t.Errorf("%v, want %v", err, want)
 			}
 		}
-		if !isClosed(w.exited) {
+		if !timing.IsClosed(w.exited) {
 			t.Error("the worker still runs")
 		}
 	}
@@ -190,7 +191,7 @@ func TestMemoryIsReservedWhileAWorkerLives(t *testing.T) {
 	during := debug.SetMemoryLimit(-1)
 	p.options.Idle = time.Millisecond
 	expectJSON(t, p, decoder("return 1"), "1")
-	await(t, "the idle worker's end", func() bool { return isClosed(w.exited) })
+	await(t, "the idle worker's end", func() bool { return timing.IsClosed(w.exited) })
 	if after := debug.SetMemoryLimit(-1); before != limit || during != limit-workerReserve || after != limit {
 		t.Errorf("Go's limit is %d, then %d, then %d", before, during, after)
 	}
