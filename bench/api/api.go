@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"time"
 
@@ -34,26 +35,35 @@ func call(ctx context.Context, method, url, contentType string, body []byte) ([]
 func callWithin(ctx context.Context, patience time.Duration, method, url, contentType string, body []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+	status, response, err := Send(ctx, client, method, url, http.Header{"Content-Type": {contentType}}, body)
+	if err != nil && status != 0 {
+		return nil, statusError{status, err}
+	}
+	return response, err
+}
+
+// Send makes one authorized request with the given client, and returns the status and the body of the response. A status
+// that is no success is also an error. The status is 0 if no complete response has arrived.
+func Send(ctx context.Context, c *http.Client, method, url string, header http.Header, body []byte) (status int, response []byte, err error) {
 	r, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
 	if err != nil {
-		return nil, fmt.Errorf("api: the request %s %s failed: %w", method, url, err)
+		return 0, nil, fmt.Errorf("api: the request %s %s failed: %w", method, url, err)
 	}
-	r.Header.Set("Content-Type", contentType)
+	maps.Copy(r.Header, header)
 	Authorize(r)
-	answer, err := client.Do(r)
+	answer, err := c.Do(r)
 	if err != nil {
-		return nil, fmt.Errorf("api: %w", err)
+		return 0, nil, fmt.Errorf("api: %w", err)
 	}
 	defer answer.Body.Close()
-	b, err := io.ReadAll(io.LimitReader(answer.Body, platform.MaxCollection))
+	response, err = io.ReadAll(io.LimitReader(answer.Body, platform.MaxCollection))
 	if err != nil {
-		return nil, fmt.Errorf("api: the request %s %s failed: %w", method, url, err)
+		return 0, nil, fmt.Errorf("api: the request %s %s failed: %w", method, url, err)
 	}
 	if answer.StatusCode/100 != 2 {
-		return nil, statusError{answer.StatusCode, fmt.Errorf("api: the request %s %s failed with "+
-			"the status %s: %.200s", method, url, answer.Status, b)}
+		err = fmt.Errorf("api: the request %s %s failed with the status %s: %.200s", method, url, answer.Status, response)
 	}
-	return b, nil
+	return answer.StatusCode, response, err
 }
 
 // statusError is an answer that is no success.

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"sync"
 
+	"golang.org/x/sync/errgroup"
+
 	"dormouse/codec/platform"
 )
 
@@ -18,27 +20,21 @@ func EachEndDevice(ctx context.Context, base string, take func(endpoint string, 
 		Temperature struct{ T struct{ Value float64 } } `json:"c8y_Temperature"`
 	}
 	var taking sync.Mutex
-	var reading sync.WaitGroup
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	places := make(chan struct{}, workers)
+	reading, ctx := errgroup.WithContext(ctx)
+	reading.SetLimit(workers)
 	query := base + platform.ObjectsPath + "?fragmentType=dormouse_EndDevice&withChildren=false"
 	err := eachItem(ctx, query, platform.ManagedObjects, func(d struct{ ID, Lwm2mEndpoint string }) {
-		places <- struct{}{}
-		reading.Go(func() {
-			defer func() { <-places }()
+		reading.Go(func() error {
 			var values []float64
 			query := base + platform.MeasurementsPath + "?type=c8y_Temperature&dateFrom=1970-01-01&source=" + d.ID
-			if err := eachItem(ctx, query, "measurements", func(m measurement) { values = append(values, m.Temperature.T.Value) }); err != nil {
-				cancel(err)
-			}
+			err := eachItem(ctx, query, "measurements", func(m measurement) { values = append(values, m.Temperature.T.Value) })
 			taking.Lock()
 			defer taking.Unlock()
 			take(d.Lwm2mEndpoint, values)
+			return err
 		})
 	})
-	reading.Wait()
-	return cmp.Or(context.Cause(ctx), err)
+	return cmp.Or(reading.Wait(), err)
 }
 
 // eachItem reads all pages of a list.

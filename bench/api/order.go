@@ -6,13 +6,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"mime/multipart"
 	"net/http"
-	"sync"
+	"slices"
 	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/util/parallel"
 )
 
 // Order queues a command for each of the named devices, a few at a time. The
@@ -36,29 +38,9 @@ func Find(ctx context.Context, base string, names map[string]bool) (map[string]i
 
 // OrderEach is Order for devices that were found. With await, it returns when all operations have succeeded.
 func OrderEach(ctx context.Context, base string, devices map[string]ids.Object, command string, await bool) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	next := make(chan ids.Object)
-	var posting sync.WaitGroup
-	for range workers {
-		posting.Go(func() {
-			for id := range next {
-				body := platform.NewOperation{Device: id, Text: command}.Append(nil)
-				if err := postOperation(ctx, base, body, await); err != nil {
-					cancel(err)
-				}
-			}
-		})
-	}
-	for _, id := range devices {
-		if ctx.Err() != nil {
-			break
-		}
-		next <- id
-	}
-	close(next)
-	posting.Wait()
-	return context.Cause(ctx)
+	return parallel.UntilError(ctx, workers, slices.Collect(maps.Values(devices)), func(ctx context.Context, id ids.Object) error {
+		return postOperation(ctx, base, platform.NewOperation{Device: id, Text: command}.Append(nil), await)
+	})
 }
 
 // askEvery is how often an awaited operation is read.

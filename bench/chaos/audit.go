@@ -4,11 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"dormouse/bench/api"
 	"dormouse/bench/chaos/history"
@@ -24,24 +25,12 @@ var errMissing = errors.New("chaos: the operation was not found on the node")
 
 // look asks a node for an operation.
 func (c *cluster) look(ctx context.Context, node int, a acknowledged) (p platform.Operation, err error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, c.api(node)+platform.OperationsPath+"/"+a.id.String(), nil)
-	if err != nil {
-		return p, err
-	}
-	api.Authorize(r)
-	answer, err := client.Do(r)
-	if err != nil {
-		return p, err
-	}
-	defer answer.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(answer.Body, mostAnswer))
-	switch {
-	case err != nil:
-		return p, err
-	case answer.StatusCode == http.StatusNotFound:
+	status, body, err := api.Send(ctx, client, http.MethodGet, c.api(node)+platform.OperationsPath+"/"+a.id.String(), nil, nil)
+	if status == http.StatusNotFound {
 		return p, errMissing
-	case answer.StatusCode != http.StatusOK:
-		return p, fmt.Errorf("chaos: cannot read operation %s: the node responded with %s: %.200s", a.id, answer.Status, body)
+	}
+	if err != nil {
+		return p, fmt.Errorf("chaos: cannot read operation %s: %w", a.id, err)
 	}
 	return platform.ParseOperation(body)
 }
@@ -100,18 +89,13 @@ func (c *cluster) insist(ctx context.Context, node int, a acknowledged) (p platf
 
 // each calls f for all, a few at a time.
 func each[T any](list []T, f func(T)) {
-	next := make(chan T)
-	var workers sync.WaitGroup
-	for range auditWorkers {
-		workers.Go(func() {
-			for v := range next {
-				f(v)
-			}
+	var calls errgroup.Group
+	calls.SetLimit(auditWorkers)
+	for _, v := range list {
+		calls.Go(func() error {
+			f(v)
+			return nil
 		})
 	}
-	for _, v := range list {
-		next <- v
-	}
-	close(next)
-	workers.Wait()
+	_ = calls.Wait() // no call fails
 }

@@ -1,11 +1,9 @@
 package chaos
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net/http"
 	"sync"
@@ -157,26 +155,15 @@ var errUnclear = errors.New("chaos: the response does not show whether the opera
 // post submits once. An error means that nobody knows.
 func (c *clients) post(ctx context.Context, node int, o order) (id ids.Operation, refusal string, err error) {
 	body := platform.NewOperation{Device: o.to.object, Text: o.text()}.Append(nil)
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, c.cluster.api(node)+platform.OperationsPath, bytes.NewReader(body))
-	if err != nil {
-		return 0, "", err
-	}
-	r.Header.Set("Content-Type", "application/json")
-	r.Header.Set("Idempotency-Key", fmt.Sprintf("%s-%d", c.run, o.op))
-	api.Authorize(r)
-	answer, err := client.Do(r)
-	if err != nil {
-		return 0, "", err
-	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(answer.Body, mostAnswer))
+	header := http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": {fmt.Sprintf("%s-%d", c.run, o.op)}}
+	status, text, err := api.Send(ctx, client, http.MethodPost, c.cluster.api(node)+platform.OperationsPath, header, body)
 	switch {
-	case err != nil:
+	case status == 0:
 		return 0, "", err
-	case answer.StatusCode == http.StatusTooManyRequests || answer.StatusCode == http.StatusRequestTimeout || answer.StatusCode/100 == 5:
-		return 0, "", fmt.Errorf("%w: %s", errUnclear, answer.Status)
-	case answer.StatusCode != http.StatusCreated:
-		return 0, fmt.Sprintf("%s %.200s", answer.Status, text), nil
+	case status == http.StatusTooManyRequests || status == http.StatusRequestTimeout || status/100 == 5:
+		return 0, "", fmt.Errorf("%w: %d %s", errUnclear, status, http.StatusText(status))
+	case status != http.StatusCreated:
+		return 0, fmt.Sprintf("%d %s %.200s", status, http.StatusText(status), text), nil
 	}
 	p, err := platform.ParseOperation(text)
 	if err != nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/netip"
 	"os"
@@ -15,7 +14,6 @@ import (
 	"dormouse/bench/chaos/lab"
 	"dormouse/bench/chaos/syncs"
 	"dormouse/bench/server"
-	"dormouse/codec/platform"
 	"dormouse/internal/util/timing"
 )
 
@@ -153,19 +151,6 @@ var client = &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{M
 
 // get asks for something that must be there.
 func get(ctx context.Context, url string) ([]byte, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return nil, err
-	}
-	api.Authorize(r)
-	answer, err := client.Do(r)
-	if err != nil {
-		return nil, err
-	}
-	defer answer.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(answer.Body, platform.MaxCollection))
-	if err == nil && answer.StatusCode != http.StatusOK {
-		err = fmt.Errorf("the request to %s failed with the status %s: %.200s", url, answer.Status, body)
-	}
+	_, body, err := api.Send(ctx, client, http.MethodGet, url, nil, nil)
 	return body, err
 }

@@ -4,16 +4,12 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"strconv"
 	"time"
 
 	"dormouse/bench/api"
 )
-
-// maxMetrics bounds the page of metrics.
-const maxMetrics = 4 << 20
 
 var client = &http.Client{Timeout: 10 * time.Second}
 
@@ -39,22 +35,9 @@ func Metrics(ctx context.Context, base string, names []string) (map[string]float
 }
 
 func readMetrics(ctx context.Context, base string) ([]byte, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, base+"/metrics", nil)
+	_, page, err := api.Send(ctx, client, http.MethodGet, base+"/metrics", nil, nil)
 	if err != nil {
 		return nil, fmt.Errorf("server: cannot read metrics: %w", err)
-	}
-	api.Authorize(r)
-	answer, err := client.Do(r)
-	if err != nil {
-		return nil, fmt.Errorf("server: cannot read metrics: %w", err)
-	}
-	defer answer.Body.Close()
-	page, err := io.ReadAll(io.LimitReader(answer.Body, maxMetrics))
-	if err != nil {
-		return nil, fmt.Errorf("server: cannot read metrics: %w", err)
-	}
-	if answer.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("server: cannot read the metrics: the server responded with %s", answer.Status)
 	}
 	return page, nil
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"dormouse/bench/load"
+	"dormouse/internal/util/parallel"
 	"dormouse/internal/util/timing"
 )
 
@@ -107,12 +108,7 @@ func (o *Options) sleepersRound(ctx context.Context, fleets []*fleet, g Goal, nu
 
 // together does work that is not measured, for all fleets at the same time.
 func together(fleets []*fleet, do func(*fleet) error) error {
-	errs := make([]error, len(fleets))
-	var running sync.WaitGroup
-	for i, f := range fleets {
-		running.Go(func() { errs[i] = f.blame(do(f)) })
-	}
-	running.Wait()
+	errs := parallel.Map(fleets, func(f *fleet) error { return f.blame(do(f)) })
 	return errors.Join(errs...)
 }
 

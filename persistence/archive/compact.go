@@ -6,6 +6,8 @@ import (
 	"context"
 	"slices"
 	"sync"
+
+	"dormouse/internal/util/parallel"
 )
 
 const (
@@ -65,7 +67,7 @@ func (p *pruning) copyUsedChunks(ctx context.Context, packs []*pack) (damaged ma
 	damaged = map[*pack]bool{}
 	for batch := range slices.Chunk(packs, largeRequests) {
 		contents := map[*pack][]byte{}
-		err := inParallel(ctx, largeRequests, batch, func(ctx context.Context, pack *pack) error {
+		err := parallel.UntilError(ctx, largeRequests, batch, func(ctx context.Context, pack *pack) error {
 			data, err := p.readReplaceable(ctx, pack.name, 0, 0)
 			mu.Lock()
 			defer mu.Unlock()

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"dormouse/internal/util/durable"
 )
 
 // Directory is a directory that holds the backups of one cluster, opened for writing. Its backups share
@@ -55,7 +57,7 @@ func initialize(path string) error {
 	if err := writeBytes(filepath.Join(path, markerName), []byte(markerText)); err != nil {
 		return err
 	}
-	return syncDir(filepath.Join(path, ".."))
+	return durable.SyncDir(filepath.Join(path, ".."))
 }
 
 // lockMarker opens and locks the marker file of a backup directory. A writer takes an exclusive lock,
@@ -162,7 +164,7 @@ func mayFollow(before, next *Manifest) error {
 // writes the manifest.
 func (d *Directory) commit(m *Manifest, changed map[string]bool) error {
 	for dir := range changed {
-		if err := syncDir(dir); err != nil {
+		if err := durable.SyncDir(dir); err != nil {
 			return err
 		}
 	}
@@ -177,7 +179,7 @@ func (d *Directory) commit(m *Manifest, changed map[string]bool) error {
 	if err := writeWhole(filepath.Join(d.path, m.Name()), m.write); err != nil {
 		return err
 	}
-	return syncDir(d.path)
+	return durable.SyncDir(d.path)
 }
 
 // Prune deletes old backups, and all chunks that no remaining backup needs. The argument keep is the number
@@ -208,7 +210,7 @@ func (d *Directory) Prune(keep int) (removed int, err error) {
 			return 0, err
 		}
 	}
-	if err := syncDir(d.path); err != nil {
+	if err := durable.SyncDir(d.path); err != nil {
 		return removed, err
 	}
 	return removed, d.sweep(needed)

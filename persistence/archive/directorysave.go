@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+
+	"dormouse/internal/util/parallel"
 )
 
 const damageNotice = "Some data of the previous backup is missing or damaged. This backup fetches it again if the cluster " +
@@ -122,7 +124,7 @@ func (d *Directory) intact(ctx context.Context, m *Manifest, leftovers []ID) (*s
 	have := new(sharedSet)
 	var mu sync.Mutex
 	var count, size int64
-	err := inParallel(ctx, largeRequests, batches, func(ctx context.Context, batch []ID) error {
+	err := parallel.UntilError(ctx, largeRequests, batches, func(ctx context.Context, batch []ID) error {
 		for i := 0; i < len(batch) && ctx.Err() == nil; i++ {
 			packed, err := readChunk(d.path, batch[i])
 			if err == nil {

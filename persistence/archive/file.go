@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"dormouse/internal/util/durable"
 )
 
 // Fetch requests a new backup from a node and returns it as a tar stream. The argument have lists the chunks
@@ -46,7 +48,7 @@ func SaveFileWithProgress(path string, fetch Fetch, report func(Progress)) (r Re
 	if err != nil {
 		return r, err
 	}
-	return r, syncDir(filepath.Dir(path))
+	return r, durable.SyncDir(filepath.Dir(path))
 }
 
 func mayReplace(path string) error {
@@ -151,12 +153,4 @@ func writeBytes(path string, content []byte) error {
 		_, err := f.Write(content)
 		return err
 	})
-}
-
-func syncDir(path string) error {
-	d, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
 }

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+
+	"dormouse/internal/util/parallel"
 )
 
 // A packed repository keeps backups in a Store (see docs/formats/backup-s3.md). It has no lock. Instead, a command
@@ -235,7 +237,7 @@ func (s *session) retire(ctx context.Context, packs []*pack) (string, error) {
 }
 
 func (s *session) deleteAll(ctx context.Context, names []string) error {
-	return inParallel(ctx, smallRequests, names, s.store.Delete)
+	return parallel.UntilError(ctx, smallRequests, names, s.store.Delete)
 }
 
 func putJSON(ctx context.Context, store Store, name string, value any) error {

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"dormouse/internal/util/parallel"
 )
 
 const (
@@ -38,7 +40,7 @@ func (c *checker) check(ctx context.Context, packs []*pack) (ok bool, err error)
 		_, checked := c.intact[p]
 		return !checked
 	})
-	err = inParallel(ctx, largeRequests, packs, func(ctx context.Context, p *pack) error {
+	err = parallel.UntilError(ctx, largeRequests, packs, func(ctx context.Context, p *pack) error {
 		data, err := c.readReplaceable(ctx, p.name, 0, 0)
 		if unlessFault(err) != nil {
 			return err

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"dormouse/codec/wire"
+	"dormouse/internal/util/parallel"
 )
 
 // An index is an object with copies of the tables of many packs. It saves one request for each pack. No backup
@@ -64,7 +65,7 @@ func (s *session) loadTables(ctx context.Context, indexes []string, packs []*pac
 		_, read := s.tables.indexes[name]
 		return read
 	})
-	err := inParallel(ctx, smallRequests, unread, func(ctx context.Context, name string) error {
+	err := parallel.UntilError(ctx, smallRequests, unread, func(ctx context.Context, name string) error {
 		data, err := s.readReplaceable(ctx, name, 0, 0)
 		if err == nil {
 			s.tables.addIndex(name, data)
@@ -80,7 +81,7 @@ func (s *session) loadTables(ctx context.Context, indexes []string, packs []*pac
 		}
 	}
 	unknown := selectPacks(packs, func(p *pack) bool { return p.table == nil && p.size > 0 })
-	return inParallel(ctx, smallRequests, unknown, func(ctx context.Context, p *pack) error {
+	return parallel.UntilError(ctx, smallRequests, unknown, func(ctx context.Context, p *pack) error {
 		data, err := s.readReplaceable(ctx, p.name, 0, min(p.size, maxHeaderSize))
 		p.table = parseHeader(data)
 		s.tables.put(p.name, p.table)

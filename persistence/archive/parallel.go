@@ -47,14 +47,3 @@ func (w *workers) wait() error {
 	defer w.cancel(nil)
 	return context.Cause(w.ctx)
 }
-
-// inParallel calls f for each item, with at most limit calls at once.
-func inParallel[T any](ctx context.Context, limit int, items []T, f func(context.Context, T) error) error {
-	w := newWorkers(ctx, limit)
-	for _, item := range items {
-		if w.start(func(ctx context.Context) error { return f(ctx, item) }) != nil {
-			break
-		}
-	}
-	return w.wait()
-}

@@ -9,6 +9,8 @@ import (
 	"path"
 	"path/filepath"
 	"time"
+
+	"dormouse/internal/util/durable"
 )
 
 // Store is an object store, such as a prefix of an S3 bucket. Once a write or a deletion has returned, all later reads
@@ -118,14 +120,14 @@ func (s fileStore) Put(_ context.Context, name string, write func(io.Writer) err
 	if err := writeWhole(s.Locate(name), write); err != nil {
 		return err
 	}
-	return syncDir(dir)
+	return durable.SyncDir(dir)
 }
 
 func (s fileStore) Delete(_ context.Context, name string) error {
 	if err := os.Remove(s.Locate(name)); err != nil {
 		return unlessMissing(err)
 	}
-	return syncDir(filepath.Dir(s.Locate(name)))
+	return durable.SyncDir(filepath.Dir(s.Locate(name)))
 }
 
 // unlessMissing returns err, unless it says that a file or an object does not exist.

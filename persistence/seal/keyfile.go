@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"dormouse/codec/textfile"
+	"dormouse/internal/util/durable"
 )
 
 // ErrExposed is wrapped by the error that ReadKeyFile returns when a key file's permissions give other users
@@ -88,10 +89,4 @@ func makeDir(dir string) error {
 
 // syncDir flushes a directory's entries to disk. It is a variable so that tests can observe which
 // directories are synced, and in what order.
-var syncDir = func(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
-}
+var syncDir = durable.SyncDir

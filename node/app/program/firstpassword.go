@@ -1,13 +1,14 @@
 package program
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
+
+	"dormouse/internal/util/durable"
 )
 
 // firstPasswordFile is the file in the data directory that receives a generated password.
@@ -35,7 +36,7 @@ func (p firstPassword) announce(user, password string) {
 		return
 	}
 	if err == nil {
-		err = writePrivateFile(path, password+"\n")
+		err = durable.CreatePrivate(path, []byte(password+"\n"))
 	}
 	if err != nil {
 		p.logger.Error("cannot save the administrator's new password; start the node once with --reset-admin to get another one", "error", err)
@@ -46,14 +47,4 @@ func (p firstPassword) announce(user, password string) {
   Save the password elsewhere, and then delete that file.
   export DORMOUSE_PASSWORD=$(cat '%s')   # for dormouse commands
 `, user, path, strings.ReplaceAll(path, "'", `'\''`))
-}
-
-// writePrivateFile creates a file that only its owner can read.
-func writePrivateFile(path, content string) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.WriteString(content)
-	return errors.Join(err, f.Sync(), f.Close())
 }

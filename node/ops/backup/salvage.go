@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/durable"
 	"dormouse/node/ops/peers"
 	"dormouse/node/ops/repair"
 	"dormouse/node/service/login"
@@ -321,10 +322,5 @@ func copyPrivateFile(from, to string) error {
 	if err != nil {
 		return err
 	}
-	f, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(content)
-	return errors.Join(err, f.Sync(), f.Close())
+	return durable.CreatePrivate(to, content)
 }

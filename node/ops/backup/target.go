@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"dormouse/internal/util/durable"
 )
 
 // These marker files tell a node about a restore into its data directory.
@@ -74,11 +76,7 @@ func (t *target) finish(isPartial bool) (err error) {
 	if err != nil {
 		return err
 	}
-	d, err := os.Open(t.dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
+	return durable.SyncDir(t.dir)
 }
 
 // undo removes the files that the restore created. It removes the RESTORING marker last, and only if

@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/parallel"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 )
@@ -64,15 +64,12 @@ func (s *Service) correctStep(ctx context.Context, at owner.Here, a *correctArgs
 	event := func(reply func(error)) endpoint.Event {
 		return &endpoint.ClockCorrected{From: a.Jump.From, Ahead: a.Jump.Ahead, Reply: reply}
 	}
-	var all sync.WaitGroup
-	failures := make([]error, len(devices))
-	for i, id := range devices {
-		all.Go(func() {
-			if err := at.Tell(ctx, id, event); !errors.Is(err, api.ErrNotFound) {
-				failures[i] = err
-			}
-		})
-	}
-	all.Wait()
+	failures := parallel.Map(devices, func(id ids.Endpoint) error {
+		err := at.Tell(ctx, id, event)
+		if errors.Is(err, api.ErrNotFound) {
+			return nil
+		}
+		return err
+	})
 	return next, cmp.Or(err, cmp.Or(failures...))
 }

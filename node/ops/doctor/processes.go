@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/util/parallel"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/ops/health"
@@ -85,12 +86,7 @@ type LocalNode struct {
 // Statuses returns the status of every node, without details.
 func (p *Processes) Statuses(ctx context.Context) ([]api.NodeStatus, error) {
 	nodes, err := p.Nodes(ctx)
-	list := make([]api.NodeStatus, len(nodes))
-	var asking sync.WaitGroup
-	for i, n := range nodes {
-		asking.Go(func() { list[i] = p.Ask(ctx, n, NodeRequest{}).NodeStatus })
-	}
-	asking.Wait()
+	list := parallel.Map(nodes, func(n api.Node) api.NodeStatus { return p.Ask(ctx, n, NodeRequest{}).NodeStatus })
 	return list, err
 }
 

@@ -5,22 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"sync"
 
 	"dormouse/cluster/stream"
 	"dormouse/codec/format"
+	"dormouse/internal/util/parallel"
 )
 
 // CheckNoOlderNode returns an error unless each of the gossip addresses either accepts no connection, or belongs to a node
 // at format.LowestInForce or above. A member must not migrate otherwise: a node at a lower level would exit on hearing
 // its gossip, or would send it messages that it does not understand. The check changes nothing on the other nodes.
 func CheckNoOlderNode(ctx context.Context, addresses []string, o stream.DialOptions) error {
-	faults := make([]error, len(addresses))
-	var calls sync.WaitGroup
-	for i, address := range addresses {
-		calls.Go(func() { faults[i] = checkNotOlder(ctx, address, o) })
-	}
-	calls.Wait()
+	faults := parallel.Map(addresses, func(address string) error { return checkNotOlder(ctx, address, o) })
 	if ctx.Err() != nil { // an attempt that was cancelled does not show that a node is down
 		return ctx.Err()
 	}

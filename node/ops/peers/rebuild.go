@@ -6,13 +6,13 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
-	"sync"
 	"time"
 
 	"dormouse/cluster/shards"
 	"dormouse/cluster/stream"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/parallel"
 	"dormouse/node/api"
 	"dormouse/node/ops/certs"
 	"dormouse/node/ops/health"
@@ -35,12 +35,10 @@ type rebuildWaiter struct {
 func AskToRebuild(ctx context.Context, addresses []string, o stream.DialOptions, r repair.RebuildRequest) repair.RebuildDecision {
 	ctx, cancel := context.WithTimeout(ctx, asking)
 	defer cancel()
-	decisions := make([]repair.RebuildDecision, len(addresses))
-	var calls sync.WaitGroup
-	for i, address := range addresses {
-		calls.Go(func() { decisions[i], _ = askOneToRebuild(ctx, address, o, r) }) // a node that is down decides nothing
-	}
-	calls.Wait()
+	decisions := parallel.Map(addresses, func(address string) repair.RebuildDecision {
+		decision, _ := askOneToRebuild(ctx, address, o, r) // a node that is down decides nothing
+		return decision
+	})
 	return cmp.Or(append(decisions, repair.RebuildDecision{Obstacle: "no leader of the system group can be reached"})...)
 }
 

@@ -7,10 +7,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/util/parallel"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/ops/health"
@@ -71,12 +71,7 @@ type facts struct {
 func (s *Scrubber) gather(ctx context.Context, m ScrubMessage) (facts, error) {
 	nodes, err := s.o.Members(ctx)
 	f := facts{states: map[string]*ScrubState{}, leaders: map[ids.Shard]string{}, health: s.o.Health()}
-	responses := make([]*ScrubResponse, len(nodes))
-	var asking sync.WaitGroup
-	for i, n := range nodes {
-		asking.Go(func() { responses[i] = s.o.Ask(ctx, n, m) })
-	}
-	asking.Wait()
+	responses := parallel.Map(nodes, func(n api.Node) *ScrubResponse { return s.o.Ask(ctx, n, m) })
 	for i, n := range nodes {
 		response := cmp.Or(responses[i], &ScrubResponse{})
 		f.states[n.Name] = response.State

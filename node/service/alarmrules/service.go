@@ -21,6 +21,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/search"
+	"dormouse/internal/util/parallel"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/services"
 	"dormouse/node/core/system"
@@ -88,10 +89,7 @@ func (s *Service) WithoutRecount() *Service {
 // Run performs the background work for alarm rules until ctx is done. It periodically scans the devices,
 // resolves the group names in the rules' filters, and detects mass outages.
 func (s *Service) Run(ctx context.Context) {
-	var running sync.WaitGroup
-	running.Go(func() { s.sweeper.Run(ctx) })
-	s.runTenantTasks(ctx)
-	running.Wait()
+	parallel.Run(ctx, s.sweeper.Run, s.runTenantTasks)
 }
 
 // ForgetTenant drops the cached alarm rules of a tenant that has been removed.

@@ -3,10 +3,10 @@ package campaigns
 import (
 	"context"
 	"log/slog"
-	"sync"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/internal/util/parallel"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 )
@@ -71,11 +71,7 @@ func (s *Service) Led(shard ids.Shard) { s.store.Led(shard) }
 // Run executes bulk operations and campaigns until ctx is done. Each tenant's jobs are stored in one shard,
 // and this node executes the jobs in the shards that it leads.
 func (s *Service) Run(ctx context.Context) {
-	var working sync.WaitGroup
-	defer working.Wait()
-	working.Go(func() { s.correct.Run(ctx) })
-	working.Go(func() { s.driver.ForwardAsks(ctx) })
-	s.store.Run(ctx)
+	parallel.Run(ctx, s.correct.Run, s.driver.ForwardAsks, s.store.Run)
 }
 
 // DropAll deletes all bulk operations and campaigns of the service's tenant. It is called when the

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"dormouse/actors/history"
 	"dormouse/codec/series"
+	"dormouse/internal/util/parallel"
 	"dormouse/node/core/owner"
 )
 
@@ -76,13 +76,7 @@ const sourcesPerStep = 8
 
 // writeTogether calls write for all items concurrently, so that the writes share their commits.
 func writeTogether[T any](items []T, write func(T) error) error {
-	var all sync.WaitGroup
-	faults := make([]error, len(items))
-	for i, item := range items {
-		all.Go(func() { faults[i] = write(item) })
-	}
-	all.Wait()
-	return cmp.Or(faults...)
+	return cmp.Or(parallel.Map(items, write)...)
 }
 
 // tenantsOf returns the numbers of the tenants that have ever had data in a shard, by their stored names.

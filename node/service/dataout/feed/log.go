@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/changelog"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/internal/util/parallel"
 	"dormouse/node/core/owner"
 )
 
@@ -90,10 +91,7 @@ func New(o Options) *Log {
 // Run performs the Log's background work until ctx is done: it trims the logs, removes readers whose
 // lease has expired, and watches other nodes for new commits.
 func (l *Log) Run(ctx context.Context) {
-	var running sync.WaitGroup
-	running.Go(func() { l.watchNodes(ctx) })
-	l.runner.Run(ctx)
-	running.Wait()
+	parallel.Run(ctx, l.watchNodes, l.runner.Run)
 }
 
 // Door implements owner.Service.

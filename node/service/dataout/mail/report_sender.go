@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
+	"dormouse/internal/util/parallel"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -33,10 +34,7 @@ const (
 // time.
 func (s *Reports) Run(ctx context.Context) {
 	s.running = ctx
-	var watching sync.WaitGroup
-	watching.Go(func() { s.watchDefinitions(ctx) })
-	s.runner.Run(ctx)
-	watching.Wait()
+	parallel.Run(ctx, s.watchDefinitions, s.runner.Run)
 }
 
 // watchDefinitions keeps s.defined up to date, and wakes the runner after each change.
