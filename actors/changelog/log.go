@@ -13,7 +13,7 @@ import (
 // called its floor. Trimming deletes only the rows before the new floor, so a log is never empty once
 // it has been started.
 type Log struct {
-	State  State
+	State  wire.Reader
 	Shard  ids.Shard
 	Tenant string // the tenant's name as it appears in stored records
 }
@@ -66,7 +66,7 @@ func (l Log) Seek(number uint64) (Cursor, error) {
 func (l Log) Delete(b *wire.Batch) { deleteTenant(b, wire.ClassChange, l.Tenant) }
 
 // Tenants returns the tenants that have a change log in the given shard.
-func Tenants(s State, shard ids.Shard) (tenants []string, err error) {
+func Tenants(s wire.Reader, shard ids.Shard) (tenants []string, err error) {
 	var from []byte
 	for found := true; found; {
 		found = false

@@ -78,14 +78,16 @@ func (r Reader) Delete(b *wire.Batch) {
 }
 
 // AllReaders returns the records of the readers of all tenants in a shard, sorted by tenant.
-func AllReaders(s State, shard ids.Shard) ([]Place, error) { return scanReaders(s, shard, nil, nil) }
+func AllReaders(s wire.Reader, shard ids.Shard) ([]Place, error) {
+	return scanReaders(s, shard, nil, nil)
+}
 
 // Readers returns the records of all readers of this tenant's log in this shard.
 func (l Log) Readers() ([]Place, error) {
 	return scanReaders(l.State, l.Shard, prefix(l.Tenant), wire.PrefixEnd(prefix(l.Tenant)))
 }
 
-func scanReaders(s State, shard ids.Shard, from, to []byte) (all []Place, err error) {
+func scanReaders(s wire.Reader, shard ids.Shard, from, to []byte) (all []Place, err error) {
 	scanErr := s.Scan(shard, wire.ClassReader, from, to, false, func(key, value []byte) bool {
 		var p Place
 		p, err = ParsePlace(key, value)

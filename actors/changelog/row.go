@@ -6,16 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
-
-// State provides read access to the committed records of the store. Keys do not include the class and
-// the shard.
-type State interface {
-	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
-	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
-}
 
 // version is the format version, which is the first byte of each row and of each reader's record.
 const version = 1

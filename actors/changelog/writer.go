@@ -43,7 +43,7 @@ type openLog struct {
 // Load initializes the Writer from the store when this node becomes the shard's leader. It reads which kinds
 // of changes each tenant's readers want, the last row number, and whether changes were lost that readers have
 // not been told about yet.
-func (w *Writer) Load(s State, shard ids.Shard) error {
+func (w *Writer) Load(s wire.Reader, shard ids.Shard) error {
 	readers, err := AllReaders(s, shard)
 	if err != nil {
 		return err

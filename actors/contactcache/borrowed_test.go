@@ -46,7 +46,7 @@ func TestCachedAlarmsAreTheStoredOnes(t *testing.T) {
 
 // valueStore has records of one class, and scans them in any order.
 type valueStore struct {
-	State
+	wire.Reader
 	stored map[string]string
 	scans  int
 }

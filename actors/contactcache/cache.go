@@ -17,16 +17,10 @@ import (
 	"dormouse/codec/wire"
 )
 
-// State provides read access to the committed records in the store.
-type State interface {
-	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
-	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
-}
-
 // Cache is the in-memory cache of one shard's contact records. A contact record is the small part of a
 // device's state that is needed whenever the device wakes.
 type Cache struct {
-	state   State
+	state   wire.Reader
 	shard   ids.Shard
 	records records
 	entry   []byte // buffer that put reuses
@@ -38,7 +32,7 @@ type Cache struct {
 
 // New returns an empty cache for a shard that takes its memory from pool. The caller must close the
 // cache.
-func New(pool *Pool, state State, shard ids.Shard) *Cache {
+func New(pool *Pool, state wire.Reader, shard ids.Shard) *Cache {
 	pool.users++
 	return &Cache{state: state, shard: shard, records: newRecords(pool), borrowed: newRecords(pool)}
 }

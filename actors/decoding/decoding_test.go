@@ -79,7 +79,7 @@ func TestPauses(t *testing.T) {
 	}
 }
 
-// committed is a State that has what was committed.
+// committed is a wire.Reader that has what was committed.
 type committed struct{ storetest.Store }
 
 func (c *committed) commit(b *wire.Batch) {

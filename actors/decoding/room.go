@@ -34,16 +34,10 @@ var (
 	ErrTenant = errors.New("decoding: too many values of the tenant are waiting to be decoded")
 )
 
-// State provides read access to the committed records in the store.
-type State interface {
-	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
-	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
-}
-
 // Room adds and removes the decoder jobs of one shard, and counts them to enforce the limits. Only the
 // goroutine that owns the shard may use a Room, except that any goroutine may call Forget.
 type Room struct {
-	State  State
+	State  wire.Reader
 	Shard  ids.Shard
 	Shards ids.Shards
 
@@ -280,16 +274,14 @@ func (r *Room) Drop(device ids.Object, b *wire.Batch) (some bool, err error) {
 	if !has(false) && !has(true) {
 		return len(held) > 0, nil
 	}
-	var failed error
-	err = r.State.Scan(r.Shard, wire.ClassDecoding, nil, nil, false, func(key, value []byte) bool {
+	err = wire.EachRecord(r.State, r.Shard, wire.ClassDecoding, nil, func(key, value []byte) error {
 		of, err := DeviceOf(value)
-		if err == nil && of == device {
-			err = r.drop(key, value, b)
+		if err != nil || of != device {
+			return err
 		}
-		failed = err
-		return err == nil
+		return r.drop(key, value, b)
 	})
-	if err = errors.Join(err, failed); err != nil {
+	if err != nil {
 		return false, fmt.Errorf("decoding: cannot delete the queued values of device %s: %w", device, err)
 	}
 	return true, nil

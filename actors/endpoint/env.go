@@ -87,8 +87,7 @@ type Config struct {
 
 // State reads what is committed. Keys are without class and shard.
 type State interface {
-	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
-	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
+	wire.Reader
 }
 
 // Env is what the endpoints of a node share. It is not changed after start, but by

@@ -61,13 +61,11 @@ func (e *Env) readSiblingValues(id ids.Endpoint, p lwm2m.Path) (values []lwm2m.N
 	const idSize = 2
 	prefix := wire.ValueKey(id, p)
 	prefix = prefix[:len(prefix)-idSize]
-	var malformed error
-	err = e.State.Scan(e.Shards.Of(id), wire.ClassValue, prefix, wire.PrefixEnd(prefix), false, func(key, record []byte) bool {
+	err = wire.EachRecord(e.State, e.Shards.Of(id), wire.ClassValue, prefix, func(key, record []byte) error {
 		path, _, keyErr := lwm2m.ParseStoredPath(key[len(wire.EndpointKey(id)):])
 		last, valueErr := ParseLastValue(record)
 		values = append(values, lwm2m.Node{Path: path, Value: last.Value})
-		malformed = errors.Join(keyErr, valueErr)
-		return malformed == nil
+		return errors.Join(keyErr, valueErr)
 	})
-	return values, errors.Join(err, malformed)
+	return values, err
 }

@@ -8,15 +8,8 @@ import (
 	"dormouse/codec/wire"
 )
 
-// State provides read access to the committed records of the key-value store. Keys are relative to a shard and a record
-// class, which are passed separately.
-type State interface {
-	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
-	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
-}
-
 // Load reads an endpoint's firmware job from the store. It returns nil if the endpoint has no job.
-func Load(s State, shards ids.Shards, e ids.Endpoint) (*Job, error) {
+func Load(s wire.Reader, shards ids.Shards, e ids.Endpoint) (*Job, error) {
 	raw, found, err := s.Get(shards.Of(e), wire.ClassFirmware, wire.EndpointKey(e), nil)
 	if err != nil || !found {
 		return nil, err
@@ -25,11 +18,11 @@ func Load(s State, shards ids.Shards, e ids.Endpoint) (*Job, error) {
 }
 
 // Each calls f for each firmware job stored in the shard, until f returns false.
-func Each(s State, shard ids.Shard, f func(ids.Endpoint, *Job) bool) error {
+func Each(s wire.Reader, shard ids.Shard, f func(ids.Endpoint, *Job) bool) error {
 	return scan(s, shard, nil, f)
 }
 
-func scan(s State, shard ids.Shard, prefix []byte, f func(ids.Endpoint, *Job) bool) error {
+func scan(s wire.Reader, shard ids.Shard, prefix []byte, f func(ids.Endpoint, *Job) bool) error {
 	var malformed error
 	err := s.Scan(shard, wire.ClassFirmware, prefix, wire.PrefixEnd(prefix), false, func(_, value []byte) bool {
 		var j *Job
@@ -47,7 +40,7 @@ type Download struct {
 
 // FindDownload looks up the job to which a download token belongs and returns its image. found is false
 // if the token is unknown or the job does not need the image any more.
-func FindDownload(s State, shards ids.Shards, t Token) (d Download, found bool, err error) {
+func FindDownload(s wire.Reader, shards ids.Shards, t Token) (d Download, found bool, err error) {
 	err = scan(s, shards.OfHandle(t.Handle()), t[:4], func(_ ids.Endpoint, j *Job) bool {
 		found = j.Grants(t)
 		if found {

@@ -32,15 +32,9 @@ const (
 	recordVersion = 1
 )
 
-// Store provides read access to the committed records. Keys do not include the class and the shard.
-type Store interface {
-	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
-	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
-}
-
 // Records gives access to the stored records of one gateway.
 type Records struct {
-	Store   Store
+	Store   wire.Reader
 	Shard   ids.Shard
 	Gateway ids.Endpoint
 }

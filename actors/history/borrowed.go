@@ -267,7 +267,7 @@ var adoptedKey = []byte("shapes adopted")
 
 // ShapesAdopted reports whether the shard has finished copying measurement shapes (types with their series
 // names) between tenants, so that each tenant has all the shapes that its measurements use.
-func ShapesAdopted(s State, shard ids.Shard) (bool, error) {
+func ShapesAdopted(s wire.Reader, shard ids.Shard) (bool, error) {
 	_, found, err := s.Get(shard, wire.ClassMeta, adoptedKey, nil)
 	return found, err
 }

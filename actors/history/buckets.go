@@ -15,7 +15,7 @@ var timeClasses = []wire.Class{wire.ClassMeasurement, wire.ClassChunk, wire.Clas
 
 // firstKey returns a copy of the first key of the class in the range [from, to), or nil if the range is
 // empty.
-func firstKey(s State, shard ids.Shard, class wire.Class, from, to []byte) (first []byte, err error) {
+func firstKey(s wire.Reader, shard ids.Shard, class wire.Class, from, to []byte) (first []byte, err error) {
 	err = s.Scan(shard, class, from, to, false, func(key, _ []byte) bool {
 		first = bytes.Clone(key)
 		return false

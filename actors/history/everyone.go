@@ -14,7 +14,7 @@ import (
 // Everyone reads the history of all of a tenant's devices in one shard. Its listings omit devices whose
 // data is being transferred to another tenant.
 type Everyone struct {
-	State  State
+	State  wire.Reader
 	Shard  ids.Shard
 	Tenant series.Tenant
 }

@@ -15,7 +15,7 @@ import (
 	"dormouse/internal/testkit/suite"
 )
 
-// disk is a State that has what was committed to shard 0.
+// disk is a wire.Reader that has what was committed to shard 0.
 type disk struct{ storetest.Store }
 
 func newDisk() *disk { return &disk{} }

@@ -17,7 +17,7 @@ var ErrTenants = errors.New("history: cannot store data for another tenant, beca
 // Keeper holds the state that all Recorders of one shard share, and creates them. Only the goroutine
 // that owns the shard may use it.
 type Keeper struct {
-	State State
+	State wire.Reader
 	Shard ids.Shard
 	// CachedAlarm returns a copy of the committed wire.ClassAlarm record with the given key, if that
 	// record is cached in memory. It may be nil.
@@ -37,7 +37,7 @@ const tenantPrefix = "tenant "
 
 // TenantOf returns the number that identifies a tenant in the shard's keys, given the tenant's stored
 // name. found is false if the tenant has never had data in the shard.
-func TenantOf(s State, shard ids.Shard, name string) (t series.Tenant, found bool, err error) {
+func TenantOf(s wire.Reader, shard ids.Shard, name string) (t series.Tenant, found bool, err error) {
 	if name == "" { // the management tenant
 		return 0, true, nil
 	}

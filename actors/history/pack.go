@@ -14,7 +14,7 @@ import (
 // through the closed time buckets, those that accept no new rows, one after another. Its progress is stored
 // in the shard, so it can resume where it stopped.
 type Packer struct {
-	State State
+	State wire.Reader
 	Shard ids.Shard
 
 	closed series.Bucket // buckets below this one accept no more rows

@@ -20,7 +20,7 @@ const maxStepRows, maxStepBytes = 48 * series.MaxChunk, 1 << 20
 
 // IsPackingDue reports whether measurement compaction has work to do in the shard. firstOpen is the oldest time bucket
 // that should stay uncompacted.
-func IsPackingDue(state State, shard ids.Shard, firstOpen series.Bucket) (bool, error) {
+func IsPackingDue(state wire.Reader, shard ids.Shard, firstOpen series.Bucket) (bool, error) {
 	// There is work if a bucket before firstOpen is not closed yet, or if a closed bucket still has uncompacted
 	// measurements.
 	p := Packer{State: state, Shard: shard}

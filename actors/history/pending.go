@@ -13,10 +13,10 @@ import (
 // than this.
 const maxPending = 64 << 20
 
-// pending is a State that overlays a recorder's uncommitted writes on the committed data. It appends
+// pending is a wire.Reader that overlays a recorder's uncommitted writes on the committed data. It appends
 // the writes to a log as they happen, and indexes them only when they are read.
 type pending struct {
-	base    State
+	base    wire.Reader
 	log     []byte // the writes, encoded as a wire.Batch
 	dropped int    // number of committed bytes that have been removed from the front of log
 
@@ -118,7 +118,7 @@ func (c *changes) hides(key []byte) bool {
 	})
 }
 
-// Get returns the value of a key as it will be once the recorder's pending writes are committed. It implements State.
+// Get returns the value of a key as it will be once the recorder's pending writes are committed.
 func (p *pending) Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error) {
 	if c := p.changesOf(class); c != nil {
 		if at, found := c.search(key); found {
@@ -132,7 +132,7 @@ func (p *pending) Get(shard ids.Shard, class wire.Class, key, dst []byte) (value
 }
 
 // Scan calls f for each record in the key range [from, to), as the range will be once the recorder's pending writes are
-// committed, until f returns false. f must not write through the recorder. It implements State.
+// committed, until f returns false. f must not write through the recorder.
 func (p *pending) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
 	c := p.changesOf(class)
 	if c == nil {

@@ -8,16 +8,9 @@ import (
 	"dormouse/codec/wire"
 )
 
-// State provides read access to the committed records of the key-value store. Keys are relative to a shard and a record
-// class, which are passed separately. The key and value given to a scan callback are valid only during that call.
-type State interface {
-	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
-	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
-}
-
 // Place identifies where one device's history is stored, and has the methods to read it.
 type Place struct {
-	State  State
+	State  wire.Reader
 	Shard  ids.Shard
 	Tenant series.Tenant
 	Device ids.Object

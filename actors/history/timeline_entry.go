@@ -8,12 +8,6 @@ import (
 	"dormouse/codec/wire"
 )
 
-// TimelineState reads the committed records of a shard.
-type TimelineState interface {
-	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
-	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
-}
-
 // TimelineKind identifies what an entry refers to. It is the first byte of the entry's key.
 type TimelineKind byte
 
@@ -95,7 +89,7 @@ func parseLifecycleEvent(key, record []byte) (e TimelineEntry, hasWrapped, ok bo
 }
 
 // ReadRecord returns the record to which the entry refers, or nil if the record has been deleted or replaced.
-func (e TimelineEntry) ReadRecord(state TimelineState, shard ids.Shard) ([]byte, error) {
+func (e TimelineEntry) ReadRecord(state wire.Reader, shard ids.Shard) ([]byte, error) {
 	class := wire.ClassReport
 	key := e.Append(nil, series.Tenant(e.Number))
 	if e.Kind == TimelineLifecycleEvent {

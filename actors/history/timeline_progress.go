@@ -24,7 +24,7 @@ func MarkTimelineComplete(b *wire.Batch, class wire.Class) {
 }
 
 // IsTimelineComplete reports whether all of the shard's records of a class have entries.
-func IsTimelineComplete(state TimelineState, shard ids.Shard, class wire.Class) (bool, error) {
+func IsTimelineComplete(state wire.Reader, shard ids.Shard, class wire.Class) (bool, error) {
 	_, found, err := state.Get(shard, wire.ClassTimeline, completeKey(class), nil)
 	return found, err
 }

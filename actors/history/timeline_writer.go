@@ -14,7 +14,7 @@ const maxRangeReads = 8192
 
 // TimelineWriter keeps the index of one shard during one leadership. It is used only on the shard's loop.
 type TimelineWriter struct {
-	State TimelineState
+	State wire.Reader
 	Shard ids.Shard
 
 	watched map[TimelineEntry]bool // see Watch

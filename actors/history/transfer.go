@@ -39,11 +39,11 @@ func (t *Transfer) append(dst []byte) []byte {
 }
 
 // Transfers returns the shard's unfinished moves of device history between tenants.
-func Transfers(s State, shard ids.Shard) ([]Transfer, error) {
+func Transfers(s wire.Reader, shard ids.Shard) ([]Transfer, error) {
 	return scanTransfers(s, shard, []byte(transferPrefix))
 }
 
-func scanTransfers(s State, shard ids.Shard, prefix []byte) (all []Transfer, err error) {
+func scanTransfers(s wire.Reader, shard ids.Shard, prefix []byte) (all []Transfer, err error) {
 	scan := s.Scan(shard, wire.ClassMeta, prefix, wire.PrefixEnd(prefix), false, func(key, value []byte) bool {
 		f := wire.NewFields(value)
 		version := f.Byte()

@@ -12,11 +12,6 @@ var indexedKey = []byte{'i'}
 
 const indexedVersion = 1
 
-// Getter reads one committed record of a shard.
-type Getter interface {
-	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
-}
-
 // MarkIndexed writes to b that the shard's index by status covers all operations up to last.
 func MarkIndexed(b *wire.Batch, last ids.Operation) {
 	b.Put(wire.ClassOperationIndex, indexedKey, last.Append([]byte{indexedVersion}))
@@ -24,7 +19,7 @@ func MarkIndexed(b *wire.Batch, last ids.Operation) {
 
 // LastIndexed returns the ID that [MarkIndexed] has stored for a shard, or 0. New operations must get higher IDs, even
 // if that operation has been deleted and the clock has been set back.
-func LastIndexed(state Getter, shard ids.Shard) (ids.Operation, error) {
+func LastIndexed(state wire.Getter, shard ids.Shard) (ids.Operation, error) {
 	value, found, err := state.Get(shard, wire.ClassOperationIndex, indexedKey, nil)
 	if err != nil || !found {
 		return 0, err

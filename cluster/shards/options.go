@@ -43,15 +43,14 @@ type Storage interface {
 	// read at once, but a crash may lose the last whole batches of each shard. They
 	// become durable with the next synced write that does more than append to logs.
 	Commit(batches []wire.ShardBatch, sync bool) error
-	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
-	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
+	wire.Reader
 	// Moment keeps the state as it is now, for a reader that is slow.
 	Moment() (Moment, error)
 }
 
 // Moment is what is read of one moment.
 type Moment interface {
-	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
+	wire.Scanner
 	Close() error
 }
 

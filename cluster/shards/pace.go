@@ -1,6 +1,7 @@
 package shards
 
 import (
+	"cmp"
 	"sync"
 	"time"
 
@@ -63,9 +64,7 @@ func (b *budget) earn(rate float64) {
 // SetTransferRate sets the combined rate limit for this node's snapshot transfers, including those already running.
 // Zero selects the default, and a negative value removes the limit. The initial limit is Options.FetchBytes.
 func (e *Engine) SetTransferRate(bytesPerSecond int64) {
-	if bytesPerSecond == 0 {
-		bytesPerSecond = defaultTransferRate
-	}
+	bytesPerSecond = cmp.Or(bytesPerSecond, defaultTransferRate)
 	e.rate.Store(bytesPerSecond)
 }
 
@@ -107,7 +106,7 @@ func (e *Engine) takeTurn(work func()) {
 // pacedScanner wraps a scanner to limit its read rate. It periodically passes the number of bytes read to a callback,
 // which may sleep.
 type pacedScanner struct {
-	scanner
+	wire.Scanner
 	pause func(bytes int)
 }
 
@@ -116,7 +115,7 @@ const scanStep = 256 << 10
 
 func (s pacedScanner) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
 	read := 0
-	err := s.scanner.Scan(shard, class, from, to, reverse, func(key, value []byte) bool {
+	err := s.Scanner.Scan(shard, class, from, to, reverse, func(key, value []byte) bool {
 		if !f(key, value) {
 			return false
 		}

@@ -39,11 +39,6 @@ type digested struct {
 	sum digest
 }
 
-// scanner reads the records of a shard in key order. Both Storage and Moment implement it.
-type scanner interface {
-	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
-}
-
 // spanHasher hashes the records of one key range after another, reusing its buffer. The hash covers the length-prefixed
 // key and value of each record.
 type spanHasher struct {
@@ -77,7 +72,7 @@ const maxRanges = 4096
 // divide splits a shard's records into key ranges and hashes each, so that another node can find where its copy
 // differs. The argument grain is the approximate size of a range, and the argument most limits the bytes read in one
 // call. It also returns the position at which to continue, which is zero at the end of the shard.
-func divide(m scanner, shard ids.Shard, from place, grain, most int) (list []digested, next place, err error) {
+func divide(m wire.Scanner, shard ids.Shard, from place, grain, most int) (list []digested, next place, err error) {
 	first := slices.Index(wire.StateClasses, from.class)
 	if first < 0 {
 		return nil, place{}, fmt.Errorf("%w: record class %d is not part of a shard snapshot", ErrFrame, from.class)
@@ -119,7 +114,7 @@ type comparison struct {
 
 // compare checks another node's hashes of key ranges against the local records. It returns which ranges are equal and
 // which differ.
-func compare(s scanner, shard ids.Shard, list []digested) (c comparison, err error) {
+func compare(s wire.Scanner, shard ids.Shard, list []digested) (c comparison, err error) {
 	sum := newSummer()
 	end := func(d *digested) {
 		size := sum.size
@@ -157,7 +152,7 @@ func compare(s scanner, shard ids.Shard, list []digested) (c comparison, err err
 
 // compareReadable checks another node's hashes of key ranges against the local records, and returns which ranges are
 // equal and which differ. An unreadable range counts as different, so that damaged data is fetched again.
-func compareReadable(s scanner, shard ids.Shard, list []digested) comparison {
+func compareReadable(s wire.Scanner, shard ids.Shard, list []digested) comparison {
 	c, err := compare(s, shard, list)
 	switch {
 	case err == nil:
@@ -189,7 +184,7 @@ func join(list []span, s span) []span {
 
 // collect copies the records of the given key ranges into b, until b reaches the given size in bytes. It returns the
 // ranges that remain to be copied.
-func collect(s scanner, shard ids.Shard, list []span, b *wire.Batch, most int) (left []span, err error) {
+func collect(s wire.Scanner, shard ids.Shard, list []span, b *wire.Batch, most int) (left []span, err error) {
 	for len(list) > 0 {
 		one := list[0]
 		full := false

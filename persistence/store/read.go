@@ -30,8 +30,7 @@ func (s *Store) Get(shard ids.Shard, class wire.Class, key, dst []byte) (value [
 
 // Records reads the records of a store, as the methods of Store with the same names do.
 type Records interface {
-	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
-	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
+	wire.Reader
 }
 
 func getFrom(r view, shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error) {

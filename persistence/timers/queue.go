@@ -11,12 +11,6 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Reader is the store as far as timers need it. Scan calls f in ascending order
-// of keys from from (included) to to (not included, nil: all) until f answers false.
-type Reader interface {
-	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
-}
-
 // Due is a timer: the deadline, in whole milliseconds, and whose it is.
 type Due struct {
 	At       time.Time
@@ -55,7 +49,7 @@ const rewindAfter = time.Hour
 // Queue walks the timers of one shard. It belongs to one goroutine. The zero
 // Queue is not ready: New.
 type Queue struct {
-	reader Reader
+	reader wire.Scanner
 	shard  ids.Shard
 
 	cursor  Due            // all that is stored below it was given
@@ -66,7 +60,7 @@ type Queue struct {
 }
 
 // New walks from the oldest timer that is stored.
-func New(reader Reader, shard ids.Shard) *Queue {
+func New(reader wire.Scanner, shard ids.Shard) *Queue {
 	return &Queue{reader: reader, shard: shard, given: make(map[place]bool)}
 }
 

@@ -25,11 +25,10 @@ type Changes struct {
 }
 
 // ChangesSince reads what has been written since an epoch began. The scanner must be a snapshot that has this epoch.
-func ChangesSince(s Scanner, shard ids.Shard, e Epoch) (Changes, error) {
+func ChangesSince(s wire.Scanner, shard ids.Shard, e Epoch) (Changes, error) {
 	spans := map[wire.Class][]span{}
 	first := e.key(nil, kindNote)
-	var malformed error
-	err := s.Scan(shard, wire.ClassJournal, first, []byte{kindNote + 1}, false, func(key, _ []byte) bool {
+	err := wire.Walk(s, shard, wire.ClassJournal, first, []byte{kindNote + 1}, false, func(key, _ []byte) (bool, error) {
 		f := wire.NewFields(key)
 		f.Cut(len(first))
 		class := wire.Class(f.Byte())
@@ -42,16 +41,17 @@ func ChangesSince(s Scanner, shard ids.Shard, e Epoch) (Changes, error) {
 			f.Fail()
 		}
 		if f.CutOff() {
-			malformed = errRecord
-		} else if len(spans[class]) >= 2*maxSpans {
+			return false, errRecord
+		}
+		if len(spans[class]) >= 2*maxSpans {
 			spans[class] = merge(spans[class])
 		}
-		return malformed == nil
+		return true, nil
 	})
 	for class, list := range spans {
 		spans[class] = merge(list)
 	}
-	return Changes{spans}, cmp.Or(err, malformed)
+	return Changes{spans}, err
 }
 
 // merge sorts spans, drops the empty ones, and joins those that overlap.

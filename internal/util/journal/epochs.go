@@ -1,7 +1,6 @@
 package journal
 
 import (
-	"cmp"
 	"encoding/binary"
 	"errors"
 	"time"
@@ -23,11 +22,6 @@ const epochVersion = 1
 
 var errRecord = errors.New("journal: malformed record")
 
-// Scanner reads the records of a shard.
-type Scanner interface {
-	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
-}
-
 // Epoch is the index of the log entry that began an epoch. The value 0 means none.
 type Epoch uint64
 
@@ -44,22 +38,19 @@ func Begin(b *wire.Batch, now time.Time) {
 func Trim(b *wire.Batch, before Epoch) { b.Delete(wire.ClassJournal, before.key(nil, commandTrim)) }
 
 // EachEpoch calls f for the epochs of a shard, oldest first.
-func EachEpoch(s Scanner, shard ids.Shard, f func(e Epoch, began time.Time)) error {
-	var malformed error
-	err := s.Scan(shard, wire.ClassJournal, []byte{kindEpoch}, []byte{kindEpoch + 1}, false, func(key, value []byte) bool {
+func EachEpoch(s wire.Scanner, shard ids.Shard, f func(e Epoch, began time.Time)) error {
+	return wire.EachRecord(s, shard, wire.ClassJournal, []byte{kindEpoch}, func(key, value []byte) error {
 		k := wire.NewFields(key[1:])
 		v := wire.NewFields(value)
 		e := Epoch(k.Uint64())
 		version := v.Byte()
 		began := v.Varint()
 		if k.CutOff() || v.CutOff() || version != epochVersion {
-			malformed = errRecord
-			return false
+			return errRecord
 		}
 		f(e, time.UnixMilli(began))
-		return true
+		return nil
 	})
-	return cmp.Or(err, malformed)
 }
 
 // PutPage attaches a page to an epoch.
@@ -68,11 +59,8 @@ func PutPage(b *wire.Batch, e Epoch, number int, page []byte) {
 }
 
 // EachPage calls f for the pages of an epoch. A page is valid only during the call.
-func EachPage(s Scanner, shard ids.Shard, e Epoch, f func(page []byte) error) error {
-	var failed error
-	err := s.Scan(shard, wire.ClassJournal, e.key(nil, kindPage), (e+1).key(nil, kindPage), false, func(_, page []byte) bool {
-		failed = f(page)
-		return failed == nil
+func EachPage(s wire.Scanner, shard ids.Shard, e Epoch, f func(page []byte) error) error {
+	return wire.Walk(s, shard, wire.ClassJournal, e.key(nil, kindPage), (e+1).key(nil, kindPage), false, func(_, page []byte) (bool, error) {
+		return true, f(page)
 	})
-	return cmp.Or(err, failed)
 }

@@ -61,7 +61,7 @@ type Recorder struct {
 }
 
 // NewRecorder returns the Recorder for a shard's stored state. A replica needs a new one when its state is replaced.
-func NewRecorder(s Scanner, shard ids.Shard) (*Recorder, error) {
+func NewRecorder(s wire.Scanner, shard ids.Shard) (*Recorder, error) {
 	r := &Recorder{last: map[wire.Class][]byte{}}
 	return r, EachEpoch(s, shard, func(e Epoch, _ time.Time) { r.epoch = e })
 }

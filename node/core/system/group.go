@@ -17,8 +17,7 @@ import (
 // Store provides access to this node's replica of the system group. A node implements it with
 // persistence/store and cluster/shards.
 type Store interface {
-	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
-	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
+	wire.Reader
 	// Lead returns the current Raft term if this node leads the system group and has applied all
 	// committed entries. Otherwise leads is false.
 	Lead() (term uint64, leads bool)
@@ -102,18 +101,14 @@ func (g *Group) Get(class wire.Class, key []byte) (value []byte, found bool, err
 // starting point: a forward scan starts at that key, and a reverse scan just below it. If it is empty, the
 // scan covers the whole prefix. The scan stops when f returns false or an error.
 func (g *Group) Scan(class wire.Class, prefix, from []byte, reverse bool, f func(key, value []byte) (more bool, err error)) error {
-	var bad error
 	end := wire.PrefixEnd(prefix)
 	if len(from) == 0 {
 		from = prefix
 	} else if reverse {
 		from, end = prefix, from
 	}
-	err := g.o.Store.Scan(ids.System, class, from, end, reverse, func(key, value []byte) (more bool) {
-		more, bad = f(key, value)
-		return more && bad == nil
-	})
-	if err = errors.Join(err, bad); err != nil {
+	err := wire.Walk(g.o.Store, ids.System, class, from, end, reverse, f)
+	if err != nil {
 		return fmt.Errorf("system: cannot scan the records of class %q: %w", class, err)
 	}
 	return nil

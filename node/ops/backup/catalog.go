@@ -44,7 +44,7 @@ func (p position) mapKey() string { return string([]byte{byte(p.Class)}) + strin
 
 // readCatalog loads the chunk descriptions that earlier backups have cached for a shard. It omits chunks whose records
 // have changed since. It also omits chunks that were not made with the encryption key whose fingerprint is sealKey.
-func readCatalog(s scanner, shard ids.Shard, sealKey string) (c *catalog, err error) {
+func readCatalog(s wire.Scanner, shard ids.Shard, sealKey string) (c *catalog, err error) {
 	c = &catalog{sealKey: sealKey, known: map[string]catalogEntry{}}
 	var epochs []journal.Epoch
 	if err := journal.EachEpoch(s, shard, func(e journal.Epoch, _ time.Time) { epochs = append(epochs, e) }); err != nil {

@@ -18,12 +18,6 @@ const (
 	maxChunk  = 1 << 20   // a record that would make a chunk exceed this size starts a new chunk
 )
 
-// scanner iterates over the records of a shard. It is implemented by the store and by the store's
-// snapshots.
-type scanner interface {
-	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
-}
-
 // position identifies a point in the records of a shard, by record class and key. The zero position is
 // the beginning of the shard.
 type position struct {
@@ -69,7 +63,7 @@ func beginsChunk(size int, key, value []byte) bool {
 
 // readChunk fills records with the chunk that begins at the given position. It returns the first key of
 // the following chunk, or nil if the chunk is the last of its record class.
-func readChunk(s scanner, shard ids.Shard, at position, records *wire.Batch) (next []byte, err error) {
+func readChunk(s wire.Scanner, shard ids.Shard, at position, records *wire.Batch) (next []byte, err error) {
 	records.Reset()
 	err = s.Scan(shard, at.Class, at.Key, nil, false, func(key, value []byte) bool {
 		if beginsChunk(len(records.Bytes()), key, value) {

@@ -147,7 +147,7 @@ func (n *journaled) scanChunks() (list []archive.ID) {
 	return list
 }
 
-func recordsIn(s scanner, classes ...wire.Class) map[string]string {
+func recordsIn(s wire.Scanner, classes ...wire.Class) map[string]string {
 	all := map[string]string{}
 	for _, class := range classes {
 		check(s.Scan(0, class, nil, nil, false, func(key, value []byte) bool {

@@ -21,7 +21,7 @@ const (
 // shardReader splits a shard's snapshot into backup chunks, and encodes them for the archive. It caches the records of
 // the most recently listed chunks, so that encoding them needs no second read.
 type shardReader struct {
-	from    scanner
+	from    wire.Scanner
 	shard   ids.Shard
 	ring    *seal.Ring
 	catalog *catalog
@@ -38,7 +38,7 @@ type listedChunk struct {
 
 // use prepares the reader to read the given snapshot and to encrypt with the given keys. It loads the chunk
 // descriptions that earlier backups have cached. It does nothing if the snapshot and the active key are unchanged.
-func (r *shardReader) use(from scanner, shard ids.Shard, ring *seal.Ring) error {
+func (r *shardReader) use(from wire.Scanner, shard ids.Shard, ring *seal.Ring) error {
 	if r.from == from && r.ring.First() == ring.First() {
 		return nil
 	}

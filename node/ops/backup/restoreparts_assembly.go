@@ -25,7 +25,7 @@ const reportAssemblyEvery = 500 * time.Millisecond
 
 // PartStore is the node's local store.
 type PartStore interface {
-	peers.State
+	wire.Reader
 	Shards() ids.Shards
 	Commit(batches []wire.ShardBatch, sync bool) error
 }

@@ -9,7 +9,6 @@ import (
 	"dormouse/cluster/stream"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/ops/peers"
 )
 
 // RestorePart selects the shards that one of Count nodes restores. Number begins at 1.
@@ -80,7 +79,7 @@ func put(b *wire.Batch, key string, value any) error {
 }
 
 // load returns nil if the record does not exist.
-func load[T any](state peers.State, key string) (*T, error) {
+func load[T any](state wire.Reader, key string) (*T, error) {
 	value, found, err := state.Get(ids.System, wire.ClassNode, []byte(key), nil)
 	if err != nil || !found {
 		return nil, err

@@ -25,7 +25,7 @@ func TestCompareBytes(t *testing.T) {
 	}
 }
 
-// withMember is a State with the record of one node, which is therefore not forgotten while it is down.
+// withMember is a wire.Reader with the record of one node, which is therefore not forgotten while it is down.
 type withMember struct {
 	nothing
 	id ids.Node

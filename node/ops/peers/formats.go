@@ -19,22 +19,17 @@ var key = []byte("format")
 
 const recordVersion = 1
 
-// LevelState reads what is committed, and here.
-type LevelState interface {
-	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
-}
-
 // Formats is the level in force here. It may be used concurrently.
 type Formats struct {
 	program format.Range
-	state   LevelState
+	state   wire.Getter
 	level   atomic.Uint32
 }
 
 // OpenFormats reads the level of the data, which is told at least: what a node that joins
 // heard, 0 for nothing. The level is never below format.LowestInForce. An ErrLevel says
 // that the program must not touch the data.
-func OpenFormats(program format.Range, state LevelState, told format.Level) (*Formats, error) {
+func OpenFormats(program format.Range, state wire.Getter, told format.Level) (*Formats, error) {
 	f := &Formats{program: program, state: state}
 	level, err := Recorded(state)
 	if err != nil {
@@ -69,7 +64,7 @@ func (f *Formats) Refresh() (rose bool, err error) {
 }
 
 // Recorded returns the level in the system group's record. Data of the oldest level has no such record.
-func Recorded(state LevelState) (format.Level, error) {
+func Recorded(state wire.Getter) (format.Level, error) {
 	value, found, err := state.Get(ids.System, wire.ClassMeta, key, nil)
 	switch {
 	case err != nil:

@@ -32,7 +32,7 @@ func PutFloor(b *wire.Batch) {
 }
 
 // HasFloor reports whether this node has stored that it runs at format.LowestInForce or above.
-func HasFloor(state LevelState) (bool, error) {
+func HasFloor(state wire.Getter) (bool, error) {
 	value, _, err := state.Get(ids.System, wire.ClassNode, floorKey, nil)
 	if err != nil {
 		return false, fmt.Errorf("formats: cannot read the node's lowest format level: %w", err)

@@ -74,7 +74,7 @@ func TestRiseRecord(t *testing.T) {
 	}
 }
 
-// named is a LevelState of some records of the system group.
+// named is a wire.Getter of some records of the system group.
 type named map[string]string
 
 func (n named) Get(_ ids.Shard, _ wire.Class, key, _ []byte) ([]byte, bool, error) {

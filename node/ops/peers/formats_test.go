@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/wire"
 )
 
-// record is a LevelState of one record.
+// record is a wire.Getter of one record.
 type record struct {
 	value []byte
 	err   error

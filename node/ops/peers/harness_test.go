@@ -42,7 +42,7 @@ func (engine) Serve(context.Context, ids.Node, []byte) ([]byte, error)          
 func (engine) Change(_ ids.Shard, _ shards.Change, _ ids.Node, done func(error)) { done(nil) }
 func (engine) Forget(ids.Node)                                                   {}
 
-// nothing is a State without records.
+// nothing is a wire.Reader without records.
 type nothing struct{}
 
 func (nothing) Get(ids.Shard, wire.Class, []byte, []byte) ([]byte, bool, error) {

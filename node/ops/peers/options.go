@@ -15,12 +15,6 @@ import (
 	"dormouse/node/ops/health"
 )
 
-// State reads what is committed, and here.
-type State interface {
-	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
-	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
-}
-
 // Engine is cluster/shards.
 type Engine interface {
 	Propose(shard ids.Shard, b *wire.Batch, done func(error))
@@ -59,7 +53,7 @@ type Options struct {
 	HTTP     uint16 // port of the API, 0 for none
 	Replicas int    // of each shard; default 3
 	Shards   ids.Shards
-	State    State
+	State    wire.Reader
 
 	// Formats is the format level that the cluster agreed on, as far as is known here.
 	Formats *Formats

@@ -78,7 +78,7 @@ func TestLeadsThatAreCut(t *testing.T) {
 	}
 }
 
-// registry is a State with the records of nodes.
+// registry is a wire.Reader with the records of nodes.
 type registry struct {
 	nothing
 	records []Record

@@ -2,7 +2,6 @@ package peers
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/binary"
 	"fmt"
 	"net/netip"
@@ -82,19 +81,18 @@ func parseRecord(id ids.Node, b []byte) (r Record, err error) {
 }
 
 // ReadRecords returns the stored records of all nodes, including removed ones, in the order of their IDs.
-func ReadRecords(state State) (list []Record, err error) {
-	var bad error
-	err = state.Scan(ids.System, wire.ClassMeta, nodePrefix, wire.PrefixEnd(nodePrefix), false, func(key, value []byte) bool {
+func ReadRecords(state wire.Reader) (list []Record, err error) {
+	err = wire.EachRecord(state, ids.System, wire.ClassMeta, nodePrefix, func(key, value []byte) error {
 		if len(key) != len(nodePrefix)+8 {
-			return true
+			return nil
 		}
-		var r Record
-		if r, bad = parseRecord(ids.Node(binary.BigEndian.Uint64(key[len(nodePrefix):])), value); bad == nil {
+		r, err := parseRecord(ids.Node(binary.BigEndian.Uint64(key[len(nodePrefix):])), value)
+		if err == nil {
 			list = append(list, r)
 		}
-		return bad == nil
+		return err
 	})
-	return list, cmp.Or(err, bad)
+	return list, err
 }
 
 // records is ReadRecords for this node. It also notes the result for Members.

@@ -131,7 +131,7 @@ func PutSelf(b *wire.Batch, self wire.Node, isFounder bool) {
 }
 
 // ReadSelf returns what PutSelf has stored. The node's ID is 0 if there is no such record.
-func ReadSelf(state State) (self wire.Node, isFounder bool, err error) {
+func ReadSelf(state wire.Reader) (self wire.Node, isFounder bool, err error) {
 	value, found, err := state.Get(ids.System, wire.ClassNode, []byte(selfKey), nil)
 	if err != nil {
 		return wire.Node{}, false, fmt.Errorf("peers: cannot read the node's identity: %w", err)

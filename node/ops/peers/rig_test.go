@@ -18,7 +18,7 @@ import (
 	"dormouse/codec/wire"
 )
 
-// known is a State of records of the system group.
+// known is a wire.Reader of records of the system group.
 type known struct {
 	mu      sync.Mutex
 	records map[string][]byte
@@ -53,7 +53,7 @@ func (k *known) set(key string, value []byte) {
 // put adds the record of a node.
 func (k *known) put(r Record) { k.set(string(r.key()), r.append(nil)) }
 
-// at is a State at a format level.
+// at is a wire.Reader at a format level.
 func at(l format.Level) *known { return &known{records: map[string][]byte{"format": {1, byte(l)}}} }
 
 // on gives a node a state, a program, and ears for what it says.

@@ -77,19 +77,13 @@ func EachFile(s endpoint.State, shard ids.Shard, visit func(ids.Object, *File) b
 // EachFileOf calls visit for the event attachments in the shard that belong to one managed object or to one
 // upload, until visit returns false. The argument prefix is the storage key of that object or upload.
 func EachFileOf(s endpoint.State, shard ids.Shard, prefix []byte, visit func(ids.Object, *File) bool) error {
-	var failed error
-	err := s.Scan(shard, wire.ClassFile, prefix, wire.PrefixEnd(prefix), false, func(key, value []byte) bool {
+	return wire.Walk(s, shard, wire.ClassFile, prefix, wire.PrefixEnd(prefix), false, func(key, value []byte) (bool, error) {
 		f, err := ParseFile(value)
 		if err != nil || len(key) != fileKeyLength {
-			failed = fmt.Errorf("binaries: cannot read the record of an event's file in shard %d: %w", shard, ErrRecord)
-			return false
+			return false, fmt.Errorf("binaries: cannot read the record of an event's file in shard %d: %w", shard, ErrRecord)
 		}
-		return visit(ids.Object(binary.BigEndian.Uint64(key)), &f)
+		return visit(ids.Object(binary.BigEndian.Uint64(key)), &f), nil
 	})
-	if failed == nil {
-		failed = err
-	}
-	return failed
 }
 
 const fileKeyLength = 16

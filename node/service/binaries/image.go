@@ -3,7 +3,6 @@ package binaries
 import (
 	"crypto/sha256"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"time"
 
@@ -103,20 +102,16 @@ func FindImage(s endpoint.State, shard ids.Shard, o ids.Object, u Upload) (i Ima
 // managed object whose images to visit, or nil for all images. The images of one object are visited oldest
 // first.
 func EachImage(s endpoint.State, shard ids.Shard, prefix []byte, visit func(Image)) error {
-	var failed error
-	err := s.Scan(shard, wire.ClassImage, prefix, wire.PrefixEnd(prefix), false, func(key, value []byte) bool {
+	return wire.EachRecord(s, shard, wire.ClassImage, prefix, func(key, value []byte) error {
 		if len(key) != fileKeyLength {
-			failed = fmt.Errorf("%w: the record of a firmware image has an invalid key", ErrRecord)
-			return false
+			return fmt.Errorf("%w: the record of a firmware image has an invalid key", ErrRecord)
 		}
-		var i Image
-		i, failed = ParseImage(ids.Object(binary.BigEndian.Uint64(key)), value)
-		if failed == nil {
+		i, err := ParseImage(ids.Object(binary.BigEndian.Uint64(key)), value)
+		if err == nil {
 			visit(i)
 		}
-		return failed == nil
+		return err
 	})
-	return errors.Join(err, failed)
 }
 
 // DropReplaced deletes the previous content of a file that has been replaced, by adding the deletion to the

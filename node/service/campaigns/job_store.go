@@ -59,17 +59,17 @@ func (s *Store) ReadJobsWhere(from endpoint.State, wanted func(record []byte) bo
 // EachJob calls visit for every job in the shard whose key starts with prefix and whose raw record
 // satisfies wanted. It stops at the first record that cannot be parsed.
 func EachJob(from endpoint.State, shard ids.Shard, prefix []byte, wanted func(record []byte) bool, visit func(tenant string, j *Job)) (err error) {
-	scanned := from.Scan(shard, wire.ClassBulk, prefix, wire.PrefixEnd(prefix), false, func(key, record []byte) bool {
-		if tenant, _, ok := ParseKey(key); ok && wanted(record) {
-			var j *Job
-			j, err = ParseJob(record)
-			if err == nil {
-				visit(tenant, j)
-			}
+	return wire.EachRecord(from, shard, wire.ClassBulk, prefix, func(key, record []byte) error {
+		tenant, _, ok := ParseKey(key)
+		if !ok || !wanted(record) {
+			return nil
 		}
-		return err == nil
+		j, err := ParseJob(record)
+		if err == nil {
+			visit(tenant, j)
+		}
+		return err
 	})
-	return errors.Join(scanned, err)
 }
 
 // WriteJobs calls the callback decide, and atomically commits the jobs that it returns. The callback runs on

@@ -100,21 +100,19 @@ var deadValues = owner.New("deadValues", owner.Again, (*Service).deadValues)
 // deadValues returns a page of a queue's dead letters (values that could not be decoded) in one shard.
 // It omits the content of long values and of secret resources.
 func (s *Service) deadValues(_ context.Context, at owner.Here, a *queueArgs) (list []api.DeadValue, err error) {
-	var parseErr error
 	deadPrefix := s.queueOf(a.Decoder).Part(true)
 	from := deadPrefix
 	if len(a.After) > 0 {
 		from = append(append(slices.Clone(deadPrefix), a.After...), 0) // the first possible key after it
 	}
-	err = s.o.Env.State.Scan(at.Shard(), wire.ClassDecoding, from, wire.PrefixEnd(deadPrefix), false, func(key, value []byte) bool {
+	err = wire.Walk(s.o.Env.State, at.Shard(), wire.ClassDecoding, from, wire.PrefixEnd(deadPrefix), false, func(key, value []byte) (bool, error) {
 		p, err := decoding.ParsePlace(key)
 		var j decoding.Job
 		if err == nil {
 			j, err = decoding.ParseJob(value)
 		}
-		parseErr = err
 		if err != nil || len(list) == a.Limit {
-			return false
+			return false, err
 		}
 		one := api.DeadValue{
 			ID: p.ID.String(), Time: j.At, Since: p.Due.UTC(), Device: j.Device.String(), Path: j.Path.String(),
@@ -124,9 +122,9 @@ func (s *Service) deadValues(_ context.Context, at owner.Here, a *queueArgs) (li
 			one.Value = hex.EncodeToString(j.Value)
 		}
 		list = append(list, one)
-		return true
+		return true, nil
 	})
-	return list, errors.Join(err, parseErr)
+	return list, err
 }
 
 // deadLettersPerCall is the maximum number of dead letters that a shard returns in one response.

@@ -121,33 +121,28 @@ func (f *Fleet) listAllEvents(ctx context.Context, filter api.EventFilter, p api
 // filter. A device's events are stored next to each other, so each device's tenant is looked up only
 // once.
 func (v view) scanEvents(ctx context.Context, shard ids.Shard, f api.EventFilter, visit func(deviceEvent)) error {
-	var failed error
 	var device ids.Endpoint
 	var owned, lookedUp bool
-	err := v.state.Scan(shard, wire.ClassEvent, nil, nil, false, func(key, value []byte) bool {
+	return wire.EachRecord(v.state, shard, wire.ClassEvent, nil, func(key, value []byte) error {
 		e, err := lifecycle.Parse(value)
 		id, keyErr := ids.ParseEndpoint(key)
-		failed = errors.Join(err, keyErr, ctx.Err())
-		if failed != nil {
-			return false
-		}
-		if !matchesEventFilter(&e, f) {
-			return true
+		err = errors.Join(err, keyErr, ctx.Err())
+		if err != nil || !matchesEventFilter(&e, f) {
+			return err
 		}
 		if !lookedUp || id != device {
 			device = id
 			lookedUp = true
-			_, owned, failed = v.records(id)
-			if failed != nil {
-				return false
+			_, owned, err = v.records(id)
+			if err != nil {
+				return err
 			}
 		}
 		if owned {
 			visit(deviceEvent{e, id.Object(), e.Type.Ring()})
 		}
-		return true
+		return nil
 	})
-	return errors.Join(err, failed)
 }
 
 func matchesEventFilter(e *lifecycle.Event, f api.EventFilter) bool {

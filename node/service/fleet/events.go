@@ -105,17 +105,13 @@ func (f *Fleet) Events(ctx context.Context, filter api.EventFilter, p api.Page) 
 }
 
 func (v view) eventsOf(ctx context.Context, id ids.Endpoint, f api.EventFilter) (all []lifecycle.Event, err error) {
-	var failed error
-	prefix := wire.EndpointKey(id)
-	err = v.state.Scan(v.env.Shards.Of(id), wire.ClassEvent, prefix, wire.PrefixEnd(prefix), false, func(_, value []byte) bool {
+	err = wire.EachRecord(v.state, v.env.Shards.Of(id), wire.ClassEvent, wire.EndpointKey(id), func(_, value []byte) error {
 		e, err := lifecycle.Parse(value)
-		if failed = errors.Join(err, ctx.Err()); failed != nil {
-			return false
-		}
-		if matchesEventFilter(&e, f) {
+		err = errors.Join(err, ctx.Err())
+		if err == nil && matchesEventFilter(&e, f) {
 			all = append(all, e)
 		}
-		return true
+		return err
 	})
 	slices.SortFunc(all, func(a, b lifecycle.Event) int {
 		return cmp.Or(b.At.Compare(a.At), cmp.Compare(b.Type.Ring(), a.Type.Ring()), cmp.Compare(b.Number, a.Number))
@@ -123,7 +119,7 @@ func (v view) eventsOf(ctx context.Context, id ids.Endpoint, f api.EventFilter) 
 	if f.Revert {
 		slices.Reverse(all)
 	}
-	return all, errors.Join(err, failed)
+	return all, err
 }
 
 // objectServer is the Server object, whose resource 0 is the short server ID.

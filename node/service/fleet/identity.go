@@ -82,14 +82,13 @@ func (f *Fleet) ExternalIDs(_ context.Context, object ids.Object) (list []platfo
 
 // namesOf are those that somebody gave an object.
 func (v view) namesOf(object ids.Object) (list []Name, err error) {
-	var failed error
 	prefix := wire.ObjectKey(object)
-	err = v.state.Scan(v.env.Shards.OfObject(object), wire.ClassExternal, prefix, wire.PrefixEnd(prefix), false, func(_, value []byte) bool {
+	err = wire.Walk(v.state, v.env.Shards.OfObject(object), wire.ClassExternal, prefix, wire.PrefixEnd(prefix), false, func(_, value []byte) (bool, error) {
 		n, err := ParseName(value)
-		list, failed = append(list, n), err
-		return err == nil && len(list) < MaxNames
+		list = append(list, n)
+		return len(list) < MaxNames, err
 	})
-	return list, errors.Join(err, failed)
+	return list, err
 }
 
 // AddExternalID implements api.Identity: the claim first, then the object's end.

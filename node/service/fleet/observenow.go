@@ -2,7 +2,6 @@ package fleet
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -168,29 +167,27 @@ func (s *ObserveNow) findListening(shard ids.Shard, from []byte, requests []requ
 	env := s.door.Env
 	now := time.Now()
 	read := 0
-	var failed error
-	err = env.State.Scan(shard, wire.ClassContact, from, nil, false, func(key, value []byte) bool {
+	err = wire.Walk(env.State, shard, wire.ClassContact, from, nil, false, func(key, value []byte) (bool, error) {
 		read++
 		if read > scanChunk {
 			next = slices.Clone(key)
-			return false
+			return false, nil
 		}
 		var c endpoint.Contact
 		id, bad := ids.ParseEndpoint(key)
 		if bad != nil || c.Parse(value) != nil || !c.Registered || !c.Listens(now, env.Settings()) {
-			return true
+			return true, nil
 		}
-		var raw []byte
-		raw, _, failed = env.State.Get(shard, wire.ClassRegistration, key, nil)
-		if failed != nil {
-			return false
+		raw, _, err := env.State.Get(shard, wire.ClassRegistration, key, nil)
+		if err != nil {
+			return false, err
 		}
 		if r, bad := endpoint.ParseRegistration(raw); bad == nil && slices.ContainsFunc(requests, func(q request) bool { return q.selectsDevice(r) }) {
 			devices = append(devices, id)
 		}
-		return true
+		return true, nil
 	})
-	return devices, next, errors.Join(err, failed)
+	return devices, next, err
 }
 
 // selectsDevice reports whether the request selects the device with registration r. A request of the management

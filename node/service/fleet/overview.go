@@ -208,17 +208,15 @@ func (l *searcher) countEndedOperations(shard ids.Shard, t *searchindex.Table) e
 	devices := searchindex.Cursor{Table: t}
 	left := maxEndedScan / int(l.env.Shards)
 	from := wire.OperationKey(ids.NextOperation(shard, l.now.Add(-24*time.Hour), 0))
-	var malformed error
-	err := l.state.Scan(shard, wire.ClassOperation, from, nil, true, func(_, record []byte) bool {
+	return wire.Walk(l.state, shard, wire.ClassOperation, from, nil, true, func(_, record []byte) (bool, error) {
 		left--
 		if left < 0 {
 			counts.More = true
-			return false
+			return false, nil
 		}
-		var op *operations.Operation
-		op, malformed = operations.Parse(record)
-		if malformed != nil {
-			return false
+		op, err := operations.Parse(record)
+		if err != nil {
+			return false, err
 		}
 		switch e := devices.Find(op.Device); {
 		case e == nil || !l.whose.has(e.Tenant()):
@@ -227,7 +225,6 @@ func (l *searcher) countEndedOperations(shard ids.Shard, t *searchindex.Table) e
 		case op.Status == operations.Failed:
 			counts.Failed++
 		}
-		return true
+		return true, nil
 	})
-	return cmp.Or(err, malformed)
 }

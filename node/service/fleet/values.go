@@ -55,11 +55,10 @@ func (v view) endpointOf(device ids.Object) (ids.Endpoint, error) {
 
 func (v view) valuesOf(ctx context.Context, e ids.Endpoint, below lwm2m.Path) ([]platform.LastValue, error) {
 	var all []platform.LastValue
-	var failed error
 	registry := v.env.ModelOf(v.whose.tenant)
 	types := registry.Types(nil) // of any version: what none has is unknown
 	prefix := wire.EndpointKey(e)
-	err := v.state.Scan(v.env.Shards.Of(e), wire.ClassValue, prefix, wire.PrefixEnd(prefix), false, func(key, value []byte) bool {
+	err := wire.EachRecord(v.state, v.env.Shards.Of(e), wire.ClassValue, prefix, func(key, value []byte) error {
 		path, _, err := lwm2m.ParseStoredPath(key[len(prefix):])
 		if err == nil && below.Contains(path) {
 			var v endpoint.LastValue
@@ -71,9 +70,8 @@ func (v view) valuesOf(ctx context.Context, e ids.Endpoint, below lwm2m.Path) ([
 				all = append(all, shown)
 			}
 		}
-		failed = errors.Join(err, ctx.Err())
-		return failed == nil
+		return errors.Join(err, ctx.Err())
 	})
 	sortValues(all)
-	return all, errors.Join(err, failed)
+	return all, err
 }

@@ -1,8 +1,6 @@
 package searchindex
 
 import (
-	"errors"
-
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
 	"dormouse/codec/ids"
@@ -25,14 +23,12 @@ func (a *statusReader) readKeyState(id ids.Endpoint) (keyring.State, error) {
 // addKeyStates sets the key states of all devices of the table, with one scan.
 func (a *statusReader) addKeyStates(t *Table) error {
 	cursor := Cursor{Table: t}
-	var malformed error
-	err := a.state.Scan(a.shard, wire.ClassCredentials, nil, nil, false, func(key, record []byte) bool {
+	return wire.EachRecord(a.state, a.shard, wire.ClassCredentials, nil, func(key, record []byte) (err error) {
 		id, _ := endpointOfKey(key) // every key of this class is an ID
 		e := cursor.Find(id.Object())
 		if e != nil {
-			e.row.keys, malformed = keyStateOf(record)
+			e.row.keys, err = keyStateOf(record)
 		}
-		return malformed == nil
+		return err
 	})
-	return errors.Join(err, malformed)
 }

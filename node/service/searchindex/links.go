@@ -22,7 +22,7 @@ func compareLinks(a, b link) int {
 
 // linksBetween returns the shard's group memberships whose keys lie in the range [from, to), in sorted order.
 // If both bounds are nil, it returns all memberships in the shard.
-func linksBetween(s State, shard ids.Shard, from, to []byte) (list []link, err error) {
+func linksBetween(s wire.Reader, shard ids.Shard, from, to []byte) (list []link, err error) {
 	err = s.Scan(shard, wire.ClassRelation, from, to, false, func(key, _ []byte) bool {
 		if l, ok := groups.ParseKey(key); ok && l.Relation == platform.AssetParents {
 			list = append(list, link{l.Object, l.Other})
@@ -35,7 +35,7 @@ func linksBetween(s State, shard ids.Shard, from, to []byte) (list []link, err e
 // relinked returns a copy of the table with the group memberships reloaded from the store. Unlike
 // device statuses, memberships must never be stale, because a filter that excludes a group decides
 // which devices receive an operation.
-func (t *Table) relinked(s State, shard ids.Shard, writes int64) (_ *Table, err error) {
+func (t *Table) relinked(s wire.Reader, shard ids.Shard, writes int64) (_ *Table, err error) {
 	next := *t
 	next.linkWrites = writes
 	next.links, err = linksBetween(s, shard, nil, nil)

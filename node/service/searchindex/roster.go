@@ -11,13 +11,6 @@ import (
 	"dormouse/codec/wire"
 )
 
-// State provides read access to the records that are committed on this node. It is implemented by
-// persistence/store.
-type State interface {
-	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
-	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
-}
-
 const (
 	// Idle is how long a table stays in memory after it was last queried.
 	Idle = 5 * time.Minute
@@ -30,7 +23,7 @@ const (
 
 // Options holds the dependencies of a Roster.
 type Options struct {
-	State  State
+	State  wire.Reader
 	Shards ids.Shards
 	Leads  func(ids.Shard) bool // reports whether this node leads a shard and so serves its queries
 	Pace   Pace

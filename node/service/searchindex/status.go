@@ -73,7 +73,7 @@ type Pace func(id ids.Endpoint, c *endpoint.Contact, tenant string, interval int
 // statusReader holds the inputs and caches needed to compute the statuses of one shard's devices at one
 // point in time.
 type statusReader struct {
-	state      State
+	state      wire.Reader
 	shard      ids.Shard
 	pace       Pace
 	columns    Columns

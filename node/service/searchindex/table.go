@@ -117,7 +117,7 @@ func fromSeconds(s uint32) time.Time {
 var tableBuilders = sync.Pool{New: func() any { return &maker{shared: map[string]uint32{}} }}
 
 // build returns a new Table without statuses, built from all registration records of the shard.
-func build(s State, shard ids.Shard) (*Table, error) {
+func build(s wire.Reader, shard ids.Shard) (*Table, error) {
 	m := tableBuilders.Get().(*maker)
 	defer tableBuilders.Put(m)
 	m.rows = m.rows[:0]

@@ -73,7 +73,7 @@ func (t *deviceTimes) addContact(record []byte, contact *endpoint.Contact) error
 	return err
 }
 
-func readTimes(state State, shard ids.Shard, id ids.Object) (t deviceTimes, found bool, err error) {
+func readTimes(state wire.Reader, shard ids.Shard, id ids.Object) (t deviceTimes, found bool, err error) {
 	key := wire.EndpointKey(id.Endpoint())
 	record, found, err := state.Get(shard, wire.ClassRegistration, key, nil)
 	if found {
@@ -89,7 +89,7 @@ func readTimes(state State, shard ids.Shard, id ids.Object) (t deviceTimes, foun
 	return t, true, err
 }
 
-func readAllTimes(state State, shard ids.Shard) (all []cell[deviceTimes], failed error) {
+func readAllTimes(state wire.Reader, shard ids.Shard) (all []cell[deviceTimes], failed error) {
 	err := state.Scan(shard, wire.ClassRegistration, nil, nil, false, func(key, record []byte) bool {
 		if id, _ := endpointOfKey(key); len(key) == 8 {
 			var t deviceTimes

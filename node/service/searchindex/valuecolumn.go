@@ -35,7 +35,7 @@ func (r Resource) Key(v lwm2m.Value) SortKey {
 
 // ReadKey reads a device's current value of the resource from the store, and returns the sort key that
 // a ValueColumn would hold for it.
-func (r Resource) ReadKey(s State, shard ids.Shard, id ids.Endpoint) (SortKey, error) {
+func (r Resource) ReadKey(s wire.Reader, shard ids.Shard, id ids.Endpoint) (SortKey, error) {
 	records := newResourceRecords(r)
 	return records.readKey(s, shard, id)
 }
@@ -103,7 +103,7 @@ func (r *resourceRecords) keyOf(record []byte) (key SortKey, hasValue bool) {
 
 // readKey reads one device's value of the resource, or of its lowest instance, from the store and
 // returns its sort key. It returns NoKey if the device has no value.
-func (r *resourceRecords) readKey(s State, shard ids.Shard, id ids.Endpoint) (SortKey, error) {
+func (r *resourceRecords) readKey(s wire.Reader, shard ids.Shard, id ids.Endpoint) (SortKey, error) {
 	key := NoKey
 	hasValue := false
 	record, found, err := s.Get(shard, wire.ClassValue, wire.ValueKey(id, r.Path), nil)
@@ -198,7 +198,7 @@ const scanPerLookup = 24
 // device, so a sequential scan also passes over the values of all other resources. readColumn starts with
 // such a scan, and switches to one lookup per device once the devices have so many values that lookups are
 // cheaper.
-func readColumn(s State, shard ids.Shard, t *Table, r *resourceRecords) (*ValueColumn, error) {
+func readColumn(s wire.Reader, shard ids.Shard, t *Table, r *resourceRecords) (*ValueColumn, error) {
 	c := &ValueColumn{}
 	var current ids.Endpoint
 	budget := 16 * scanPerLookup

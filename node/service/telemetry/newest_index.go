@@ -20,7 +20,7 @@ const maxHeads = 64
 // NewestIndex tracks the keys of the newest measurements for each tenant in each shard of a node. Its methods
 // may be called concurrently.
 type NewestIndex struct {
-	state  history.State
+	state  wire.Reader
 	shards []shardHeads
 }
 
@@ -34,7 +34,7 @@ type shardHeads struct {
 
 // NewNewestIndex returns an empty NewestIndex over state. The caller must pass every commit to that state to the index's
 // Wrote method.
-func NewNewestIndex(state history.State, shards ids.Shards) *NewestIndex {
+func NewNewestIndex(state wire.Reader, shards ids.Shards) *NewestIndex {
 	return &NewestIndex{state: state, shards: make([]shardHeads, shards)}
 }
 

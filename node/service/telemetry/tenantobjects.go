@@ -5,14 +5,13 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
 
 // objectsOfTenant returns a sorted list of a tenant's managed objects in a shard that includes all of its LwM2M devices.
 // If no other tenant has any objects there, it may instead return true and no list.
-func objectsOfTenant(state history.State, shard ids.Shard, tenant string) (objects []ids.Object, ownsAll bool, err error) {
+func objectsOfTenant(state wire.Reader, shard ids.Shard, tenant string) (objects []ids.Object, ownsAll bool, err error) {
 	appendIDs := func(list *[]ids.Object, class wire.Class, prefix []byte) error {
 		return state.Scan(shard, class, prefix, wire.PrefixEnd(prefix), false, func(key, _ []byte) bool {
 			if id, err := ids.ParseEndpoint(key[len(prefix):]); err == nil {

@@ -117,7 +117,7 @@ func TestLoaderWritesTheRecordsOfTheRealPath(t *testing.T) {
 	stepwise := &realPath{past: p, t: t}
 	stepwise.write()
 
-	read := func(s history.State, class wire.Class) map[string]string {
+	read := func(s wire.Reader, class wire.Class) map[string]string {
 		all := map[string]string{}
 		check(t, s.Scan(p.shard, class, nil, nil, false, func(key, value []byte) bool { all[string(key)] = string(value); return true }))
 		return all

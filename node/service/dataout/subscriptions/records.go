@@ -40,7 +40,7 @@ func letterRange(r feed.Reader) (from, to []byte) {
 
 // scanLetters calls visit with the log position and the encoded value of each dead letter that a reader
 // has in a shard, oldest first.
-func scanLetters(state changelog.State, shard ids.Shard, r feed.Reader, visit func(at changelog.Cursor, value []byte)) error {
+func scanLetters(state wire.Reader, shard ids.Shard, r feed.Reader, visit func(at changelog.Cursor, value []byte)) error {
 	from, to := letterRange(r)
 	prefix := len(r.Key())
 	return state.Scan(shard, wire.ClassDeadLetter, from, to, false, func(key, value []byte) bool {
