@@ -50,9 +50,7 @@ func RunFleet(ctx context.Context, o FleetOptions, out io.Writer) (err error) {
 		return err
 	}
 	o.N, o.Grace = max(o.N, 1), max(o.Grace, 0)
-	if o.Grace == 0 {
-		o.Grace = 10 * time.Second
-	}
+	o.Grace = cmp.Or(o.Grace, 10*time.Second)
 	if o.Ramp == 0 {
 		o.Ramp = time.Duration(o.N) * 2 * time.Millisecond
 	}

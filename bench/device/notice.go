@@ -1,13 +1,13 @@
 package device
 
 import (
+	"cmp"
 	"time"
 
+	"dormouse/bench/device/report"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
-
-	"dormouse/bench/device/report"
 )
 
 // notice is a Confirmable notification under way. It is repeated like a request
@@ -27,12 +27,8 @@ type notice struct {
 func (c *Client) watchAcknowledgement(now time.Time, m *coap.Message, w *watch, r report.Record) {
 	p := c.product.options.Params
 	n := &notice{encoded: c.out[len(c.out)-1], id: m.MessageID, watch: w, record: r, timeout: p.AckTimeout, left: p.MaxRetransmit}
-	if n.timeout == 0 {
-		n.timeout = exchange.DefaultAckTimeout
-	}
-	if n.left == 0 {
-		n.left = exchange.DefaultMaxRetransmit
-	}
+	n.timeout = cmp.Or(n.timeout, exchange.DefaultAckTimeout)
+	n.left = cmp.Or(n.left, exchange.DefaultMaxRetransmit)
 	n.timeout += time.Duration(c.random.Uint64() % uint64(n.timeout/2+1)) // up to 1.5 times
 	n.deadline = now.Add(n.timeout)
 	c.notice = n

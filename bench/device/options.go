@@ -136,12 +136,8 @@ func (o Options) withDefaults() Options {
 	case o.Lifetime < 0:
 		o.Lifetime = 0
 	}
-	if o.Binding == "" {
-		o.Binding = "U"
-	}
-	if o.Awake == 0 {
-		o.Awake = DefaultAwake
-	}
+	o.Binding = cmp.Or(o.Binding, "U")
+	o.Awake = cmp.Or(o.Awake, DefaultAwake)
 	if o.Meter.Days > 0 {
 		o.Objects, o.Confirmable = slices.Concat(o.Objects, objects.OfMeter), true
 	}
@@ -154,15 +150,9 @@ func (o Options) withDefaults() Options {
 	if o.Software.Packages {
 		o.Objects = append(slices.Clone(o.Objects), packageObject)
 	}
-	if o.Every == 0 {
-		o.Every = DefaultEvery
-	}
-	if o.BlockSize == 0 {
-		o.BlockSize = exchange.DefaultBlockSize
-	}
-	if o.MaxBody == 0 {
-		o.MaxBody = DefaultMaxBody
-	}
+	o.Every = cmp.Or(o.Every, DefaultEvery)
+	o.BlockSize = cmp.Or(o.BlockSize, exchange.DefaultBlockSize)
+	o.MaxBody = cmp.Or(o.MaxBody, DefaultMaxBody)
 	o.Params.BlockSize = o.BlockSize
 	return o
 }

@@ -10,6 +10,7 @@
 package echo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -125,15 +126,9 @@ func between(a, b sample) Report {
 }
 
 func (o Options) withDefaults() (Options, error) {
-	if o.Duration == 0 {
-		o.Duration = 5 * time.Second
-	}
-	if o.InFlight == 0 {
-		o.InFlight = 256
-	}
-	if o.PayloadBytes == 0 {
-		o.PayloadBytes = 40
-	}
+	o.Duration = cmp.Or(o.Duration, 5*time.Second)
+	o.InFlight = cmp.Or(o.InFlight, 256)
+	o.PayloadBytes = cmp.Or(o.PayloadBytes, 40)
 	switch {
 	case o.Duration < 0:
 		return o, fmt.Errorf("echo: duration %v is negative", o.Duration)

@@ -126,9 +126,7 @@ func (o Options) withDefaults() (Options, error) {
 	o.DevicesPerAddress = cmp.Or(o.DevicesPerAddress, 1)
 	o.Lifetime = cmp.Or(o.Lifetime, 24*time.Hour)
 	o.Every = cmp.Or(o.Every, time.Second)
-	if o.Prefix == "" {
-		o.Prefix = "urn:dev:load-"
-	}
+	o.Prefix = cmp.Or(o.Prefix, "urn:dev:load-")
 	switch {
 	case !o.Target.Addr().Unmap().Is4() || o.Target.Port() == 0:
 		return o, fmt.Errorf("load: target %v is not an IPv4 address and port", o.Target)

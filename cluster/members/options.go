@@ -1,6 +1,7 @@
 package members
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -62,15 +63,11 @@ type Options struct {
 }
 
 func (o Options) withDefaults() Options {
-	if o.Cluster == "" {
-		o.Cluster = "dormouse"
-	}
+	o.Cluster = cmp.Or(o.Cluster, "dormouse")
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	if o.reconnect == 0 {
-		o.reconnect = reconnectEvery
-	}
+	o.reconnect = cmp.Or(o.reconnect, reconnectEvery)
 	switch {
 	case !o.Advertise.Addr().IsValid():
 		o.Advertise = o.Bind

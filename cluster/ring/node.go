@@ -52,9 +52,7 @@ func ordered(nodes []Node) ([]Node, error) {
 	slices.SortFunc(nodes, func(a, b Node) int { return cmp.Compare(a.ID, b.ID) })
 	for i := range nodes {
 		n := &nodes[i]
-		if n.Weight == 0 {
-			n.Weight = 1
-		}
+		n.Weight = cmp.Or(n.Weight, 1)
 		if err := n.check(); err != nil {
 			return nil, err
 		}

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"sync"
@@ -35,9 +36,9 @@ type Client struct {
 // Dial connects to whoever answers at "host:port". ctx is for that alone. An
 // ErrRefused says that one side does not want the other.
 func Dial(ctx context.Context, address string, o DialOptions) (*Client, error) {
-	otherwise(&o.MaxFrame, DefaultFrame)
-	otherwise(&o.MaxCalls, DefaultCalls)
-	otherwise(&o.MaxSkew, DefaultMaxSkew)
+	o.MaxFrame = cmp.Or(o.MaxFrame, DefaultFrame)
+	o.MaxCalls = cmp.Or(o.MaxCalls, DefaultCalls)
+	o.MaxSkew = cmp.Or(o.MaxSkew, DefaultMaxSkew)
 	if o.Now == nil {
 		o.Now = time.Now
 	}

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"fmt"
@@ -95,22 +96,15 @@ type Options struct {
 	beat time.Duration
 }
 
-func otherwise[T comparable](v *T, value T) {
-	var zero T
-	if *v == zero {
-		*v = value
-	}
-}
-
 func (o Options) withDefaults() (Options, error) {
-	otherwise(&o.MaxFrame, DefaultFrame)
-	otherwise(&o.QueueBytes, DefaultQueueBytes)
-	otherwise(&o.MaxServe, DefaultServe)
-	otherwise(&o.MaxCalls, DefaultCalls)
-	otherwise(&o.MaxSkew, DefaultMaxSkew)
-	otherwise(&o.MaxStrangers, DefaultMaxStrangers)
-	otherwise(&o.MaxPeers, DefaultMaxPeers)
-	otherwise(&o.Log, slog.New(slog.DiscardHandler))
+	o.MaxFrame = cmp.Or(o.MaxFrame, DefaultFrame)
+	o.QueueBytes = cmp.Or(o.QueueBytes, DefaultQueueBytes)
+	o.MaxServe = cmp.Or(o.MaxServe, DefaultServe)
+	o.MaxCalls = cmp.Or(o.MaxCalls, DefaultCalls)
+	o.MaxSkew = cmp.Or(o.MaxSkew, DefaultMaxSkew)
+	o.MaxStrangers = cmp.Or(o.MaxStrangers, DefaultMaxStrangers)
+	o.MaxPeers = cmp.Or(o.MaxPeers, DefaultMaxPeers)
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.Now == nil {
 		o.Now = time.Now
 	}

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -39,9 +40,7 @@ const (
 
 // lived fills in what is the same for all but tests.
 func (t terms) lived() *terms {
-	if t.beat == 0 {
-		t.beat = beat
-	}
+	t.beat = cmp.Or(t.beat, beat)
 	t.writeTimeout, t.greetTimeout = writeTimeout, greetTimeout
 	if t.dial == nil {
 		t.dial = func(ctx context.Context, address string) (net.Conn, error) {

@@ -25,11 +25,3 @@ func (n Shards) OfIdentity(i Identity) Shard { return n.OfHandle(uint32(i >> 32)
 
 // Append appends the hash, big-endian: the key of the claim's record.
 func (i Identity) Append(dst []byte) []byte { return binary.BigEndian.AppendUint64(dst, uint64(i)) }
-
-// ParseIdentity reads the first 8 bytes of b.
-func ParseIdentity(b []byte) (Identity, error) {
-	if len(b) < 8 {
-		return 0, ErrID
-	}
-	return Identity(binary.BigEndian.Uint64(b)), nil
-}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -41,9 +42,7 @@ const (
 // lowers GOMEMLIMIT while it lives, so a node without scripts loses nothing.
 func Plan(limit int64, cache Size) Memory {
 	m := Memory{Limit: limit, Cache: int64(cache), MemTable: freeMemTable, WaitingRoom: maxWaitingRoom}
-	if m.Cache == 0 {
-		m.Cache = freeCache
-	}
+	m.Cache = cmp.Or(m.Cache, freeCache)
 	if limit <= 0 {
 		m.Limit, m.Contacts = 0, contactsPerCache*m.Cache
 		return m

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/binary"
 	"errors"
@@ -82,9 +83,7 @@ func createRecord(db *pebble.DB, asked ids.Shards, create func() (ids.Shards, id
 	}
 	if create == nil {
 		r.shards = asked
-		if r.shards == 0 {
-			r.shards = defaultShards
-		}
+		r.shards = cmp.Or(r.shards, defaultShards)
 		// crypto/rand never fails since Go 1.24.
 		_, _ = rand.Read(r.key[:])
 	} else if r.shards, r.key, err = create(); err != nil {

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -23,15 +24,9 @@ type Rules struct {
 }
 
 func (r Rules) withDefaults() Rules {
-	if r.Lifetime == 0 {
-		r.Lifetime = 247 * time.Second
-	}
-	if r.Recovery == 0 {
-		r.Recovery = 5 * time.Second
-	}
-	if r.Stray == 0 {
-		r.Stray = 100
-	}
+	r.Lifetime = cmp.Or(r.Lifetime, 247*time.Second)
+	r.Recovery = cmp.Or(r.Recovery, 5*time.Second)
+	r.Stray = cmp.Or(r.Stray, 100)
 	r.Nodes = max(r.Nodes, 1)
 	return r
 }

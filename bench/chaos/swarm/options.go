@@ -1,6 +1,7 @@
 package swarm
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"strconv"
@@ -53,15 +54,9 @@ const (
 )
 
 func (o Options) withDefaults() (Options, error) {
-	if o.Prefix == "" {
-		o.Prefix = "urn:dev:chaos-"
-	}
-	if o.MoveEvery == 0 {
-		o.MoveEvery = 50
-	}
-	if o.AckTimeout == 0 {
-		o.AckTimeout = 2 * time.Second
-	}
+	o.Prefix = cmp.Or(o.Prefix, "urn:dev:chaos-")
+	o.MoveEvery = cmp.Or(o.MoveEvery, 50)
+	o.AckTimeout = cmp.Or(o.AckTimeout, 2*time.Second)
 	switch {
 	case len(o.CoAP) < 1 || len(o.CoAP) > MaxNodes || len(o.CoAP) != len(o.CoAPS):
 		return o, fmt.Errorf("swarm: there are %d CoAP and %d CoAPS node addresses, "+

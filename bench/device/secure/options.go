@@ -1,6 +1,7 @@
 package secure
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -54,9 +55,7 @@ func (o Options) withDefaults() (Options, error) {
 	if o.Suites == nil {
 		o.Suites = []dtlsrec.Suite{dtlsrec.CCM8}
 	}
-	if o.Memory == 0 {
-		o.Memory = DefaultMemory
-	}
+	o.Memory = cmp.Or(o.Memory, DefaultMemory)
 	unknown := slices.ContainsFunc(o.Suites, func(s dtlsrec.Suite) bool { return !s.Known() })
 	switch {
 	case o.KeyPair != nil && len(o.Trust.Anchors) == 0:

@@ -2,6 +2,7 @@ package secure
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -10,9 +11,9 @@ import (
 	"net"
 	"time"
 
-	"dormouse/codec/dtlsrec"
-
 	"github.com/pion/dtls/v2/pkg/crypto/prf"
+
+	"dormouse/codec/dtlsrec"
 )
 
 // This file has the abbreviated handshake that resumes a session (RFC 6347 section 4.2.4, figure 2). In it, the server
@@ -116,9 +117,7 @@ func HandshakeOrResume(ctx context.Context, send func([]byte), received <-chan [
 // run sends the flights of a handshake, and repeats each at doubling intervals until the server responds.
 func (i *Initiator) run(ctx context.Context, send func([]byte), received <-chan []byte) (*Link, error) {
 	firstInterval := i.options.Interval
-	if firstInterval == 0 {
-		firstInterval = time.Second
-	}
+	firstInterval = cmp.Or(firstInterval, time.Second)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for interval := firstInterval; ; {

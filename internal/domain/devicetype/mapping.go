@@ -150,13 +150,3 @@ func (m Mappings) Set(resource uint16, to Mapping) Mappings {
 	}
 	return slices.Insert(out, i, Entry{resource, to})
 }
-
-// Unset returns m without the entry for the given resource, so that an inherited mapping applies again.
-// It does not modify m.
-func (m Mappings) Unset(resource uint16) Mappings {
-	i, ok := m.find(resource)
-	if !ok {
-		return m
-	}
-	return slices.Delete(slices.Clone(m), i, i+1)
-}

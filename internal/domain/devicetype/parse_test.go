@@ -154,9 +154,6 @@ func TestMappings(t *testing.T) {
 	if len(none) != 0 || len(one) != 1 || two[0].Resource != 2 || two.Get(5).Event.Type != "a" || changed.Get(5).Event.Type != "b" || two.Get(3) != nil {
 		t.Errorf("%v %v %v %v", none, one, two, changed)
 	}
-	if less := two.Unset(2).Unset(7); len(less) != 1 || len(two) != 2 || less[0].Resource != 5 {
-		t.Errorf("%v %v", less, two)
-	}
 }
 
 func FuzzParseMapping(f *testing.F) {

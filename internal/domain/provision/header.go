@@ -166,10 +166,5 @@ func (h *header) check(names bool) error {
 }
 
 func (h *header) has(field int) bool {
-	for _, f := range h.fields {
-		if f == field {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(h.fields, field)
 }

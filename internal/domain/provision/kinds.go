@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -88,12 +89,7 @@ func (c check) uri(s string) string {
 }
 
 func (c check) knows(scheme string) bool {
-	for _, s := range c.Schemes {
-		if s == scheme {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(c.Schemes, scheme)
 }
 
 func choice[T any, S ~string](at func(*T) *S) ops[T] {

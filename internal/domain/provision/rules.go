@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -42,9 +43,7 @@ func (c check) bounds() (least, most int64) {
 		return c.Min, c.Max
 	}
 	most = c.rules.MaxRequestTimeout.Milliseconds()
-	if most == 0 {
-		most = 600_000
-	}
+	most = cmp.Or(most, 600_000)
 	return c.Min, max(c.Min, min(c.Max, most))
 }
 

@@ -2,6 +2,7 @@ package provision
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -95,9 +96,7 @@ func (f *leshanJSON) next() (entry, error) {
 
 func (e *leshanEntry) entry(number int) entry {
 	name := e.Endpoint
-	if name == "" {
-		name = e.Ep
-	}
+	name = cmp.Or(name, e.Ep)
 	out := entry{number: number, device: []Text{{Name: "endpointId", Value: name}}}
 	refuse := func(what string) entry {
 		out.device = append(out.device, Text{Name: "securityMode", Value: "NO_SEC"}) // so that this is the only fault

@@ -1,6 +1,9 @@
 package provision
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // MaxServers bounds the LwM2M servers of one device.
 const MaxServers = 8
@@ -56,9 +59,7 @@ func (d *Device) filled(s Server) Server {
 	s.MaxPeriod = either(s.MaxPeriod, d.MaxPeriod)
 	s.DisableTimeout = either(s.DisableTimeout, d.DisableTimeout)
 	s.NotificationStoring = either(s.NotificationStoring, d.NotificationStoring)
-	if s.Binding == "" {
-		s.Binding = d.Binding
-	}
+	s.Binding = cmp.Or(s.Binding, d.Binding)
 	if s.Binding == "" && isOverTCP(s.URI) {
 		s.Binding = BindingT
 	}

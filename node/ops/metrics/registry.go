@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"cmp"
 	"net/http"
 	"regexp"
 	"strconv"
@@ -106,9 +107,7 @@ func (r *Registry) countCommit(c Commit) {
 
 func (r *Registry) countRequest(q Request) {
 	route := q.Route
-	if route == "" {
-		route = "none"
-	}
+	route = cmp.Or(route, "none")
 	r.requests.WithLabelValues(q.Method, route, strconv.Itoa(q.Status)).Inc()
 	r.requestSeconds.WithLabelValues(q.Method, route).Observe(q.Duration.Seconds())
 }

@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -106,9 +107,7 @@ type lead struct {
 
 // New binds the addresses. Nobody is spoken to before Start.
 func New(o Options) (*Peers, error) {
-	if o.Replicas == 0 {
-		o.Replicas = DefaultReplicas
-	}
+	o.Replicas = cmp.Or(o.Replicas, DefaultReplicas)
 	if o.Full == nil {
 		o.Full = func() bool { return false }
 	}

@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -144,9 +145,7 @@ func few(names []string) []string {
 func atFault(line *provision.Line) connector.Outcome {
 	first := line.Faults[0]
 	o := connector.Outcome{Line: line.Number, Name: line.Device.Endpoint, Result: connector.Fault, Column: first.Column, Reason: first.Reason}
-	if o.Column == "" {
-		o.Column = first.Name
-	}
+	o.Column = cmp.Or(o.Column, first.Name)
 	for _, f := range line.Faults[1:] {
 		o.Reason += "; " + f.Error()
 	}

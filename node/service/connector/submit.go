@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"cmp"
 	"encoding/binary"
 	"time"
 
@@ -80,9 +81,7 @@ func (s *Service) jobs(shard ids.Shard, visit func(ids.Operation, *connector.Job
 
 // Cancel ends an operation that has not ended. What is done stays.
 func (s *Service) Cancel(at owner.Here, id ids.Operation, reason string) (op operations.Operation, err error) {
-	if reason == "" {
-		reason = "cancelled"
-	}
+	reason = cmp.Or(reason, "cancelled")
 	err = s.change(at, id, nil, func(now time.Time, j stored, fx *endpoint.Effects) error {
 		if j.op == nil || j.State == connector.Ended {
 			return errOver

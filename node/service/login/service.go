@@ -1,6 +1,7 @@
 package login
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/binary"
@@ -103,12 +104,8 @@ func New(o Options) *Service {
 	if o.Cost == (access.Cost{}) {
 		o.Cost = access.DefaultCost
 	}
-	if o.Hashing == 0 {
-		o.Hashing = 2
-	}
-	if o.AuditFor == 0 {
-		o.AuditFor = 400 * 24 * time.Hour
-	}
+	o.Hashing = cmp.Or(o.Hashing, 2)
+	o.AuditFor = cmp.Or(o.AuditFor, 400*24*time.Hour)
 	if o.Now == nil {
 		o.Now = time.Now
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 
 	"dormouse/codec/wire"
 )
@@ -84,10 +85,5 @@ func parseBinding(text string) (binding, error) {
 // hasIPv4 says whether an IPv4 socket of the same fixed port is asked for: a
 // socket for both families beside it could not be bound.
 func hasIPv4(bindings []binding, port uint16) bool {
-	for _, b := range bindings {
-		if b.network == "udp4" && b.addr.Port() == port && port != 0 {
-			return true
-		}
-	}
-	return false
+	return port != 0 && slices.ContainsFunc(bindings, func(b binding) bool { return b.network == "udp4" && b.addr.Port() == port })
 }

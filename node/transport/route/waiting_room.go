@@ -1,6 +1,7 @@
 package route
 
 import (
+	"cmp"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -80,15 +81,9 @@ type Room struct {
 
 // NewRoom makes an empty room. What waits leaves after Start.
 func NewRoom(o RoomOptions) *Room {
-	if o.Patience == 0 {
-		o.Patience = DefaultPatience
-	}
-	if o.Datagrams == 0 {
-		o.Datagrams = DefaultRoomDatagrams
-	}
-	if o.Bytes == 0 {
-		o.Bytes = DefaultRoomBytes
-	}
+	o.Patience = cmp.Or(o.Patience, DefaultPatience)
+	o.Datagrams = cmp.Or(o.Datagrams, DefaultRoomDatagrams)
+	o.Bytes = cmp.Or(o.Bytes, DefaultRoomBytes)
 	return &Room{
 		o: o, news: make(chan struct{}, 1), yielded: map[ids.Shard]time.Time{},
 		hall: hall{datagrams: o.Datagrams, bytes: o.Bytes, patience: o.Patience, lines: map[ids.Shard]*line{}},
