@@ -5,7 +5,6 @@ package shell
 import (
 	"fmt"
 	"runtime"
-	"syscall"
 	"testing"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/cputime"
 )
 
 // weight is a Cell that costs what its effects cost: one record written and
@@ -38,15 +38,6 @@ func (w *weight) Template() uint64                 { return 0 }
 func (w *weight) Waiting() bool                    { return false }
 func (w *weight) LastHeard() time.Time             { return time.Now() }
 func (w *weight) Left()                            {}
-
-// cpu is the CPU time of the process so far, user and system.
-func cpu() time.Duration {
-	var u syscall.Rusage
-	if syscall.Getrusage(syscall.RUSAGE_SELF, &u) != nil {
-		return 0
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
-}
 
 // benchRig is a shell whose committer takes everything at once.
 func benchRig(b *testing.B, maxAwake, loops int) (s *Shell, flying chan struct{}) {
@@ -95,14 +86,14 @@ func exchanges(b *testing.B, devices, maxAwake, loops int) {
 	}
 	b.ReportAllocs()
 	b.ResetTimer()
-	before := cpu()
+	before := cputime.Used()
 	for i := range b.N {
 		deliver(i * 7919 % devices)
 	}
 	for range cap(flying) {
 		flying <- struct{}{}
 	}
-	b.ReportMetric(float64(cpu()-before)/float64(b.N), "cpu-ns/op")
+	b.ReportMetric(float64(cputime.Used()-before)/float64(b.N), "cpu-ns/op")
 }
 
 // BenchmarkAwake is an update of a device in memory, 20 000 in all.
@@ -126,7 +117,7 @@ func BenchmarkActor(b *testing.B) {
 	b.Run("life of a cell", func(b *testing.B) {
 		b.ReportAllocs()
 		cells := make([]*cell, population)
-		before := cpu()
+		before := cputime.Used()
 		for i := range b.N {
 			if c := cells[i%population]; c != nil {
 				c.state = nil
@@ -134,7 +125,7 @@ func BenchmarkActor(b *testing.B) {
 			}
 			cells[i%population] = spawnCell(b, s, i)
 		}
-		b.ReportMetric(float64(cpu()-before)/float64(b.N), "cpu-ns/op")
+		b.ReportMetric(float64(cputime.Used()-before)/float64(b.N), "cpu-ns/op")
 		stopCells(cells)
 	})
 	b.Run("call of a cell", func(b *testing.B) {
@@ -150,11 +141,11 @@ func BenchmarkActor(b *testing.B) {
 		message := &call{fx: new(endpoint.Effects)}
 		b.ReportAllocs()
 		b.ResetTimer()
-		start := cpu()
+		start := cputime.Used()
 		for i := range b.N {
 			cells[i*7919%population].run(message)
 		}
-		b.ReportMetric(float64(cpu()-start)/float64(b.N), "cpu-ns/op")
+		b.ReportMetric(float64(cputime.Used()-start)/float64(b.N), "cpu-ns/op")
 		b.ReportMetric(float64(after.HeapAlloc-before.HeapAlloc)/population, "B/cell")
 		stopCells(cells)
 	})
@@ -202,7 +193,7 @@ func plainActors(b *testing.B, system *actor.ActorSystem) {
 			stopped <- struct{}{}
 		}
 	})
-	before := cpu()
+	before := cputime.Used()
 	for i := range b.N {
 		pid, err := system.Root.SpawnNamed(props, CellName(device(i)))
 		if err != nil {
@@ -211,7 +202,7 @@ func plainActors(b *testing.B, system *actor.ActorSystem) {
 		system.Root.Stop(pid)
 		<-stopped
 	}
-	b.ReportMetric(float64(cpu()-before)/float64(b.N), "cpu-ns/op")
+	b.ReportMetric(float64(cputime.Used()-before)/float64(b.N), "cpu-ns/op")
 }
 
 func plainMessages(b *testing.B, system *actor.ActorSystem) {
@@ -228,12 +219,12 @@ func plainMessages(b *testing.B, system *actor.ActorSystem) {
 	}
 	message := &call{}
 	b.ResetTimer()
-	before := cpu()
+	before := cputime.Used()
 	for i := range b.N {
 		seen <- struct{}{}
 		system.Root.Send(pids[i*7919%population], message)
 	}
-	b.ReportMetric(float64(cpu()-before)/float64(b.N), "cpu-ns/op")
+	b.ReportMetric(float64(cputime.Used()-before)/float64(b.N), "cpu-ns/op")
 	for _, pid := range pids {
 		system.Root.Stop(pid)
 	}

@@ -9,6 +9,8 @@ import (
 	"net/netip"
 	"syscall"
 	"time"
+
+	"dormouse/internal/util/cputime"
 )
 
 // Serve is the server: it echoes datagrams on a port of the IPv4 loopback until
@@ -57,25 +59,12 @@ func serveLines(in io.Reader, out io.Writer, address string) error {
 		if lines.Text() != "cpu" {
 			return fmt.Errorf("echo: unknown command %q on standard input: the only command is \"cpu\"", lines.Text())
 		}
-		used, err := cpuTime()
-		if err != nil {
-			return err
-		}
+		used := cputime.Used()
 		if _, err := fmt.Fprintln(out, "cpu", used.Nanoseconds()); err != nil {
 			return fmt.Errorf("echo: cannot write the CPU time: %w", err)
 		}
 	}
 	return lines.Err()
-}
-
-// cpuTime is the user and system time of this process: exact to the
-// microsecond, where /proc/<pid>/stat counts in hundredths of a second.
-func cpuTime() (time.Duration, error) {
-	var usage syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
-		return 0, fmt.Errorf("echo: cannot read the CPU time: %w", err)
-	}
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano()), nil
 }
 
 // parseListening reads the server's first line.

@@ -3,13 +3,12 @@ package load
 import (
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"dormouse/codec/coap"
+	"dormouse/internal/util/cputime"
 )
 
 // Result is what one run saw.
@@ -82,10 +81,8 @@ func (g *Generator) newMeasurement(now time.Time, t *tally) (*measurement, error
 	w := g.options.Watch
 	m := &measurement{at: now, watch: w, tally: *t, g: g, sessions: g.Sessions()}
 	t.latency.Reset()
+	m.own = cputime.Used()
 	var err error
-	if m.own, err = ownCPU(); err != nil {
-		return nil, err
-	}
 	if w != nil {
 		m.used, err = w.CPU()
 	}
@@ -95,10 +92,7 @@ func (g *Generator) newMeasurement(now time.Time, t *tally) (*measurement, error
 // result is what has changed since. The processor times are read first, before
 // this side spends more.
 func (m *measurement) result(now time.Time, kind Kind, t *tally) (Result, error) {
-	own, err := ownCPU()
-	if err != nil {
-		return Result{}, err
-	}
+	own := cputime.Used()
 	r := Result{
 		Kind: kind.String(), Elapsed: now.Sub(m.at), Exchanges: t.ended - m.tally.ended,
 		Repeated: t.repeated - m.tally.repeated, Unanswered: t.unanswered - m.tally.unanswered,
@@ -144,12 +138,4 @@ func (m *measurement) codes(kind Kind, t *tally) map[string]uint64 {
 		}
 	}
 	return codes
-}
-
-func ownCPU() (time.Duration, error) {
-	var usage syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
-		return 0, fmt.Errorf("load: cannot read the load generator's CPU time: %w", os.NewSyscallError("getrusage", err))
-	}
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano()), nil
 }

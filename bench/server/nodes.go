@@ -178,49 +178,33 @@ func (n *Nodes) Close() (err error) {
 }
 
 // CPU is what all nodes took since their start.
-func (n *Nodes) CPU() (sum time.Duration, err error) {
-	for _, p := range n.list {
-		cpu, err := p.Meter().CPU()
-		if err != nil {
-			return 0, err
-		}
-		sum += cpu
-	}
-	return sum, nil
+func (n *Nodes) CPU() (time.Duration, error) {
+	return sumOver(n.list, func(p *Process) (time.Duration, error) { return p.Meter().CPU() })
 }
 
 // Memory is the resident set of all, in bytes.
-func (n *Nodes) Memory() (sum int64, err error) {
-	for _, p := range n.list {
-		rss, err := p.Meter().Memory()
-		if err != nil {
-			return 0, err
-		}
-		sum += rss
-	}
-	return sum, nil
+func (n *Nodes) Memory() (int64, error) {
+	return sumOver(n.list, func(p *Process) (int64, error) { return p.Meter().Memory() })
 }
 
 // Counter is the sum of a metric of all nodes.
-func (n *Nodes) Counter(ctx context.Context, metric string) (sum float64, err error) {
-	for _, p := range n.list {
-		v, err := Counter(ctx, p.API(), metric)
-		if err != nil {
-			return 0, err
-		}
-		sum += v
-	}
-	return sum, nil
+func (n *Nodes) Counter(ctx context.Context, metric string) (float64, error) {
+	return sumOver(n.list, func(p *Process) (float64, error) { return Counter(ctx, p.API(), metric) })
 }
 
 // Written returns the bytes that all nodes have written to disk since their start.
-func (n *Nodes) Written() (sum int64, err error) {
-	for _, p := range n.list {
-		written, err := p.Meter().Written()
+func (n *Nodes) Written() (int64, error) {
+	return sumOver(n.list, func(p *Process) (int64, error) { return p.Meter().Written() })
+}
+
+// sumOver adds up a figure of each process.
+func sumOver[T ~int64 | ~float64](list []*Process, read func(*Process) (T, error)) (sum T, err error) {
+	for _, p := range list {
+		figure, err := read(p)
 		if err != nil {
 			return 0, err
 		}
-		sum += written
+		sum += figure
 	}
 	return sum, nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/wire"
+	"dormouse/internal/util/cputime"
 )
 
 // BenchmarkSealOpen is what a datagram of 60 bytes costs both nodes without the
@@ -102,7 +103,7 @@ func steady(b *testing.B, rate int, linger time.Duration) {
 // The runtime's own timers come at whole milliseconds while it idles, and what
 // they start would come in bursts.
 func pace(n, rate int, f func()) time.Duration {
-	cpu, start := processTime(), time.Now()
+	cpu, start := cputime.Used(), time.Now()
 	gap := syscall.NsecToTimespec(int64(50 * time.Microsecond))
 	for called := 0; called < n; {
 		_ = syscall.Nanosleep(&gap, nil) // an early end does no harm
@@ -110,7 +111,7 @@ func pace(n, rate int, f func()) time.Duration {
 			f()
 		}
 	}
-	return processTime() - cpu
+	return cputime.Used() - cpu
 }
 
 // BenchmarkLoopback is a datagram of 60 bytes there and back over real sockets,
@@ -159,22 +160,13 @@ func loopback(b *testing.B, inFlight int, linger time.Duration) {
 		}
 	})
 	linkA.SetPeers([]Peer{echo(b, linger, atA)})
-	cpu, start := processTime(), time.Now()
+	cpu, start := cputime.Used(), time.Now()
 	for range inFlight {
 		again()
 	}
 	<-done
 	s := linkA.Stats()
-	b.ReportMetric(float64(processTime()-cpu)/float64(b.N), "cpu-ns/op")
+	b.ReportMetric(float64(cputime.Used()-cpu)/float64(b.N), "cpu-ns/op")
 	b.ReportMetric(float64(s.Sent)/float64(s.SentFrames), "datagrams/frame")
 	b.ReportMetric(float64(2*s.SentFrames)/time.Since(start).Seconds(), "frames/s")
-}
-
-// processTime is the CPU that this process has used.
-func processTime() time.Duration {
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		return 0
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/wire"
+	"dormouse/internal/util/cputime"
 )
 
 // BenchmarkAgainstEcho is an exchange of 60 bytes between two nodes against one of
@@ -33,9 +34,9 @@ func againstEcho(b *testing.B, inFlight int64) {
 	done := 0
 	for ; done < b.N; done += turn {
 		for i, v := range []*volley{&linked, &bare} {
-			start := processTime()
+			start := cputime.Used()
 			v.run(turn, inFlight)
-			cpu[i] += processTime() - start
+			cpu[i] += cputime.Used() - start
 		}
 	}
 	s := linkA.Stats()

@@ -5,7 +5,6 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -14,16 +13,8 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/util/cputime"
 )
-
-// processTime is the CPU that this process has used.
-func processTime() time.Duration {
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		return 0
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
-}
 
 // flood calls f b.N times, so many at a time, and reports the CPU of all sides.
 func flood(b *testing.B, inFlight int, f func() error) {
@@ -35,7 +26,7 @@ func flood(b *testing.B, inFlight int, f func() error) {
 	var group sync.WaitGroup
 	b.ReportAllocs()
 	b.ResetTimer()
-	cpu := processTime()
+	cpu := cputime.Used()
 	for range inFlight {
 		group.Go(func() {
 			for left.Add(-1) >= 0 {
@@ -47,7 +38,7 @@ func flood(b *testing.B, inFlight int, f func() error) {
 		})
 	}
 	group.Wait()
-	b.ReportMetric(float64(processTime()-cpu)/float64(b.N), "cpu-ns/op")
+	b.ReportMetric(float64(cputime.Used()-cpu)/float64(b.N), "cpu-ns/op")
 }
 
 var loads = []struct {
@@ -121,10 +112,10 @@ func BenchmarkIdle(b *testing.B) {
 			ask(b, from, to.o.Node, "")
 		}
 	}
-	cpu := processTime()
+	cpu := cputime.Used()
 	b.ResetTimer()
 	for range b.N {
 		<-time.After(time.Second)
 	}
-	b.ReportMetric(float64(processTime()-cpu)/float64(b.N), "cpu-ns/op")
+	b.ReportMetric(float64(cputime.Used()-cpu)/float64(b.N), "cpu-ns/op")
 }

@@ -3,19 +3,12 @@ package stream
 import (
 	"context"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
 	"dormouse/codec/wire"
+	"dormouse/internal/util/cputime"
 )
-
-// cpu is what the process has used.
-func cpu() time.Duration {
-	var u syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u)
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
-}
 
 func pair(b *testing.B, secure bool, change func(*Options)) (x, y *node) {
 	ca := newAuthority(b)
@@ -45,14 +38,14 @@ func BenchmarkFrames(b *testing.B) {
 		frame := make([]byte, 300)
 		b.ReportAllocs()
 		b.ResetTimer()
-		began := cpu()
+		began := cputime.Used()
 		for range b.N {
 			for !x.Send(nodeB.ID, frame) {
 				<-time.After(time.Millisecond) // full
 			}
 		}
 		until(b, func() bool { return y.Stats().Received == uint64(b.N) }, y.Stats)
-		b.ReportMetric(float64(cpu()-began)/float64(b.N), "cpu-ns/op")
+		b.ReportMetric(float64(cputime.Used()-began)/float64(b.N), "cpu-ns/op")
 	})
 }
 
@@ -67,7 +60,7 @@ func BenchmarkCall(b *testing.B) {
 				request := make([]byte, 100)
 				b.ReportAllocs()
 				b.ResetTimer()
-				began := cpu()
+				began := cputime.Used()
 				var all sync.WaitGroup
 				for i := range callers {
 					all.Go(func() {
@@ -80,7 +73,7 @@ func BenchmarkCall(b *testing.B) {
 					})
 				}
 				all.Wait()
-				b.ReportMetric(float64(cpu()-began)/float64(b.N), "cpu-ns/op")
+				b.ReportMetric(float64(cputime.Used()-began)/float64(b.N), "cpu-ns/op")
 			})
 		})
 	}

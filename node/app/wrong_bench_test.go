@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/cputime"
 	"dormouse/node/config"
 	"dormouse/node/transport/ingress"
 )
@@ -197,9 +198,9 @@ func (r *ring3) compare(b *testing.B, run func(n int, to func(leader int) int)) 
 	before := r.links()
 	for done[1] < b.N {
 		for wrong := range 2 {
-			start := usage()
+			start := cputime.Used()
 			run(turn, func(leader int) int { return (leader + wrong) % 3 })
-			cpu[wrong] += usage() - start
+			cpu[wrong] += cputime.Used() - start
 			done[wrong] += turn
 		}
 	}
@@ -219,13 +220,4 @@ func (r *ring3) links() (sum [3]uint64) {
 		sum[0], sum[1], sum[2] = sum[0]+s.Sent, sum[1]+s.SentFrames, sum[2]+s.SentBytes
 	}
 	return sum
-}
-
-// usage is the CPU that this process has used.
-func usage() time.Duration {
-	var u syscall.Rusage
-	if syscall.Getrusage(syscall.RUSAGE_SELF, &u) != nil {
-		return 0
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

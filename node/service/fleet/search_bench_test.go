@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/cputime"
 	"dormouse/node/api"
 	"dormouse/persistence/store"
 )
@@ -69,23 +69,14 @@ func runWithCPUTime(b *testing.B, name string, question func(b *testing.B)) {
 	b.Run(name, func(b *testing.B) {
 		var spent time.Duration
 		for b.Loop() {
-			begun := cpuTime(b)
+			begun := cputime.Used()
 			question(b)
-			spent += cpuTime(b) - begun
+			spent += cputime.Used() - begun
 		}
 		b.ReportMetric(float64(b.Elapsed().Microseconds())/1000/float64(b.N), "ms")
 		b.ReportMetric(float64(spent.Microseconds())/1000/float64(b.N), "CPU-ms")
 		b.ReportMetric(0, "ns/op")
 	})
-}
-
-// cpuTime returns the CPU time that this process has used.
-func cpuTime(b *testing.B) time.Duration {
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		b.Fatal(err)
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 // keepTables runs the roster's Keep until stop is called.
@@ -142,9 +133,9 @@ func BenchmarkSearch(b *testing.B) {
 					anew()
 					stop := n.keepTables(b)
 					n.awaitSavedTables(b)
-					begun := cpuTime(b)
+					begun := cputime.Used()
 					list("query=name+eq+'Lindenallee+77*'")(b)
-					spent += cpuTime(b) - begun
+					spent += cputime.Used() - begun
 					stop()
 				}
 				b.ReportMetric(spent.Seconds()*1000/float64(b.N), "CPU-ms")

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/metering"
+	"dormouse/internal/util/cputime"
 	"dormouse/node/service/consumption"
 )
 
@@ -27,7 +28,7 @@ func BenchmarkConsumption(b *testing.B) {
 			plan := metering.NewPlan(metering.Rules{Kind: kind, Interval: reportEvery}, days, time.Now())
 			request := consumption.Request{Series: "c8y_Meter.0", Unit: "W", Plan: plan, MaxRead: consumption.MaxValues}
 			b.Run(fmt.Sprintf("packed=%v/%s", packed, kind), func(b *testing.B) {
-				read, begun := int64(0), cpuTime(b)
+				read, begun := int64(0), cputime.Used()
 				for b.Loop() {
 					for request.In, request.IDs = range byShard {
 						part, err := n.ReadConsumption(b.Context(), request)
@@ -37,7 +38,7 @@ func BenchmarkConsumption(b *testing.B) {
 						read += part.Read
 					}
 				}
-				b.ReportMetric(float64(cpuTime(b)-begun)/float64(read), "CPU-ns/measurement")
+				b.ReportMetric(float64(cputime.Used()-begun)/float64(read), "CPU-ns/measurement")
 			})
 		}
 	}

@@ -9,12 +9,12 @@ import (
 	"os"
 	"slices"
 	"strconv"
-	"syscall"
 	"testing"
 	"time"
 
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/cputime"
 	"dormouse/node/api"
 	"dormouse/node/service/telemetry/telemetrytest"
 	"dormouse/persistence/store"
@@ -68,11 +68,11 @@ func BenchmarkGrowth(b *testing.B) {
 
 func comparePages(b *testing.B, small, large *telemetrytest.Node, f api.MeasurementFilter) {
 	cost := func(n *telemetrytest.Node) float64 {
-		begun := cpuTime(b)
+		begun := cputime.Used()
 		if got, err := listed(n.Measurements(b.Context(), f, api.Page{Size: 100})); err != nil || got != 100 {
 			b.Fatalf("%d measurements, %v", got, err)
 		}
-		return (cpuTime(b) - begun).Seconds() * 1000
+		return (cputime.Used() - begun).Seconds() * 1000
 	}
 	cost(small)
 	first := cost(large)
@@ -86,14 +86,6 @@ func comparePages(b *testing.B, small, large *telemetrytest.Node, f api.Measurem
 	b.ReportMetric(median(ofSmall), "small-ms")
 	b.ReportMetric(median(ofLarge), "large-ms")
 	b.ReportMetric(median(ofLarge)/median(ofSmall), "ratio")
-}
-
-func cpuTime(b *testing.B) time.Duration {
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		b.Fatal(err)
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 // open returns a node of 32 shards whose store has the data. It writes the records themselves,

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/actors/dropped"
-	"dormouse/actors/endpoint"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -110,23 +109,12 @@ func (s *Losses) reportShard(ctx context.Context, at owner.Here) (next time.Time
 				failed = err
 			}
 		}
-		if err := commit(ctx, at, &reported); err != nil {
+		if err := at.Commit(ctx, &reported); err != nil {
 			return time.Now().Add(lookEvery), err
 		}
 		from = append(keys[len(keys)-1], 0)
 	}
 	return time.Now(), ctx.Err()
-}
-
-// commit writes the batch b to the shard that this node leads. It does nothing if the batch is empty.
-func commit(ctx context.Context, at owner.Here, b *wire.Batch) error {
-	if b.Len() == 0 {
-		return nil
-	}
-	return at.Write(ctx, func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
-		fx.Batch.Append(b)
-		return nil
-	})
 }
 
 // report notifies a tenant of dropped work. The argument record is a stored dropped.Note, for which report

@@ -9,17 +9,17 @@ import (
 	"os/exec"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
+	"github.com/pion/dtls/v2"
+
 	"dormouse/codec/platform"
+	"dormouse/internal/util/cputime"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/config"
 	"dormouse/node/service/pki/pkitest"
-
-	"github.com/pion/dtls/v2"
 )
 
 const (
@@ -88,19 +88,11 @@ func (c benchClients) measure(b *testing.B) time.Duration {
 	input, _ := json.Marshal(c)
 	cmd := exec.Command(os.Args[0], "-test.run=^$", "-test.bench=^BenchmarkHandshakes$", "-test.benchtime=1x")
 	cmd.Env, cmd.Stdin = append(os.Environ(), clientsVariable+"=yes"), strings.NewReader(string(input))
-	before := ownCPU(b)
+	before := cputime.Used()
 	if out, err := cmd.CombinedOutput(); err != nil {
 		b.Fatalf("the clients: %v\n%s", err, out)
 	}
-	return (ownCPU(b) - before) / benchHandshakes
-}
-
-func ownCPU(b *testing.B) time.Duration {
-	var usage syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
-		b.Fatal(err)
-	}
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+	return (cputime.Used() - before) / benchHandshakes
 }
 
 func runBenchClients(b *testing.B) {

@@ -14,7 +14,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -22,6 +21,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/jsontext"
 	"dormouse/internal/domain/decoder"
+	"dormouse/internal/util/cputime"
 	"dormouse/node/core/outbound"
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/service/dataout/target"
@@ -437,7 +437,7 @@ func BenchmarkTargets(b *testing.B) {
 			}
 			to := open(b, c)
 			deliver(b, to, message(1, "{}"))
-			before := usedCPU()
+			before := cputime.Used()
 			for b.Loop() {
 				var running sync.WaitGroup
 				for shard := range ids.Object(shards) {
@@ -452,16 +452,9 @@ func BenchmarkTargets(b *testing.B) {
 				running.Wait()
 			}
 			b.ReportMetric(float64(b.N*shards*size)/b.Elapsed().Seconds(), "messages/s")
-			b.ReportMetric(float64((usedCPU()-before).Microseconds())/float64(b.N*shards*size), "cpu-µs/message")
+			b.ReportMetric(float64((cputime.Used()-before).Microseconds())/float64(b.N*shards*size), "cpu-µs/message")
 		})
 	}
-}
-
-// usedCPU is that of this process, without the servers that run as its children.
-func usedCPU() time.Duration {
-	var usage syscall.Rusage
-	syscall.Getrusage(syscall.RUSAGE_SELF, &usage)
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
 func measurement(device ids.Object, fragments string) feed.Message {

@@ -107,10 +107,7 @@ func (s *Realtime) write(ctx context.Context, at owner.Here, decide func(*wire.B
 	if err := decide(&b); err != nil || b.Len() == 0 {
 		return err
 	}
-	return at.Write(context.WithoutCancel(ctx), func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
-		fx.Batch.Append(&b)
-		return nil
-	})
+	return at.Commit(context.WithoutCancel(ctx), &b)
 }
 
 // scan calls f with the key and the idle time of each session in a shard whose key starts with prefix.
