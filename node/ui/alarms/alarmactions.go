@@ -17,15 +17,12 @@ func setAlarmStatus(to string) web.FormAction {
 		err := v.Get(path, nil, &current)
 		switch {
 		case web.IsNotFound(err):
-			return "", &web.Error{
-				Status: http.StatusNotFound, Message: "The alarm has been deleted, or you no longer have access to it.",
-			}
+			return "", web.NewError(http.StatusNotFound, "The alarm has been deleted, or you no longer have access to it.")
 		case err != nil:
 			return "", err
 		case current.Status == "CLEARED" && to != "CLEARED":
-			return "", &web.Error{
-				Status: http.StatusConflict, Message: "The alarm has been cleared since the page was loaded. It stays cleared.",
-			}
+			return "", web.NewError(http.StatusConflict,
+				"The alarm has been cleared since the page was loaded. It stays cleared.")
 		}
 		return "", v.Do(http.MethodPut, path, platform.AlarmChangeJSON{Status: to}, nil)
 	}

@@ -121,8 +121,6 @@ func describeInterruption(err error, isTimeout bool) error {
 	case cause.Status < http.StatusInternalServerError:
 		return err
 	}
-	return &web.Error{
-		Status:  http.StatusAccepted,
-		Message: "Some or all of the alarms may not have been changed. Check them, and try again. " + reason,
-	}
+	return web.NewError(http.StatusAccepted,
+		"Some or all of the alarms may not have been changed. Check them, and try again. "+reason)
 }

@@ -26,20 +26,13 @@ func parseAlarmFilter(q url.Values) (fleetview.AlarmFilter, error) {
 	}
 	switch {
 	case !slices.Contains([]string{"", "ACTIVE", "ACKNOWLEDGED", "CLEARED"}, c.Status):
-		return c, &web.Error{
-			Status:  http.StatusBadRequest,
-			Message: "The URL parameter “status” must be ACTIVE, ACKNOWLEDGED or CLEARED.",
-		}
+		return c, web.NewError(http.StatusBadRequest, "The URL parameter “status” must be ACTIVE, ACKNOWLEDGED or CLEARED.")
 	case c.Severity != "" && !slices.Contains(web.SeverityOrder, c.Severity):
-		return c, &web.Error{
-			Status:  http.StatusBadRequest,
-			Message: "The URL parameter “severity” must be one of " + strings.Join(web.SeverityOrder, ", ") + ".",
-		}
+		return c, web.NewError(http.StatusBadRequest,
+			"The URL parameter “severity” must be one of "+strings.Join(web.SeverityOrder, ", ")+".")
 	case !fleetview.CanSelectType(c.Type):
-		return c, &web.Error{
-			Status:  http.StatusBadRequest,
-			Message: "The filter accepts only one alarm type, so the type must not contain a comma.",
-		}
+		return c, web.NewError(http.StatusBadRequest,
+			"The filter accepts only one alarm type, so the type must not contain a comma.")
 	}
 	return c, nil
 }

@@ -107,11 +107,9 @@ func resumeCampaign(v *web.Visit) (string, error) {
 		return "", err
 	}
 	if now := pauseStamp(c); now != "" && now != v.FormText("pause") {
-		return "", &web.Error{
-			Status: http.StatusConflict,
-			Message: "The campaign was not resumed, because it has paused again since you loaded the page. " +
-				"Read the new reason before you resume it.",
-		}
+		return "", web.NewError(http.StatusConflict,
+			"The campaign was not resumed, because it has paused again since you loaded the page. "+
+				"Read the new reason before you resume it.")
 	}
 	if without := v.FormText("without"); without != "" {
 		if err := v.Do(http.MethodPost, campaignPath(v)+"/exclude", platform.CampaignExclusion{Filter: without},
@@ -299,11 +297,9 @@ func digestOfDraft(c *rollout.Campaign) string {
 var startDraft = web.ChangeAction(func(v *web.Visit) (web.APIChange, error) {
 	c, err := loadCampaign(v)
 	if err == nil && c.State == rollout.Draft && digestOfDraft(c) != v.FormText("previewed") && !web.WantsCommand(v) {
-		err = &web.Error{
-			Status: http.StatusConflict,
-			Message: "The campaign was not started, because the draft has changed since you previewed it. " +
-				"Check the new preview, and start it again.",
-		}
+		err = web.NewError(http.StatusConflict,
+			"The campaign was not started, because the draft has changed since you previewed it. "+
+				"Check the new preview, and start it again.")
 	}
 	if err == nil {
 		err = web.CheckTypedCount(v, planWarning(&c.Plan))

@@ -35,11 +35,8 @@ func checkFingerprint(v *web.Visit, kind campaign.Kind, body platform.Members, o
 	} else if kind == campaignview.SoftwareKind {
 		what = "software package"
 	}
-	return &web.Error{
-		Status: http.StatusConflict,
-		Message: outcome + ", because the " + what +
-			" was replaced after the preview. Check it, review the new preview, and try again.",
-	}
+	return web.NewError(http.StatusConflict, outcome+", because the "+what+
+		" was replaced after the preview. Check it, review the new preview, and try again.")
 }
 
 // saveCampaign creates a draft, or changes an existing campaign.
@@ -77,11 +74,9 @@ func startNewCampaign(v *web.Visit) (string, error) {
 		return "", err
 	}
 	if web.DigestOf(body) != v.FormText("previewed") {
-		return "", &web.Error{
-			Status: http.StatusConflict,
-			Message: "The campaign was not started, because you changed the plan after the preview. " +
-				"Check the new preview, and start it again.",
-		}
+		return "", web.NewError(http.StatusConflict,
+			"The campaign was not started, because you changed the plan after the preview. "+
+				"Check the new preview, and start it again.")
 	}
 	if err := web.CheckTypedCount(v, planWarning(&plan)); err != nil {
 		return "", err
@@ -137,11 +132,9 @@ func showCampaignForm(v *web.Visit) (web.View, error) {
 		return web.View{Redirect: campaignview.Address(d.stored.ID)}, nil
 	}
 	if d.rulesOnly && v.FormError != nil && v.PostForm.Has("requires") { // the form of the draft was posted
-		v.FormError = &web.Error{
-			Status: http.StatusConflict,
-			Message: "Nothing was saved, because the campaign has started since you opened this form. " +
-				"Only the fields below can still be changed.",
-		}
+		v.FormError = web.NewError(http.StatusConflict,
+			"Nothing was saved, because the campaign has started since you opened this form. "+
+				"Only the fields below can still be changed.")
 	}
 	p := &campaignFormPage{
 		Heading: "New campaign",

@@ -176,9 +176,7 @@ func showAddNode(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	if len(c.Nodes) == 0 {
-		return web.View{}, &web.Error{
-			Status: http.StatusServiceUnavailable, Message: "This node has not joined its cluster yet.",
-		}
+		return web.View{}, web.NewError(http.StatusServiceUnavailable, "This node has not joined its cluster yet.")
 	}
 	p := &addNodePage{
 		Alone: c.Nodes[0].State == "alone", Self: web.ShellWord(v.Site.Node),

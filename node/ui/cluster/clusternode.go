@@ -53,9 +53,7 @@ func clusterNode(v *web.Visit) (*clusterview.State, *api.Node, error) {
 			return c, &c.Nodes[i], nil
 		}
 	}
-	return nil, nil, &web.Error{
-		Status: http.StatusNotFound, Message: "The cluster has no node named " + v.PathValue("node") + ".",
-	}
+	return nil, nil, web.NewError(http.StatusNotFound, "The cluster has no node named "+v.PathValue("node")+".")
 }
 
 // showNode shows a node's state, its warnings and its load over the last day.
@@ -187,7 +185,7 @@ func drainNode(v *web.Visit) (string, error) {
 		return "", err
 	}
 	if against := c.AgainstDrain(n.Name); against != "" { // the cluster may have changed since the confirmation page
-		return "", &web.Error{Status: http.StatusConflict, Message: against}
+		return "", web.NewError(http.StatusConflict, against)
 	}
 	return nodeAddress(n.Name), v.Do(http.MethodPost, nodePath(v, "/drain"), nil, nil)
 }

@@ -62,7 +62,7 @@ func showData(v *web.Visit) (web.View, error) {
 	q := v.URL.Query()
 	search, err := search.Parse(q.Get("q"))
 	if err != nil {
-		return web.View{}, &web.Error{Status: http.StatusBadRequest, Message: fleetview.FilterLimitsMessage}
+		return web.View{}, web.NewError(http.StatusBadRequest, fleetview.FilterLimitsMessage)
 	}
 	p := &dataPage{
 		Sentence: "Data of many devices", Filter: fleetview.LoadFilterField(v, q.Get("q"), search),

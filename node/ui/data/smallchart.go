@@ -39,10 +39,8 @@ func loadSmallChart(v *web.Visit) (small smallChart, err error) {
 		return small, err
 	}
 	if q.Get("series") == "" {
-		return small, &web.Error{
-			Status:  http.StatusBadRequest,
-			Message: "This saved view does not specify a measurement series. Open the view and save it again.",
-		}
+		return small, web.NewError(http.StatusBadRequest,
+			"This saved view does not specify a measurement series. Open the view and save it again.")
 	}
 	c, err := fleetview.LoadChart(v, search, q, &span)
 	if err != nil {

@@ -34,9 +34,7 @@ func readSubscriptionDraft(v *web.Visit) (*subscriptionDraft, error) {
 		var known bool
 		d.form, known = findTargetForm(cmp.Or(v.URL.Query().Get("type"), "webhook"))
 		if !known {
-			return nil, &web.Error{
-				Status: http.StatusNotFound, Message: "The target type “" + d.form.Type + "” does not exist.",
-			}
+			return nil, web.NewError(http.StatusNotFound, "The target type “"+d.form.Type+"” does not exist.")
 		}
 	}
 	if len(d.typed) == 0 {

@@ -19,9 +19,7 @@ type deletionPage struct {
 
 func showDeletion(v *web.Visit) (web.View, error) {
 	if !v.Can(access.DeviceAdmin) {
-		return web.View{}, &web.Error{
-			Status: http.StatusForbidden, Message: "You do not have permission to delete devices. Ask a device admin.",
-		}
+		return web.View{}, web.NewError(http.StatusForbidden, "You do not have permission to delete devices. Ask a device admin.")
 	}
 	d, err := deviceview.LoadDevice(v, v.PathValue("id"))
 	if err != nil {

@@ -22,7 +22,7 @@ var defaultCSVColumns = mustParseColumns("state,seen,next,waiting,signal,battery
 func sendDevicesCSV(v *web.Visit, w http.ResponseWriter) error {
 	search, err := search.Parse(v.URL.Query().Get("q"))
 	if err != nil {
-		return &web.Error{Status: http.StatusBadRequest, Message: "The search filter has too many terms."}
+		return web.NewError(http.StatusBadRequest, "The search filter has too many terms.")
 	}
 	columns, _, err := columnsInAddress(v)
 	switch {

@@ -71,7 +71,7 @@ func showDevices(v *web.Visit) (web.View, error) {
 	after := v.URL.Query().Get("after")
 	parsed, err := search.Parse(typed)
 	if err != nil {
-		return web.View{}, &web.Error{Status: 400, Message: fleetview.FilterLimitsMessage}
+		return web.View{}, web.NewError(400, fleetview.FilterLimitsMessage)
 	}
 	if own := strings.Join(v.Preferences.DeviceColumns, ","); own != "" && !v.URL.Query().Has("columns") &&
 		web.StreamOf(v.Request) == nil {

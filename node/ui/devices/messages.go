@@ -67,7 +67,7 @@ func showMessages(v *web.Visit) (web.View, error) {
 func (p *messagesPage) addRows(v *web.Visit) error {
 	before, err := strconv.ParseInt("0"+p.After, 10, 64) // an empty parameter gives 0
 	if err != nil {
-		return &web.Error{Status: http.StatusBadRequest, Message: "after=" + p.After + " is not a valid message ID."}
+		return web.NewError(http.StatusBadRequest, "after="+p.After+" is not a valid message ID.")
 	}
 	limit := web.RowsPerList + 1
 	if p.Filter != "" {

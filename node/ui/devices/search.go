@@ -54,7 +54,7 @@ func redirectToDevice(v *web.Visit) (web.View, error) {
 	name := v.PathValue("endpoint")
 	id, err := fleetview.IDByEndpoint(v, name)
 	if err == nil && id == "" {
-		err = &web.Error{Status: http.StatusNotFound, Message: "There is no device with the endpoint name " + name + "."}
+		err = web.NewError(http.StatusNotFound, "There is no device with the endpoint name "+name+".")
 	}
 	return web.View{Redirect: web.Root + "devices/" + id}, err
 }

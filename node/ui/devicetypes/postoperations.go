@@ -119,9 +119,7 @@ func tryPostOperations(v *web.Visit) (string, error) {
 	}
 	device, err := v.API().DeviceID(v.Context(), name)
 	if web.IsNotFound(err) {
-		err = &web.Error{
-			Status: http.StatusNotFound, Message: "There is no device with the endpoint name “" + name + "”.",
-		}
+		err = web.NewError(http.StatusNotFound, "There is no device with the endpoint name “"+name+"”.")
 	}
 	if err != nil {
 		return "", err

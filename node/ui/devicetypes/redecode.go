@@ -21,11 +21,9 @@ func requireSavedScript(v *web.Visit) error {
 	if err != nil || !hasUnsavedSettings(v.PostForm, &stored) {
 		return err
 	}
-	return &web.Error{
-		Status: http.StatusConflict,
-		Message: "The payloads were not decoded again, because the decoder has unsaved changes that would not be " +
-			"used. Save the decoder first.",
-	}
+	return web.NewError(http.StatusConflict,
+		"The payloads were not decoded again, because the decoder has unsaved changes that would not be "+
+			"used. Save the decoder first.")
 }
 
 // redecode asks the API to decode the stored payloads again. The dates in the form are in the user's time

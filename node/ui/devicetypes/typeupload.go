@@ -93,7 +93,7 @@ func createTypes(v *web.Visit) (string, error) {
 		refused = append(refused, "Stored successfully: "+words.Count(int64(others), "other file")+".")
 		fallthrough
 	case refusal != nil:
-		return "", &web.Error{Status: refusal.Status, Message: strings.Join(refused, " ")}
+		return "", web.NewError(refusal.Status, strings.Join(refused, " "))
 	case len(stored) == 1:
 		return web.DeviceTypeURL(int(stored[0].Object), stored[0].Version), nil
 	}
@@ -226,9 +226,7 @@ func packFile(b []byte) string {
 // unpackFile reverses packFile. It reads up to one byte more than the size limit of a definition, so that the
 // API rejects a file that is too large.
 func unpackFile(s string) ([]byte, error) {
-	unreadable := &web.Error{
-		Status: http.StatusBadRequest, Message: "The uploaded data is corrupted. Choose the files again.",
-	}
+	unreadable := web.NewError(http.StatusBadRequest, "The uploaded data is corrupted. Choose the files again.")
 	z, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(s)))
 	if err != nil {
 		return nil, unreadable

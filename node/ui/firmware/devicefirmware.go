@@ -100,11 +100,9 @@ func startUpdate(v *web.Visit) (string, error) {
 			}
 			runs := cmp.Or(d.Firmware.Version, d.Hardware.Revision)
 			if version.Dependency != "" && version.Dependency != runs {
-				return "", &web.Error{
-					Status: http.StatusConflict,
-					Message: "This patch requires version " + version.Dependency + ", but the device runs " +
-						cmp.Or(runs, "an unknown version") + ".",
-				}
+				return "", web.NewError(http.StatusConflict,
+					"This patch requires version "+version.Dependency+", but the device runs "+
+						cmp.Or(runs, "an unknown version")+".")
 			}
 			update := platform.FirmwareUpdate{
 				Name: p.Name, Version: version.Version, URL: version.URL, Force: v.PostForm.Has("force"),

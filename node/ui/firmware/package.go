@@ -131,7 +131,7 @@ func loadPackageDeletion(v *web.Visit) (d packageDeletion, err error) {
 			return version.ID != id
 		})
 		if len(p.Versions) == 0 {
-			return d, &web.Error{Status: http.StatusNotFound, Message: p.Name + " no longer has this version."}
+			return d, web.NewError(http.StatusNotFound, p.Name+" no longer has this version.")
 		}
 		d.Name = p.Name + " " + p.Versions[0].Version
 		d.What = "version"
@@ -150,10 +150,8 @@ func loadPackageDeletion(v *web.Visit) (d packageDeletion, err error) {
 
 func showPackageDeletion(v *web.Visit) (web.View, error) {
 	if !v.Can(access.InventoryWrite) {
-		return web.View{}, &web.Error{
-			Status:  http.StatusForbidden,
-			Message: "You do not have permission to delete " + campaignview.RequestedRepository(v).Noun + ". Ask a device admin.",
-		}
+		return web.View{}, web.NewError(http.StatusForbidden,
+			"You do not have permission to delete "+campaignview.RequestedRepository(v).Noun+". Ask a device admin.")
 	}
 	d, err := loadPackageDeletion(v)
 	return web.View{Template: "package-deletion", Title: "Delete " + d.Name, Section: "firmware", Data: d}, err

@@ -28,10 +28,7 @@ type versionForm struct {
 func serveVersionForm(v *web.Visit, w http.ResponseWriter) error {
 	r := campaignview.RequestedRepository(v)
 	if !v.Can(addPackagePermissions) {
-		return &web.Error{
-			Status:  http.StatusForbidden,
-			Message: "You do not have permission to add " + r.Noun + ". Ask a device admin.",
-		}
+		return web.NewError(http.StatusForbidden, "You do not have permission to add "+r.Noun+". Ask a device admin.")
 	}
 	if web.StreamOf(v.Request) != nil {
 		return nil // the form has no live parts

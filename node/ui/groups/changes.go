@@ -163,11 +163,9 @@ func removeGroup(v *web.Visit) (string, error) {
 	defer cancel()
 	err = groupedit.Send(limited.Context(), limited.API(), requests...)
 	if err != nil && limited.Context().Err() != nil {
-		err = &web.Error{
-			Status: http.StatusAccepted,
-			Message: "Only some of the devices were taken out of the group, because there are too many for one " +
-				"request. Press the button again to continue.",
-		}
+		err = web.NewError(http.StatusAccepted,
+			"Only some of the devices were taken out of the group, because there are too many for one "+
+				"request. Press the button again to continue.")
 	}
 	return web.Root + "groups", err
 }

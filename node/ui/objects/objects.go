@@ -94,9 +94,7 @@ func showObjects(v *web.Visit, top *deviceview.Header) (web.View, error) {
 			p.Object.openForm(v, &found.Objects[here], values)
 		}
 	} else if v.PathValue("object") != "" {
-		return web.View{}, &web.Error{
-			Status: http.StatusNotFound, Message: "The device has no object " + at.String() + ".",
-		}
+		return web.View{}, web.NewError(http.StatusNotFound, "The device has no object "+at.String()+".")
 	}
 	rows := p.countRows()
 	rowsChanged := v.ValueAtLoad("rows", rows) != rows
@@ -144,9 +142,7 @@ func chosenInstance(v *web.Visit, d *deviceview.Device) (at lwm2m.Path, err erro
 	if object := v.PathValue("object"); object != "" {
 		at, err = lwm2m.ParsePath(strings.TrimSuffix("/"+object+"/"+v.PathValue("instance"), "/"))
 		if err != nil || at.IsRoot() {
-			return at, &web.Error{
-				Status: http.StatusNotFound, Message: "The object ID and the instance ID in the URL must be numbers.",
-			}
+			return at, web.NewError(http.StatusNotFound, "The object ID and the instance ID in the URL must be numbers.")
 		}
 		return at, nil
 	}

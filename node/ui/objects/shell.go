@@ -54,10 +54,8 @@ type shellError struct {
 // help or the syntax error.
 func showShell(v *web.Visit) (web.View, error) {
 	if !v.CanInScope(access.OperationCreate) {
-		return web.View{}, &web.Error{
-			Status:  http.StatusForbidden,
-			Message: "You do not have permission to send commands to devices. This requires the operator role.",
-		}
+		return web.View{}, web.NewError(http.StatusForbidden,
+			"You do not have permission to send commands to devices. This requires the operator role.")
 	}
 	top, err := deviceview.LoadHeader(v, "shell")
 	if err != nil {

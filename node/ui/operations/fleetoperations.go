@@ -70,11 +70,8 @@ func waitReasonOf(states string) (fleetview.WaitReason, error) {
 			return r, nil
 		}
 	}
-	return fleetview.WaitReason{}, &web.Error{
-		Status: http.StatusBadRequest,
-		Message: "The URL parameter show=" + states +
-			" is not valid. It must be a device state by which waiting operations are listed, such as asleep or late.",
-	}
+	return fleetview.WaitReason{}, web.NewError(http.StatusBadRequest, "The URL parameter show="+states+
+		" is not valid. It must be a device state by which waiting operations are listed, such as asleep or late.")
 }
 
 // fleetOperationsPage lists the operations of all devices.
@@ -331,11 +328,8 @@ func cancelAllOperations(v *web.Visit) (string, error) {
 	}
 	err = v.Do(http.MethodPost, api.CancelOperationsPath, wanted, &done)
 	if err == nil && done.More {
-		err = &web.Error{
-			Status: http.StatusAccepted,
-			Message: words.Number(done.Count) +
-				" operations were cancelled, but more remain. Press the button again to continue.",
-		}
+		err = web.NewError(http.StatusAccepted, words.Number(done.Count)+
+			" operations were cancelled, but more remain. Press the button again to continue.")
 	}
 	return fleetview.OperationsAddress(reason.States), err
 }

@@ -197,10 +197,7 @@ func sendAll(v *web.Visit, requests []web.APIChange) error {
 	}
 	if err := running.Wait(); err != nil {
 		const text = "The change stopped after %d of %d devices. %s You can submit the form again."
-		return &web.Error{
-			Status:  http.StatusConflict,
-			Message: fmt.Sprintf(text, done.Load(), len(requests), web.AsError(err).Message),
-		}
+		return web.NewError(http.StatusConflict, fmt.Sprintf(text, done.Load(), len(requests), web.AsError(err).Message))
 	}
 	return harmful.asError(len(requests))
 }

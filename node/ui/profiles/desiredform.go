@@ -191,7 +191,7 @@ func (f *desiredForm) plan(v *web.Visit) (p desiredPlan, err error) {
 	case f.selectionErr != nil:
 		return p, f.selectionErr
 	case len(s.Missing) > 0:
-		return p, &web.Error{Status: http.StatusConflict, Message: s.Missing[0] + " Run the preview again."}
+		return p, web.NewError(http.StatusConflict, s.Missing[0]+" Run the preview again.")
 	case s.Count == 0:
 		return p, web.InvalidInput("No device is selected.")
 	}
@@ -240,11 +240,8 @@ func (f *desiredForm) nameProfile(v *web.Visit, p *desiredPlan) error {
 		case n == 0:
 			p.profile.Name = cmp.Or(typed, f.Source, made)
 		case typed != "":
-			return &web.Error{
-				Status: http.StatusConflict,
-				Message: "A profile named “" + typed +
-					"” already exists with different settings. Choose another name, or leave the name empty.",
-			}
+			return web.NewError(http.StatusConflict, "A profile named “"+typed+
+				"” already exists with different settings. Choose another name, or leave the name empty.")
 		case n == 1:
 			p.profile.Name = made
 		default:
@@ -274,11 +271,8 @@ func setDesiredState(v *web.Visit) (string, error) {
 		return "", err
 	}
 	if p.digest() != v.FormText("previewed") {
-		return "", &web.Error{
-			Status: http.StatusConflict,
-			Message: "Nothing was written, because the form has changed since the preview. " +
-				"Check the new preview, and confirm again.",
-		}
+		return "", web.NewError(http.StatusConflict, "Nothing was written, because the form has changed since the preview. "+
+			"Check the new preview, and confirm again.")
 	}
 	inWaves := v.FormText("do") == "waves"
 	if err := web.CheckTypedCount(v, ""); err != nil && !inWaves {

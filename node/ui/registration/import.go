@@ -37,9 +37,7 @@ func (importPage) Encodings() []encodingChoice {
 
 func showImport(v *web.Visit) (web.View, error) {
 	if !v.Can(access.DeviceAdmin) {
-		return web.View{}, &web.Error{
-			Status: http.StatusForbidden, Message: "You do not have permission to add devices. Ask a device admin.",
-		}
+		return web.View{}, web.NewError(http.StatusForbidden, "You do not have permission to add devices. Ask a device admin.")
 	}
 	p := importPage{Format: v.PostFormValue("format"), Encoding: v.PostFormValue("encoding"), Update: v.PostFormValue("update") != ""}
 	if v.PostFormValue("do") == "check" && v.FormError == nil {

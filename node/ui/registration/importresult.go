@@ -3,6 +3,7 @@ package registration
 import (
 	"cmp"
 	"encoding/json"
+	"net/http"
 	"path"
 	"slices"
 	"strconv"
@@ -53,7 +54,7 @@ func showImportResult(v *web.Visit) (web.View, error) {
 	_ = json.Unmarshal(op.Members[connector.BulkName], &progress) // it stays nil for other operations
 	_ = json.Unmarshal(op.Members["dormouse_Results"], &failed)   // absent if no line failed
 	if progress == nil {
-		return web.View{}, &web.Error{Status: 404, Message: "Operation " + id + " is not a device import."}
+		return web.View{}, web.NewError(http.StatusNotFound, "Operation "+id+" is not a device import.")
 	}
 	p := newImportResultPage(op, progress, failed, v.Clock)
 	return web.View{Template: "import-result", Title: p.Sentence, Section: "devices", Data: p}, nil

@@ -47,9 +47,7 @@ type summaryLine struct {
 // the user asked for a check, or the API rejected the form, it asks the API for each field's error.
 func showRegister(v *web.Visit) (web.View, error) {
 	if !v.Can(access.DeviceAdmin) {
-		return web.View{}, &web.Error{
-			Status: http.StatusForbidden, Message: "You do not have permission to add devices. Ask a device admin.",
-		}
+		return web.View{}, web.NewError(http.StatusForbidden, "You do not have permission to add devices. Ask a device admin.")
 	}
 	formValue := registerInput(v)
 	fields := map[string]*formField{}

@@ -14,7 +14,7 @@ import (
 func showDownload(v *web.Visit) (web.View, error) {
 	file := exportAddress(v.URL.Query().Get("file"))
 	if file == "" {
-		return web.View{}, &web.Error{Status: http.StatusNotFound, Message: "This link does not lead to a report."}
+		return web.View{}, web.NewError(http.StatusNotFound, "This link does not lead to a report.")
 	}
 	v.ResponseHeader.Set("Refresh", "0; url="+file)
 	return web.View{Template: "download-report", Title: "Download a report", Data: file}, nil

@@ -154,7 +154,12 @@ func (i *OptionalTime) UnmarshalJSON(b []byte) error {
 	return i.Time.UnmarshalJSON(b)
 }
 
+// NewError returns an error that a page shows with the given HTTP status. The message consists of complete sentences.
+func NewError(status int, message string) *Error {
+	return &Error{Status: status, Message: message}
+}
+
 // InvalidInput returns a status 422 error about the user's input.
 func InvalidInput(format string, args ...any) *Error {
-	return &Error{Status: http.StatusUnprocessableEntity, Message: fmt.Sprintf(format, args...)}
+	return NewError(http.StatusUnprocessableEntity, fmt.Sprintf(format, args...))
 }

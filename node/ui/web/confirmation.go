@@ -45,11 +45,9 @@ func RequireTypedCount(do FormAction) FormAction {
 		shown := v.PostFormValue("count")
 		typed := strings.Join(strings.Fields(v.PostFormValue("typed")), "")
 		if n, err := strconv.ParseInt(shown, 10, 64); err != nil || n >= MinCountToConfirm && typed != shown {
-			return "", &Error{
-				Status: http.StatusUnprocessableEntity,
-				Message: "Nothing was changed, because the number that you typed does not match. To confirm, type " +
-					shown + ".",
-			}
+			return "", NewError(http.StatusUnprocessableEntity,
+				"Nothing was changed, because the number that you typed does not match. To confirm, type "+
+					shown+".")
 		}
 		return do(v)
 	}

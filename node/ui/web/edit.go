@@ -223,10 +223,8 @@ func runMerged(v *Visit, do FormAction) (next string, err error) {
 			break
 		}
 	}
-	return "", &Error{
-		Status:  http.StatusConflict,
-		Message: "Your change was not saved completely, because someone else was saving a change at the same time. Save again.",
-	}
+	return "", NewError(http.StatusConflict,
+		"Your change was not saved completely, because someone else was saving a change at the same time. Save again.")
 }
 
 // mergeEdit sets v.PostForm to the user's changes on top of what is stored. After a conflict, the user's values stay in
@@ -239,10 +237,8 @@ func (v *Visit) mergeEdit(posted url.Values) error {
 	}
 	form := editForm(forms, shown.form)
 	if form == nil {
-		return &Error{
-			Status:  http.StatusConflict,
-			Message: "Nothing was saved, because what you were editing has been removed or replaced since you opened this page.",
-		}
+		return NewError(http.StatusConflict,
+			"Nothing was saved, because what you were editing has been removed or replaced since you opened this page.")
 	}
 	stored := storedFields(form)
 	m := mergeFields(shown, stored, posted)

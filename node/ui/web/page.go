@@ -200,19 +200,14 @@ func (s *Site) handleForm(w http.ResponseWriter, v *Visit, p Page) bool {
 	do := p.Actions[v.PostFormValue("do")]
 	switch {
 	case isTooLarge(err):
-		v.FormError = &Error{
-			Status:  http.StatusRequestEntityTooLarge,
-			Message: "The submitted data exceeds this page's limit of " + human.Bytes(limit) + ".",
-		}
+		v.FormError = NewError(http.StatusRequestEntityTooLarge,
+			"The submitted data exceeds this page's limit of "+human.Bytes(limit)+".")
 	case err != nil:
-		v.FormError = &Error{Status: http.StatusBadRequest, Message: "The form cannot be read: " + err.Error() + "."}
+		v.FormError = NewError(http.StatusBadRequest, "The form cannot be read: "+err.Error()+".")
 	case !hasValidXSRFToken(v):
-		v.FormError = &Error{
-			Status:  http.StatusForbidden,
-			Message: "The form was opened in an earlier session and has expired. Try again.",
-		}
+		v.FormError = NewError(http.StatusForbidden, "The form was opened in an earlier session and has expired. Try again.")
 	case do == nil:
-		v.FormError = &Error{Status: http.StatusBadRequest, Message: "This page does not support the submitted action."}
+		v.FormError = NewError(http.StatusBadRequest, "This page does not support the submitted action.")
 	}
 	if v.FormError != nil {
 		return false

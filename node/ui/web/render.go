@@ -236,7 +236,7 @@ func loadErrorView(v *Visit, err error) View {
 
 // ShowNotFound returns a 404 error. It handles every URL that matches no page.
 func ShowNotFound(v *Visit) (View, error) {
-	return View{}, &Error{Status: http.StatusNotFound, Message: "There is no page at " + v.URL.Path + "."}
+	return View{}, NewError(http.StatusNotFound, "There is no page at "+v.URL.Path+".")
 }
 
 // errorTemplate is shown in place of a page that could not be loaded.

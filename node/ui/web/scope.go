@@ -38,10 +38,8 @@ func (s *Site) turnAwayLimitedUser(w http.ResponseWriter, v *Visit) {
 		http.Redirect(w, v.Request, Root+limitedStartPage, http.StatusSeeOther)
 		return
 	}
-	s.Render(w, v, errorView(&Error{
-		Status:  http.StatusForbidden,
-		Message: "This page is not available to users who are limited to device groups.",
-	}))
+	s.Render(w, v, errorView(NewError(http.StatusForbidden,
+		"This page is not available to users who are limited to device groups.")))
 }
 
 // Limited reports whether the user is limited to device groups. Templates use it to hide links to pages that

@@ -163,10 +163,8 @@ func (s *Site) signOut(w http.ResponseWriter, r *http.Request) {
 	}
 	v.Body = http.MaxBytesReader(w, v.Body, MaxFormBytes)
 	if !hasValidXSRFToken(v) {
-		s.Render(w, v, errorView(&Error{
-			Status:  http.StatusForbidden,
-			Message: "You were not signed out, because the form was opened in an earlier session. Try again.",
-		}))
+		s.Render(w, v, errorView(NewError(http.StatusForbidden,
+			"You were not signed out, because the form was opened in an earlier session. Try again.")))
 		return
 	}
 	if err := login.EndSession(v.Context(), s.Access, v.User, v.PostFormValue("all") == "yes"); err != nil {

@@ -35,12 +35,9 @@ func (v *Visit) StreamForm(w http.ResponseWriter, handleFile func(file *multipar
 	file, err := v.readFields()
 	switch {
 	case err != nil:
-		return &Error{Status: http.StatusBadRequest, Message: "The form cannot be read: " + err.Error() + "."}
+		return NewError(http.StatusBadRequest, "The form cannot be read: "+err.Error()+".")
 	case !hasValidXSRFToken(v):
-		err = &Error{
-			Status:  http.StatusForbidden,
-			Message: "The form was opened in an earlier session and has expired. Try again.",
-		}
+		err = NewError(http.StatusForbidden, "The form was opened in an earlier session and has expired. Try again.")
 	default:
 		reply.isStreamed = true
 		earlier = reply.begin(v.Request, v.User.Actor(), fileNameOf(file))

@@ -71,15 +71,10 @@ func ParseTimeRange(q url.Values, c words.Clock) (s TimeRange, given bool, err e
 		to, toValid = ParseFormTime(q.Get("to"), zone)
 	}
 	if !fromValid || !toValid {
-		return s, true, &Error{
-			Status:  http.StatusBadRequest,
-			Message: "The start or end time is not valid. Use the format 2026-01-31T12:00.",
-		}
+		return s, true, NewError(http.StatusBadRequest, "The start or end time is not valid. Use the format 2026-01-31T12:00.")
 	}
 	if to.Sub(from) < time.Second {
-		return s, true, &Error{
-			Status: http.StatusBadRequest, Message: "The start of the time range must be before its end.",
-		}
+		return s, true, NewError(http.StatusBadRequest, "The start of the time range must be before its end.")
 	}
 	s.From = from
 	s.To = to

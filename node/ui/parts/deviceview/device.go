@@ -3,6 +3,7 @@ package deviceview
 import (
 	"cmp"
 	"encoding/json"
+	"net/http"
 	"net/url"
 	"strings"
 	"time"
@@ -144,7 +145,7 @@ func (top *Header) hasTab(tab string) bool {
 // LwM2M device.
 func LoadDevice(v *web.Visit, id string) (*Device, error) {
 	if _, err := ids.ParseObject(id); err != nil {
-		return nil, &web.Error{Status: 404, Message: "There is no device with the ID " + id + "."}
+		return nil, web.NewError(http.StatusNotFound, "There is no device with the ID "+id+".")
 	}
 	d := &Device{}
 	if err := v.Get(platform.ObjectsPath+"/"+id, url.Values{
@@ -153,7 +154,7 @@ func LoadDevice(v *web.Visit, id string) (*Device, error) {
 		return nil, err
 	}
 	if d.Endpoint == "" {
-		return nil, &web.Error{Status: 404, Message: "“" + d.Name + "” is not an LwM2M device."}
+		return nil, web.NewError(http.StatusNotFound, "“"+d.Name+"” is not an LwM2M device.")
 	}
 	_ = json.Unmarshal(d.Members["c8y_Position"], &d.Position) // a fragment that is absent or malformed stays empty
 	return d, nil

@@ -2,6 +2,7 @@ package deviceview
 
 import (
 	"cmp"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -53,11 +54,9 @@ func (top *Header) showAsEndDevice(v *web.Visit, tab string, r *platform.Rhythm)
 			strings.ToLower(web.DeviceLooks[g.State].Word))
 	}
 	if tab == "firmware" || tab == "messages" || tab == "end-devices" {
-		return &web.Error{
-			Status: 404, Message: "This page is not available for “" + d.Name +
-				"”, because it is an end device behind a gateway. Open the page of its gateway, “" + top.Gateway.Name +
-				"”, instead.",
-		}
+		return web.NewError(http.StatusNotFound, "This page is not available for “"+d.Name+
+			"”, because it is an end device behind a gateway. Open the page of its gateway, “"+top.Gateway.Name+
+			"”, instead.")
 	}
 	return nil
 }
