@@ -31,9 +31,7 @@ func Area() web.Area {
 			"alarms/rules/{rule}/shelve": {
 				Show: showShelveForm, Actions: map[string]web.FormAction{"shelve": web.ChangeAction(shelveRule)},
 			},
-			"alarms/rules/{rule}/remove": {
-				Show: confirmRemoveRule, Actions: map[string]web.FormAction{"confirm": removeRule},
-			},
+			"alarms/rules/{rule}/remove": web.ConfirmationPage(confirmRemoveRule, removeRule),
 			"devices/{id}/alarms": {InScope: true, Show: deviceview.WithHeader("alarms", showAlarms),
 				Actions: map[string]web.FormAction{
 					"ack": setAlarmStatus("ACKNOWLEDGED"), "reopen": setAlarmStatus("ACTIVE"),

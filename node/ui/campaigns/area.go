@@ -26,15 +26,9 @@ func Area() web.Area {
 			"firmware/campaigns/{campaign}/start": {
 				Show: confirmCampaignStart, Actions: map[string]web.FormAction{"start": startDraft},
 			},
-			"firmware/campaigns/{campaign}/next": {
-				Show: confirmNextWave, Actions: map[string]web.FormAction{"confirm": openNextWave},
-			},
-			"firmware/campaigns/{campaign}/stop": {
-				Show: confirmCampaignStop, Actions: map[string]web.FormAction{"confirm": campaignAction("stop")},
-			},
-			"firmware/campaigns/{campaign}/remove": {
-				Show: confirmCampaignRemoval, Actions: map[string]web.FormAction{"confirm": removeCampaign},
-			},
+			"firmware/campaigns/{campaign}/next":   web.ConfirmationPage(confirmNextWave, openNextWave),
+			"firmware/campaigns/{campaign}/stop":   web.ConfirmationPage(confirmCampaignStop, campaignAction("stop")),
+			"firmware/campaigns/{campaign}/remove": web.ConfirmationPage(confirmCampaignRemoval, removeCampaign),
 			"firmware/campaigns/{campaign}/exclude": {
 				Show:    showExclusionForm,
 				Actions: map[string]web.FormAction{"exclude": web.ChangeAction(excludeFromCampaign)},

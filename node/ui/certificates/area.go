@@ -45,10 +45,7 @@ func Area() web.Area {
 				"approve": web.ChangeAction(proofStep("confirmed")),
 			}},
 			"certificates/trusted/{fingerprint}/certificate.pem": {Send: sendTrustedCA},
-			"certificates/trusted/{fingerprint}/remove": {
-				Show:    confirmTrustedCARemoval,
-				Actions: map[string]web.FormAction{"confirm": web.RequireTypedCount(removeTrustedCA)},
-			},
+			"certificates/trusted/{fingerprint}/remove":          web.ConfirmationPage(confirmTrustedCARemoval, web.RequireTypedCount(removeTrustedCA)),
 		},
 		MainMenu: web.Menu{
 			{

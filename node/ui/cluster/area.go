@@ -17,18 +17,12 @@ func Area() web.Area {
 	return web.Area{
 		Templates: templates,
 		Pages: map[string]web.Page{
-			"cluster":           {Show: showCluster},
-			"cluster/nodes/add": {Show: showAddNode},
-			"cluster/{node}":    {Show: showNode, Actions: map[string]web.FormAction{"keep": cancelDrain}},
-			"cluster/{node}/drain": {
-				Show:    confirmNodeAction("drain", drainQuestion),
-				Actions: map[string]web.FormAction{"confirm": drainNode},
-			},
-			"cluster/{node}/stop": {Show: showStop, Actions: map[string]web.FormAction{"confirm": stopNode}},
-			"cluster/{node}/remove": {
-				Show:    confirmNodeAction("remove", removeQuestion),
-				Actions: map[string]web.FormAction{"confirm": removeNode},
-			},
+			"cluster":               {Show: showCluster},
+			"cluster/nodes/add":     {Show: showAddNode},
+			"cluster/{node}":        {Show: showNode, Actions: map[string]web.FormAction{"keep": cancelDrain}},
+			"cluster/{node}/drain":  web.ConfirmationPage(confirmNodeAction("drain", drainQuestion), drainNode),
+			"cluster/{node}/stop":   web.ConfirmationPage(showStop, stopNode),
+			"cluster/{node}/remove": web.ConfirmationPage(confirmNodeAction("remove", removeQuestion), removeNode),
 		},
 		MainMenu: web.Menu{
 			{

@@ -25,13 +25,9 @@ func Area() web.Area {
 				"pause": postToSubscription("/pause"), "resume": postToSubscription("/resume"),
 				"rewind": web.ChangeAction(rewindSubscription), "test": testSubscription,
 			}},
-			"out/{name}/delete": {
-				Show: confirmSubscriptionDeletion, Actions: map[string]web.FormAction{"confirm": deleteSubscription},
-			},
-			"out/{name}/dead": {Show: showDeadLetters},
-			"out/{name}/dead/delete": {
-				Show: confirmDeadLetterDeletion, Actions: map[string]web.FormAction{"confirm": deleteDeadLetters},
-			},
+			"out/{name}/delete":      web.ConfirmationPage(confirmSubscriptionDeletion, deleteSubscription),
+			"out/{name}/dead":        {Show: showDeadLetters},
+			"out/{name}/dead/delete": web.ConfirmationPage(confirmDeadLetterDeletion, deleteDeadLetters),
 			// A subscription's name cannot begin with an underscore, so "_new" cannot hide a subscription's
 			// page.
 			"out/_new":        form,

@@ -24,33 +24,24 @@ func Area() web.Area {
 	for i := range rule.MaxGroups + 1 { // "rule"+i adds an empty rule to group i
 		typeActions["rule"+strconv.Itoa(i)] = web.ShowFormAgain
 	}
+	scriptActions := map[string]web.FormAction{
+		"save":            saveScript,
+		"decode":          web.ShowFormAgain,
+		"decode-last":     web.ShowFormAgain,
+		"decode-proposed": useProposedOutput,
+	}
+	decoderActions := web.MergeActions(scriptActions, map[string]web.FormAction{
+		"change": changeDecoder, "again": retryDeadValues, "try": tryDecoder, "redecode": redecode,
+	})
 	return web.Area{
 		Templates: templates,
 		Pages: map[string]web.Page{
-			"types/decoders": {Show: showDecoders, Actions: map[string]web.FormAction{"add": addDecoder}},
-			"types/decoders/{name}": {Show: showDecoder, MaxUpload: maxScriptForm, Actions: map[string]web.FormAction{
-				"change":          changeDecoder,
-				"again":           retryDeadValues,
-				"try":             tryDecoder,
-				"save":            saveScript,
-				"decode":          web.ShowFormAgain,
-				"decode-last":     web.ShowFormAgain,
-				"decode-proposed": useProposedOutput,
-				"redecode":        redecode,
-			}},
-			"types/decoders/{name}/remove": {
-				Show: confirmDecoderRemoval, Actions: map[string]web.FormAction{"confirm": removeDecoder},
-			},
-			"types/{object}/{version}/unmap": {
-				Show: confirmMappingRemoval, Actions: map[string]web.FormAction{"confirm": removeMapping},
-			},
+			"types/decoders":                 {Show: showDecoders, Actions: map[string]web.FormAction{"add": addDecoder}},
+			"types/decoders/{name}":          {Show: showDecoder, MaxUpload: maxScriptForm, Actions: decoderActions},
+			"types/decoders/{name}/remove":   web.ConfirmationPage(confirmDecoderRemoval, removeDecoder),
+			"types/{object}/{version}/unmap": web.ConfirmationPage(confirmMappingRemoval, removeMapping),
 			// This page is not below types/decoders, because any name there could be the name of a decoder.
-			"types/script": {Show: showNewScript, MaxUpload: maxScriptForm, Actions: map[string]web.FormAction{
-				"save":            saveScript,
-				"decode":          web.ShowFormAgain,
-				"decode-last":     web.ShowFormAgain,
-				"decode-proposed": useProposedOutput,
-			}},
+			"types/script": {Show: showNewScript, MaxUpload: maxScriptForm, Actions: scriptActions},
 			"types/after": {
 				Show: showPostOperations,
 				Actions: map[string]web.FormAction{

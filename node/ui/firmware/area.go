@@ -15,6 +15,8 @@ var templates embed.FS
 
 // Area returns the pages and menu items of this package.
 func Area() web.Area {
+	onePackage := web.Page{Show: showPackage, Actions: map[string]web.FormAction{"change": changePackage}}
+	deletion := web.Page{Show: showPackageDeletion, Actions: map[string]web.FormAction{"delete": deletePackage}}
 	return web.Area{
 		Templates: templates,
 		Pages: map[string]web.Page{
@@ -25,22 +27,14 @@ func Area() web.Area {
 					"uninstall": uninstallSoftware,
 				},
 			},
-			"firmware/packages/{package}": {
-				Show: showPackage, Actions: map[string]web.FormAction{"change": changePackage},
-			},
-			"software/packages/{package}": {
-				Show: showPackage, Actions: map[string]web.FormAction{"change": changePackage},
-			},
-			"firmware/packages/{package}/delete": {
-				Show: showPackageDeletion, Actions: map[string]web.FormAction{"delete": deletePackage},
-			},
-			"software/packages/{package}/delete": {
-				Show: showPackageDeletion, Actions: map[string]web.FormAction{"delete": deletePackage},
-			},
-			"firmware":     {Show: showPackages},
-			"software":     {Show: showPackages},
-			"firmware/new": {Send: serveVersionForm},
-			"software/new": {Send: serveVersionForm},
+			"firmware/packages/{package}":        onePackage,
+			"software/packages/{package}":        onePackage,
+			"firmware/packages/{package}/delete": deletion,
+			"software/packages/{package}/delete": deletion,
+			"firmware":                           {Show: showPackages},
+			"software":                           {Show: showPackages},
+			"firmware/new":                       {Send: serveVersionForm},
+			"software/new":                       {Send: serveVersionForm},
 		},
 		MainMenu: web.Menu{
 			{

@@ -26,7 +26,7 @@ func Area() web.Area {
 			"groups/{group}/move": {
 				Show: showMoveForm, Actions: map[string]web.FormAction{"move": changeGroup(moveGroup)},
 			},
-			"groups/{group}/remove": {Show: confirmRemoval, Actions: map[string]web.FormAction{"confirm": removeGroup}},
+			"groups/{group}/remove": web.ConfirmationPage(confirmRemoval, removeGroup),
 		},
 		MainMenu: web.Menu{
 			{

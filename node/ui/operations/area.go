@@ -49,11 +49,8 @@ func Area() web.Area {
 				Show:    showFleetOperations,
 				Actions: map[string]web.FormAction{"back": operationview.Cancel, "sweep": setSweep},
 			},
-			"operations/takeback": {
-				Show:    confirmCancelAll,
-				Actions: map[string]web.FormAction{"confirm": web.RequireTypedCount(cancelAllOperations)},
-			},
-			"bulk/change": {Show: showSelectionChange, Actions: map[string]web.FormAction{"change": changeSelection}},
+			"operations/takeback": web.ConfirmationPage(confirmCancelAll, web.RequireTypedCount(cancelAllOperations)),
+			"bulk/change":         {Show: showSelectionChange, Actions: map[string]web.FormAction{"change": changeSelection}},
 		},
 		MainMenu: web.Menu{
 			{

@@ -39,7 +39,7 @@ func Area() web.Area {
 				Actions: map[string]web.FormAction{"confirm": web.RequireTypedCount(rotateKeys)}},
 			"credentials/retire": {Show: showRetirement, FormTimeout: keyChangeTimeout,
 				Actions: map[string]web.FormAction{"confirm": web.RequireTypedCount(retireKeys)}},
-			"credentials/allow": {Show: showBootstrapPermit, Actions: map[string]web.FormAction{"confirm": permitBootstrap}},
+			"credentials/allow": web.ConfirmationPage(showBootstrapPermit, permitBootstrap),
 			"devices/refused":   {Show: showRefused},
 			"devices/new": {Show: showRegister, Actions: map[string]web.FormAction{
 				"register": registerDevice,

@@ -27,6 +27,11 @@ type Confirmation struct {
 	Before string // when the page was rendered, in RFC 3339 format
 }
 
+// ConfirmationPage returns a page that asks with a ConfirmationView, and runs the action once the user has confirmed.
+func ConfirmationPage(ask func(*Visit) (View, error), confirmed FormAction) Page {
+	return Page{Show: ask, Actions: map[string]FormAction{"confirm": confirmed}}
+}
+
 // ConfirmationView returns the confirmation page, or a status 403 error if the user lacks the
 // permissions. A user who is limited to device groups gets here only on a page that is declared as InScope.
 func ConfirmationView(v *Visit, needs access.Permissions, section string, c Confirmation) (View, error) {
