@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/codec/platform"
 	"dormouse/internal/util/errortext"
 	"dormouse/internal/util/pemfile"
 	"dormouse/node/api/access"
@@ -121,9 +120,7 @@ type endingDeviceRow struct {
 }
 
 func listTrustedCAs(v *web.Visit, tenant string) ([]pki.Certificate, error) {
-	var list platform.Page[pki.Certificate]
-	err := v.Get(pki.Path(tenant), url.Values{"pageSize": {"2000"}}, &list)
-	return list.Items, err
+	return web.GetShortList[pki.Certificate](v, pki.Path(tenant))
 }
 
 func showCertificates(v *web.Visit) (web.View, error) {

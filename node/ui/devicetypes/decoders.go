@@ -28,12 +28,11 @@ type decodersPage struct {
 
 // decoderList reads all decoders of the tenant. They fit in one page of the API.
 func decoderList(v *web.Visit) ([]api.Decoder, error) {
-	var list platform.Page[api.Decoder]
-	err := v.Get(api.DecodersPath, url.Values{"pageSize": {"2000"}}, &list)
+	list, err := web.GetShortList[api.Decoder](v, api.DecodersPath)
 	if web.IsNotFound(err) {
 		return nil, nil // this node does not run decoders
 	}
-	return list.Items, err
+	return list, err
 }
 
 func showDecoders(v *web.Visit) (web.View, error) {

@@ -2,9 +2,7 @@ package overview
 
 import (
 	"cmp"
-	"net/url"
 
-	"dormouse/codec/platform"
 	"dormouse/internal/util/human"
 	"dormouse/node/client"
 	"dormouse/node/service/dataout/mail"
@@ -15,10 +13,9 @@ import (
 )
 
 func (p *overviewPage) readSubscriptions(v *web.Visit) error {
-	var list platform.Page[client.Subscription]
-	err := v.Get(subscriptions.Path, url.Values{"pageSize": {"2000"}}, &list)
+	list, err := web.GetShortList[client.Subscription](v, subscriptions.Path)
 	var failing []string
-	for _, s := range list.Items {
+	for _, s := range list {
 		if s.Status != nil && s.Status.State == "failing" {
 			failing = append(failing, s.Name)
 		}
@@ -28,10 +25,9 @@ func (p *overviewPage) readSubscriptions(v *web.Visit) error {
 }
 
 func (p *overviewPage) readReports(v *web.Visit) error {
-	var list platform.Page[mail.Report]
-	err := v.Get(mail.ReportsPath, url.Values{"pageSize": {"2000"}}, &list)
+	list, err := web.GetShortList[mail.Report](v, mail.ReportsPath)
 	var failing []string
-	for _, r := range list.Items {
+	for _, r := range list {
 		if r.State == mail.ReportFailing {
 			failing = append(failing, r.Name)
 		}

@@ -6,7 +6,6 @@ import (
 	"net/url"
 	"strings"
 
-	"dormouse/codec/platform"
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -62,11 +61,10 @@ type listPage struct {
 }
 
 func showReports(v *web.Visit) (web.View, error) {
-	var list platform.Page[mail.Report]
-	err := v.Get(mail.ReportsPath, url.Values{"pageSize": {"2000"}}, &list)
+	list, err := web.GetShortList[mail.Report](v, mail.ReportsPath)
 	p := listPage{Sentence: "No reports are sent by email", LacksMail: v.Site.LacksMail}
-	for i := range list.Items {
-		p.Rows = append(p.Rows, newReportView(&list.Items[i], v.Clock))
+	for i := range list {
+		p.Rows = append(p.Rows, newReportView(&list[i], v.Clock))
 		p.Sentence = words.Count(int64(len(p.Rows)), "report") + " by email"
 	}
 	return web.View{Template: "reports", Title: "Reports", Section: "reports", Data: p}, err

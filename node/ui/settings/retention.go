@@ -38,22 +38,21 @@ type retentionRow struct{ ID, Data, Only, Age, Warning string }
 // showRetention lists the retention rules. The form edits the rule that the URL names, or adds a new
 // rule if the URL names none.
 func showRetention(v *web.Visit) (web.View, error) {
-	var list platform.Page[platform.RetentionRuleJSON]
-	err := v.Get(platform.RetentionPath, url.Values{"pageSize": {"2000"}}, &list)
+	list, err := web.GetShortList[platform.RetentionRuleJSON](v, platform.RetentionPath)
 	var defaults platform.RetentionDefaults
 	defaultsErr := v.Get(platform.RetentionDefaultsPath, nil, &defaults)
 	err = cmp.Or(err, defaultsErr)
 	p := retentionPage{
-		Operations: operationsSentence(list.Items, defaults),
-		Sentence:   retentionSentence(list.Items), Usual: retention.Days,
+		Operations: operationsSentence(list, defaults),
+		Sentence:   retentionSentence(list), Usual: retention.Days,
 		Tabs: v.SectionTabs(v.Site.Catalog.SettingsTabs), Saved: v.JustSaved(),
 	}
 	var groups groupedit.Tree
-	if err == nil && slices.ContainsFunc(list.Items, func(r platform.RetentionRuleJSON) bool { return r.Source != "*" }) {
+	if err == nil && slices.ContainsFunc(list, func(r platform.RetentionRuleJSON) bool { return r.Source != "*" }) {
 		groups, err = web.LoadGroups(v, "")
 	}
 	var chosen platform.RetentionRuleJSON
-	for _, r := range list.Items {
+	for _, r := range list {
 		if r.ID == v.URL.Query().Get("rule") && err == nil {
 			err = v.Get(rulePath(r.ID), nil, &chosen) // this gives the form the rule's entity tag
 			chosen.Source = web.GroupText(groups, chosen.Source)

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/client"
 )
@@ -83,6 +84,13 @@ func GetListPage[T any](v *Visit, path, member string, query url.Values) (items 
 		}
 	}
 	return items, page.Next.Get("cursor"), nil
+}
+
+// GetShortList reads a list that fits on the API's largest page.
+func GetShortList[T any](v *Visit, path string) ([]T, error) {
+	var list platform.Page[T]
+	err := v.Get(path, url.Values{"pageSize": {"2000"}}, &list)
+	return list.Items, err
 }
 
 // IgnoreWrongTypes drops the error about a JSON field of an unexpected type; encoding/json has
