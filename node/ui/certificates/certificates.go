@@ -30,12 +30,11 @@ var certificateTabs = web.Menu{
 type certificatesHeader struct {
 	Sentence string
 	Tabs     []web.Tab
-	Saved    bool
 }
 
 func newCertificatesHeader(v *web.Visit, sentence string) certificatesHeader {
 	return certificatesHeader{
-		Sentence: sentence, Tabs: v.SectionTabs(certificateTabs), Saved: v.JustSaved(),
+		Sentence: sentence, Tabs: v.SectionTabs(certificateTabs),
 	}
 }
 

@@ -37,7 +37,6 @@ type trustedCAPage struct {
 	OtherTenant                   string
 	Begins, CodeEnd               words.Moment
 	SignCommand                   string // "" if the code has expired
-	Saved                         bool
 	Save, Prove, NewCode, Approve *web.ChangeForm
 }
 
@@ -47,7 +46,7 @@ func showTrustedCA(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	p := trustedCAPage{
-		trustedCA: newTrustedCA(v, &c, &usage), Back: inTrustTenant(v, ""), Saved: v.JustSaved(),
+		trustedCA: newTrustedCA(v, &c, &usage), Back: inTrustTenant(v, ""),
 		Begins: v.Clock.Moment(c.NotBefore.Time), CodeEnd: v.Clock.Moment(c.CodeUntil.Time),
 	}
 	if trustTenant(v) != v.User.Tenant {

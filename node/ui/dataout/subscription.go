@@ -46,7 +46,6 @@ type subscriptionPage struct {
 	Test      *testOutcome
 	Rewind    *web.ChangeForm
 	RewoundTo string
-	Saved     bool
 }
 
 // sentRow is a delivered message or a dead letter.
@@ -78,7 +77,6 @@ func showSubscription(v *web.Visit) (web.View, error) {
 	}
 	p := newSubscriptionPage(&s, v.Clock)
 	p.Test = postedTest(v)
-	p.Saved = v.JustSaved()
 	p.Rewind = web.NewChangeForm(v, "rewind", "Go back", "", web.Input{
 		Name: "time", Label: "Time", Type: "datetime-local", Required: true,
 		Hint: "In the time zone " + v.Clock.Zone.String() +

@@ -21,7 +21,6 @@ type attributesPage struct {
 	Attributes *web.ChangeForm // nil if the user cannot change them
 	Position   *web.ChangeForm // nil if the user cannot change it
 	IsReported bool            // the device has object 6, so it may replace the position
-	Saved      bool
 }
 
 // attributeActions holds the actions of the two forms.
@@ -30,7 +29,7 @@ var attributeActions = map[string]web.FormAction{
 }
 
 func showAttributes(v *web.Visit, top *deviceview.Header) (web.View, error) {
-	p := attributesPage{Top: top, IsReported: top.Device.HasObject("6"), Saved: v.JustSaved()}
+	p := attributesPage{Top: top, IsReported: top.Device.HasObject("6")}
 	if v.CanInScope(access.InventoryWrite) {
 		p.Position = web.NewEditForm(v, "position", "Save the position", "main", positionInputs(top.Device)...)
 		usual, err := fleetview.AttributeNames(v)

@@ -71,7 +71,7 @@ func showDevices(v *web.Visit) (web.View, error) {
 	after := v.URL.Query().Get("after")
 	parsed, err := search.Parse(typed)
 	if err != nil {
-		return web.View{}, web.NewError(400, fleetview.FilterLimitsMessage)
+		return web.View{}, web.NewError(http.StatusBadRequest, fleetview.FilterLimitsMessage)
 	}
 	if own := strings.Join(v.Preferences.DeviceColumns, ","); own != "" && !v.URL.Query().Has("columns") &&
 		web.StreamOf(v.Request) == nil {

@@ -17,7 +17,6 @@ type groupPage struct {
 	Sentence, Detail string
 	Above            []web.Link // beginning at the top
 	Tree             tree
-	Saved            bool
 
 	Map, Alarms, Consumption string // links; "" if the user may not open the page
 	Forms                    []foldedForm
@@ -53,7 +52,7 @@ func showGroup(v *web.Visit) (web.View, error) {
 	inGroup := web.GroupFilter(id)
 	p := groupPage{
 		Group: newRow(g, v.CanInScope(access.DataRead)), Sentence: g.Name, Detail: describeGroup(g),
-		Tree: newTree(v, &table), Saved: v.JustSaved(), Map: web.MapURL("q", inGroup),
+		Tree: newTree(v, &table), Map: web.MapURL("q", inGroup),
 	}
 	for _, above := range table.Ancestors {
 		p.Above = append(p.Above, web.Link{Name: above.Name, Address: web.GroupURL(above.ID)})

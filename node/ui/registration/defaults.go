@@ -40,13 +40,12 @@ type defaultsPage struct {
 	Sentence string
 	Tabs     []web.Tab
 	Rows     []settingRow
-	Saved    bool
 }
 
 func showDefaults(v *web.Visit) (web.View, error) {
 	rows, err := defaultRows(v)
 	p := defaultsPage{
-		"Devices use the server's defaults", v.SectionTabs(v.Site.Catalog.SettingsTabs), rows, v.JustSaved(),
+		"Devices use the server's defaults", v.SectionTabs(v.Site.Catalog.SettingsTabs), rows,
 	}
 	if own := slices.DeleteFunc(slices.Clone(rows), func(r settingRow) bool { return !r.Own }); len(own) > 0 {
 		p.Sentence = "Devices use " + words.Count(int64(len(own)), "default") + " set by this tenant"

@@ -72,7 +72,6 @@ func showReports(v *web.Visit) (web.View, error) {
 
 type reportPage struct {
 	reportView
-	Saved        bool
 	JustSent     *mail.ReportSent // the result of the button "Send now"
 	Period       string           // as the user has entered it for that button
 	Save, Remove *web.ChangeForm
@@ -85,7 +84,7 @@ func showReport(v *web.Visit) (web.View, error) {
 	}
 	inputs, err := definitionInputs(v, &r.ReportDefinition)
 	p := reportPage{
-		reportView: newReportView(&r, v.Clock), Saved: v.JustSaved(), Period: v.PostForm.Get("period"),
+		reportView: newReportView(&r, v.Clock), Period: v.PostForm.Get("period"),
 		Save:   web.NewEditForm(v, "save", "Save", "main", inputs...),
 		Remove: web.NewChangeForm(v, "remove", "Remove the report", "red"),
 	}

@@ -30,7 +30,6 @@ type retentionPage struct {
 	Tabs         []web.Tab
 	Rules        []retentionRow
 	Save, Remove *web.ChangeForm // Remove is set if a rule is selected
-	Saved        bool
 }
 
 type retentionRow struct{ ID, Data, Only, Age, Warning string }
@@ -45,7 +44,7 @@ func showRetention(v *web.Visit) (web.View, error) {
 	p := retentionPage{
 		Operations: operationsSentence(list, defaults),
 		Sentence:   retentionSentence(list), Usual: retention.Days,
-		Tabs: v.SectionTabs(v.Site.Catalog.SettingsTabs), Saved: v.JustSaved(),
+		Tabs: v.SectionTabs(v.Site.Catalog.SettingsTabs),
 	}
 	var groups groupedit.Tree
 	if err == nil && slices.ContainsFunc(list, func(r platform.RetentionRuleJSON) bool { return r.Source != "*" }) {

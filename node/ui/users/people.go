@@ -99,13 +99,12 @@ type peoplePage struct {
 	Users    []user
 	Pager    web.Pager
 	Add      *web.ChangeForm
-	Saved    bool
 }
 
 // showPeople lists one page of a tenant's users, and offers a form to add one.
 func showPeople(v *web.Visit) (web.View, error) {
 	p := peoplePage{
-		Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs), Saved: v.JustSaved(), Sentence: "Users of " + usersTenant(v),
+		Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs), Sentence: "Users of " + usersTenant(v),
 	}
 	list, pager, err := web.LoadPagedList[platform.User](v, usersPath(v), nil, platform.UsersList)
 	if err == nil {
@@ -152,12 +151,11 @@ type userPage struct {
 	RecentChanges                  []auditlog.Line
 	Save, Password, Unlock, Delete *web.ChangeForm
 	ResetFactor                    *web.ChangeForm
-	Saved                          bool
 }
 
 // showUser shows a user. It offers forms only if the signed-in user may grant that user's role.
 func showUser(v *web.Visit, vocabulary auditlog.Vocabulary) (_ web.View, err error) {
-	p := &userPage{Saved: v.JustSaved(), List: web.Link{Name: "Users of " + usersTenant(v)}}
+	p := &userPage{List: web.Link{Name: "Users of " + usersTenant(v)}}
 	var stored platform.User
 	err = v.Get(userPath(v), nil, &stored)
 	if err != nil {

@@ -12,9 +12,8 @@ import (
 )
 
 type policyPage struct {
-	Tabs  []web.Tab
-	Save  *web.ChangeForm
-	Saved bool
+	Tabs []web.Tab
+	Save *web.ChangeForm
 }
 
 func showPolicy(v *web.Visit) (web.View, error) {
@@ -23,7 +22,7 @@ func showPolicy(v *web.Visit) (web.View, error) {
 	if err == nil {
 		err = v.Get(login.PolicyPath(v.User.Tenant), nil, &policy)
 	}
-	p := policyPage{Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs), Saved: v.JustSaved()}
+	p := policyPage{Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs)}
 	p.Save = web.NewEditForm(v, "save", "Save", "main",
 		web.Input{Name: "factor", Field: "requireSecondFactor", Label: "Second factor", Type: "radio", Value: strconv.FormatBool(policy.RequireSecondFactor),
 			Options: []web.InputOption{

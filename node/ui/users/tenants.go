@@ -64,11 +64,10 @@ type tenantsPage struct {
 	Tenants  []tenant
 	Pager    web.Pager
 	Add      *web.ChangeForm
-	Saved    bool
 }
 
 func showTenants(v *web.Visit) (_ web.View, err error) {
-	p := tenantsPage{Sentence: "Tenants", Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs), Saved: v.JustSaved()}
+	p := tenantsPage{Sentence: "Tenants", Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs)}
 	p.Tenants, p.Pager, err = web.LoadPagedList[tenant](v, platform.TenantsPath, nil, platform.TenantsList)
 	if p.Pager == (web.Pager{}) { // all tenants fit on this page
 		p.Sentence = words.Count(int64(len(p.Tenants)), "tenant") + " in this cluster"
@@ -97,7 +96,6 @@ func addTenant(v *web.Visit) (web.APIChange, error) {
 type tenantPage struct {
 	tenant
 	Save, Suspend, Resume, Delete *web.ChangeForm
-	Saved                         bool
 	Storage                       *storageView // nil if the node does not count storage
 }
 
@@ -135,7 +133,7 @@ func newStorageView(use api.StorageUse) *storageView {
 // showTenant shows a tenant's quotas and storage. The tenant named "management" cannot be suspended
 // or deleted.
 func showTenant(v *web.Visit) (web.View, error) {
-	p := tenantPage{Saved: v.JustSaved()}
+	var p tenantPage
 	err := v.Get(tenantPath(v), nil, &p.Tenant)
 	if err == nil {
 		err = v.User.Must(access.PlatformAdmin)

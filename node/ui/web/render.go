@@ -75,6 +75,9 @@ func NewFrame(set *template.Template, data any) *Frame {
 	return &Frame{Page: data, templates: set, parts: map[string]string{}}
 }
 
+// JustSaved is Visit.JustSaved for templates.
+func (f *Frame) JustSaved() bool { return f.visit != nil && f.visit.JustSaved() }
+
 // Since renders a time relative to now, such as "10 h ago". The browser keeps it up to date.
 func (f *Frame) Since(m words.Moment) template.HTML {
 	text := m.Since
