@@ -46,8 +46,8 @@ type Config struct {
 
 	// IsClosed rejects a new bootstrap, because it would give secrets that are in use to a client without DTLS.
 	IsClosed bool
-	// IsForOtherServers means that none of the servers is this cluster, which therefore cannot see the device use its keys.
-	IsForOtherServers bool
+	// MayGoElsewhere means that no server is known to be this cluster, which may therefore never see the device use its keys.
+	MayGoElsewhere bool
 }
 
 // Mode is a security mode of /0/x/2.

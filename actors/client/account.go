@@ -29,6 +29,8 @@ type account struct {
 	own     bootstrap.Effects
 	save    bool
 	refused refusals
+
+	mayGoElsewhere bool // as in the configuration that the session has read last
 }
 
 // resumeAfter is how long a bootstrap that a node left behind waits for the next one: a

@@ -3,6 +3,7 @@ package client
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"dormouse/actors/bootstrap"
@@ -84,7 +85,7 @@ func (c *Configs) Config(name string) (*bootstrap.Config, error) {
 		}
 		out.Servers = append(out.Servers, server)
 	}
-	out.IsForOtherServers = c.areOtherServers(out.Servers)
+	out.MayGoElsewhere = !slices.ContainsFunc(out.Servers, c.isOwnServer)
 	return out, nil
 }
 

@@ -69,7 +69,7 @@ func TestConfigs(t *testing.T) {
 				t.Fatal(err)
 			}
 			want := &bootstrap.Config{Serial: serial, Servers: tc.servers, Account: tc.account, Offset: tc.offset}
-			want.IsForOtherServers = !strings.Contains(tc.servers[0].URI, "//h:")
+			want.MayGoElsewhere = !strings.Contains(tc.servers[0].URI, "//h:")
 			if !reflect.DeepEqual(got, want) {
 				t.Errorf("%+v\nwant %+v", got, want)
 			}

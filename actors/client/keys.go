@@ -37,6 +37,9 @@ func (a *account) followKeys(now time.Time, fx *endpoint.Effects) {
 	if disclosed != bootstrap.NoKeys {
 		a.endpoint.OfferSecrets(now, fx)
 	}
+	if a.mayGoElsewhere && result != nil && result.Reason == "" {
+		a.endpoint.NoteUnseenDelivery(now, fx)
+	}
 	a.endpoint.ChangeKeyRing(func(r *keyring.Ring) {
 		if disclosed != bootstrap.NoKeys {
 			r.Offer(disclosed == bootstrap.AllKeys)

@@ -1,6 +1,8 @@
 package client
 
 import (
+	"cmp"
+	"net"
 	"net/url"
 	"slices"
 	"strings"
@@ -20,13 +22,14 @@ func (c *Client) withGate(stored *bootstrap.Config) (*bootstrap.Config, error) {
 	if c.endpoint.IsConfigurationOutdated(stored.Serial) { // the gate would apply to newer secrets than these
 		return nil, errKeysChanging
 	}
-	var deliveredElsewhere time.Time
+	c.bootstrap.mayGoElsewhere = stored.MayGoElsewhere
+	var delivered time.Time
 	last := c.bootstrap.session.Last()
-	if stored.IsForOtherServers && last != nil && last.Reason == "" {
-		deliveredElsewhere = last.At
+	if stored.MayGoElsewhere && last != nil && last.Reason == "" {
+		delivered = last.At
 	}
 	config := *stored
-	config.IsClosed = !c.endpoint.IsPlainBootstrapOpen(c.bootstrap.now, deliveredElsewhere)
+	config.IsClosed = !c.endpoint.IsPlainBootstrapOpen(c.bootstrap.now, delivered)
 	return &config, nil
 }
 
@@ -46,16 +49,20 @@ func RepeatsPlainBootstrap(env *endpoint.Env, id ids.Endpoint, stored []byte) st
 	return p.Device.Endpoint
 }
 
-// areOtherServers reports whether none of the servers has the host of this cluster. It is false if that host is unknown.
-func (c *Configs) areOtherServers(servers []bootstrap.Server) bool {
-	own := hostOf(c.Bootstrap(false))
-	return own != "" && !slices.ContainsFunc(servers, func(s bootstrap.Server) bool { return strings.EqualFold(hostOf(s.URI), own) })
+// isOwnServer reports whether a server is known to be this cluster. Without --public-host, no server is.
+func (c *Configs) isOwnServer(s bootstrap.Server) bool {
+	address := addressOf(s.URI)
+	return address != "" && slices.Contains([]string{addressOf(c.Server(false)), addressOf(c.Server(true))}, address)
 }
 
-func hostOf(uri string) string {
-	address, err := url.Parse(uri)
-	if err != nil {
+// defaultPorts has the port of each scheme (RFC 7252 and RFC 8323).
+var defaultPorts = map[string]string{"coap": "5683", "coaps": "5684", "coap+tcp": "5683", "coaps+tcp": "5684"}
+
+// addressOf returns the host and port of a URI, or "" if it has no host.
+func addressOf(uri string) string {
+	u, err := url.Parse(uri)
+	if err != nil || u.Hostname() == "" {
 		return ""
 	}
-	return address.Hostname()
+	return net.JoinHostPort(strings.ToLower(u.Hostname()), cmp.Or(u.Port(), defaultPorts[u.Scheme]))
 }

@@ -219,9 +219,9 @@ func TestPlainBootstrapProtectsTheKeysOfOtherServers(t *testing.T) {
 		registers bool
 		isOpen    bool
 	}{
-		{"no secret", []provision.Server{{URI: "coap://h"}}, true, true},
-		{"beside this server", []provision.Server{{URI: "coap://h"}, other}, true, false},
-		{"not yet registered", []provision.Server{{URI: "coap://h"}, other}, false, true},
+		{"no secret", []provision.Server{{URI: "coap://h:5783"}}, true, true},
+		{"beside this server", []provision.Server{{URI: "coap://h:5783"}, other}, true, false},
+		{"not yet registered", []provision.Server{{URI: "coap://h:5783"}, other}, false, true},
 		{"only another server", []provision.Server{other}, false, false},
 	} {
 		d := newPlainDevice(t, format.Eighth, provision.Device{Mode: provision.NoSec, Servers: c.servers})

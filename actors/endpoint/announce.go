@@ -86,6 +86,10 @@ func (e *Endpoint) putProvision(now time.Time, serial uint64, d *provision.Devic
 	if old != nil {
 		p.Gate = old.Gate
 	}
+	if d.HasUsedKey {
+		p.Gate.ImportUsed()
+	}
+	p.Device.HasUsedKey = false // the gate has it now
 	p.SealKeys(e.shard.Env.Seal, key, d)
 	e.storeProvision(p, fx)
 }

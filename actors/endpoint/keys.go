@@ -184,7 +184,7 @@ func (e *Endpoint) useKey(now time.Time, c *Credentials, serial uint64, fx *Effe
 		return false
 	}
 	if serial == c.Serial && len(before.Server.Older) > 0 {
-		e.changeGate(func(g *keyring.PlainGate) { g.UseNewKey(now, e.secretUsage(now, time.Time{})) }, fx)
+		e.changeGate(func(g *keyring.PlainGate) { g.UseNewKey(now, e.secretUsage()) }, fx)
 	}
 	e.ChangeKeyRing(func(r *keyring.Ring) { r.UseServerKey(serial) }, fx)
 	return len(e.KeyRing().Server.Older) < len(before.Server.Older)

@@ -56,10 +56,8 @@ func (e *Endpoint) checkPlainBootstrap(now time.Time) error {
 	if p.Gate.IsAlwaysOpen || e.shard.Env.Settings().PlainBootstrapAlways {
 		return nil
 	}
-	// The endpoint does not know for which servers the last bootstrap was, so it assumes that it cannot see the key's use.
 	_, hasBootstrapped, err := e.shard.state().Get(e.shard.ID, wire.ClassBootstrap, wire.EndpointKey(e.id), nil)
-	isUndated := hasBootstrapped && p.Gate.OfferedAt.IsZero()
-	if err == nil && (isUndated || !p.Gate.StaysOpen(e.secretUsage(now, p.Gate.OfferedAt))) {
+	if err == nil && p.Gate.MayBeUsed(e.secretUsage(), hasBootstrapped) {
 		return ErrPlainBootstrapCloses
 	}
 	return err
@@ -87,40 +85,28 @@ func (e *Endpoint) changeGate(change func(*keyring.PlainGate), fx *Effects) {
 	}
 }
 
-// secretUsage returns the evidence that the device has used its secrets. See IsPlainBootstrapOpen for deliveredElsewhere.
-func (e *Endpoint) secretUsage(now, deliveredElsewhere time.Time) keyring.PlainUsage {
-	u := keyring.PlainUsage{Heard: e.at.LastContact}
-	if e.at.Secured {
-		history := e.handshakeHistory()
-		c := e.mustReadCredentials()
-		// A device may have kept one session since before format level 5, which began to record handshakes.
-		hasOldSession := e.at.Path.Secure() && (e.at.LastContact.After(c.Changed) || !c.ring.IsZero())
-		u.IsUsed = history.HasHandshakes() || hasOldSession
-		u.First = history.FirstHandshake()
-		u.Proven = history.NewestBegun()
-	} else { // the secrets are for other servers, and a Register shows that the device has taken its configuration
-		u.Proven = e.RegisteredAt()
-		u.IsUsed = !u.Proven.IsZero()
-	}
-	if deliveredElsewhere.After(u.Proven) && now.Sub(deliveredElsewhere) >= keyring.UnseenUseTime {
-		u.IsUsed = true
-		u.Proven = now
-	}
-	return u
-}
-
-// IsPlainBootstrapOpen reports whether a client that has not authenticated may bootstrap as this device. If none of the
-// device's servers is this cluster, deliveredElsewhere is the end of the last bootstrap, provided that it has succeeded.
-// Otherwise it is the zero time. The method must be called inside Endpoint.Transact.
-func (e *Endpoint) IsPlainBootstrapOpen(now, deliveredElsewhere time.Time) bool {
+// IsPlainBootstrapOpen reports whether a client that has not authenticated may bootstrap as this device. For delivered,
+// see keyring.PlainUsage. The method must be called inside Endpoint.Transact.
+func (e *Endpoint) IsPlainBootstrapOpen(now, delivered time.Time) bool {
 	p := e.exposedConfiguration()
-	return p == nil || e.shard.Env.Settings().PlainBootstrapAlways || p.Gate.IsOpen(now, e.secretUsage(now, deliveredElsewhere))
+	if p == nil || e.shard.Env.Settings().PlainBootstrapAlways {
+		return true
+	}
+	u := e.secretUsage()
+	u.Delivered = delivered
+	return p.Gate.IsOpen(now, u)
 }
 
 // OfferSecrets records that a bootstrap may give the device its secrets from now on. It must be called inside
 // Endpoint.Transact.
 func (e *Endpoint) OfferSecrets(now time.Time, fx *Effects) {
-	e.changeGate(func(g *keyring.PlainGate) { g.Offer(now, e.secretUsage(now, time.Time{})) }, fx)
+	e.changeGate(func(g *keyring.PlainGate) { g.Offer(now, e.secretUsage()) }, fx)
+}
+
+// NoteUnseenDelivery records a finished bootstrap whose secrets this cluster may never see in use. It must be called
+// inside Endpoint.Transact.
+func (e *Endpoint) NoteUnseenDelivery(now time.Time, fx *Effects) {
+	e.changeGate(func(g *keyring.PlainGate) { g.DeliverUnseen(now) }, fx)
 }
 
 // NoteClosedBootstrap records that the gate has rejected a bootstrap. It must be called inside Endpoint.Transact.

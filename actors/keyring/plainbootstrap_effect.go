@@ -14,10 +14,13 @@ func TriggerEffect(devices int64) platform.Effect {
 	return effect(devices, fmt.Sprintf("for one bootstrap, which must begin within %.0f minutes after the device is asked", PlainTriggerTime.Minutes()))
 }
 
-// Effect describes the effect of giving the permission PlainOnce or PlainAlways to devices.
+// Effect describes the effect of giving a permission other than PlainNone to devices.
 func (p PlainPermission) Effect(devices int64) platform.Effect {
 	if p == PlainAlways {
 		return effect(devices, "permanently")
+	}
+	if p == PlainUnused {
+		return effect(devices, "until the server sees the key in use, wherever a restore has closed it")
 	}
 	return effect(devices, fmt.Sprintf("for one bootstrap, which must begin within %.0f hours", PlainAllowedTime.Hours()))
 }

@@ -15,7 +15,7 @@ const (
 	PlainTriggerTime = 10 * time.Minute
 	// PlainAllowedTime is how long a device has for beginning the one bootstrap that an operator has allowed.
 	PlainAllowedTime = 24 * time.Hour
-	// UnseenUseTime is how long after a finished bootstrap a key counts as used, if the key is for another LwM2M server.
+	// UnseenUseTime is how long after a finished bootstrap a key counts as used, if this cluster may never see its use.
 	UnseenUseTime = 24 * time.Hour
 )
 
@@ -37,7 +37,8 @@ type PlainPermission string
 const (
 	PlainOnce   PlainPermission = "once"
 	PlainAlways PlainPermission = "always"
-	PlainNone   PlainPermission = "none" // takes the other permissions back
+	PlainNone   PlainPermission = "none"   // takes the other permissions back
+	PlainUnused PlainPermission = "unused" // the device has not used its secrets since the backup that was restored
 )
 
 // PlainUsage says what the server has seen of a device since it got its secrets.
@@ -46,6 +47,10 @@ type PlainUsage struct {
 	First  time.Time // the first use, or the zero time if that is not known
 	Proven time.Time // the newest handshake, or other evidence that the secrets work
 	Heard  time.Time // the newest message
+
+	// Delivered is the end of the last bootstrap, if it has succeeded and this cluster may never see the secrets in use.
+	// It stands in for PlainGate.UsedFrom after a bootstrap below format level 8.
+	Delivered time.Time
 }
 
 // PlainGate is the stored state of one device. The zero value is open until the device has used its secrets.
@@ -53,9 +58,11 @@ type PlainGate struct {
 	IsAlwaysOpen   bool
 	OpensAtTrigger bool      // an operator has confirmed the queued requests to bootstrap
 	WasTried       bool      // a bootstrap was rejected since the operator's last decision
+	IsInDoubt      bool      // the device may have used its secrets after the backup that was restored
 	AllowedUntil   time.Time // one bootstrap may begin until then
 	OfferedAt      time.Time // the start of the last bootstrap whose secrets the device needed
 	RetriesFrom    time.Time // the start of PlainRetryTime
+	UsedFrom       time.Time // the secrets count as used from then on, even if this cluster has not seen it
 }
 
 // IsZero reports whether there is nothing to store.
@@ -69,11 +76,23 @@ func (g *PlainGate) IsUndecided() bool { return g.WasTried || g.IsZero() }
 func (g *PlainGate) IsOpen(now time.Time, u PlainUsage) bool {
 	// The distance counts in both directions, so that a clock that is set back does not open the gate.
 	mayRetry := now.Sub(g.RetriesFrom).Abs() < PlainRetryTime || now.Sub(u.First).Abs() < PlainRetryTime
-	return g.StaysOpen(u) || g.isAllowed(now) || mayRetry
+	return g.IsAlwaysOpen || g.isAllowed(now) || !g.presumesUse(now, u) && (g.awaitsUse(u) || mayRetry)
 }
 
-// StaysOpen reports whether the gate is open without a time limit.
-func (g *PlainGate) StaysOpen(u PlainUsage) bool { return g.IsAlwaysOpen || g.awaitsUse(u) }
+// MayBeUsed reports whether the secrets are in use, or will count as used without further evidence. The argument
+// hasBootstrapped says that the device has asked for a bootstrap, possibly before the gate could record the outcome.
+func (g *PlainGate) MayBeUsed(u PlainUsage, hasBootstrapped bool) bool {
+	return !g.awaitsUse(u) || g.IsInDoubt || !g.UsedFrom.IsZero() || hasBootstrapped && g.OfferedAt.IsZero()
+}
+
+// presumesUse reports whether the secrets count as used, whatever this cluster has seen of the device.
+func (g *PlainGate) presumesUse(now time.Time, u PlainUsage) bool {
+	from := g.UsedFrom
+	if from.IsZero() && !u.Delivered.IsZero() {
+		from = u.Delivered.Add(UnseenUseTime)
+	}
+	return g.IsInDoubt || !from.IsZero() && !now.Before(from)
+}
 
 func (g *PlainGate) isAllowed(now time.Time) bool {
 	left := g.AllowedUntil.Sub(now)
@@ -92,12 +111,40 @@ func (g *PlainGate) awaitsUse(u PlainUsage) bool {
 
 // Offer records that a plain bootstrap begins. A bootstrap during PlainRetryTime does not keep the gate open for longer.
 func (g *PlainGate) Offer(now time.Time, u PlainUsage) {
+	if g.isAllowed(now) {
+		g.IsInDoubt = false
+		g.UsedFrom = time.Time{}
+	}
 	if g.isAllowed(now) || g.awaitsUse(u) {
 		g.WasTried = false
 		g.AllowedUntil = time.Time{}
 		g.OfferedAt = now
 		g.RetriesFrom = now
 	}
+}
+
+// DeliverUnseen records a finished bootstrap whose secrets this cluster may never see in use. A repeated bootstrap does
+// not keep the gate open for longer.
+func (g *PlainGate) DeliverUnseen(now time.Time) {
+	if g.UsedFrom.IsZero() {
+		g.UsedFrom = now.Add(UnseenUseTime)
+	}
+}
+
+// ImportUsed records that another installation has seen the secrets in use.
+func (g *PlainGate) ImportUsed() { g.UsedFrom = time.UnixMilli(1) } // earlier than any node's clock
+
+// Restored accounts for the time after a backup, in which the device may have used its secrets and its permission. It
+// reports whether that closes a gate which was waiting for the use.
+func (g *PlainGate) Restored(now time.Time, u PlainUsage) (closes bool) {
+	if g.isAllowed(now) {
+		g.AllowedUntil = now.Add(-PlainAllowedTime)
+	}
+	if !g.awaitsUse(u) || g.presumesUse(now, u) {
+		return false
+	}
+	g.IsInDoubt = true
+	return !g.IsAlwaysOpen
 }
 
 // UseNewKey records the first handshake with a rotated key. The usage is that before the handshake.
@@ -115,6 +162,8 @@ func (g *PlainGate) Permit(now time.Time, p PlainPermission) {
 		g.AllowedUntil = now.Add(PlainAllowedTime)
 	case PlainAlways:
 		g.IsAlwaysOpen = true
+	case PlainUnused:
+		g.IsInDoubt = false
 	case PlainNone:
 		g.IsAlwaysOpen = false
 		g.OpensAtTrigger = false

@@ -6,6 +6,7 @@ const (
 	flagAlwaysOpen byte = 1 << iota
 	flagOpensAtTrigger
 	flagWasTried
+	flagInDoubt
 	knownFlags = 1<<iota - 1
 )
 
@@ -21,9 +22,13 @@ func (g *PlainGate) Append(dst []byte) []byte {
 	if g.WasTried {
 		flags |= flagWasTried
 	}
+	if g.IsInDoubt {
+		flags |= flagInDoubt
+	}
 	dst = wire.AppendTime(append(dst, flags), g.AllowedUntil)
 	dst = wire.AppendTime(dst, g.OfferedAt)
-	return wire.AppendTime(dst, g.RetriesFrom)
+	dst = wire.AppendTime(dst, g.RetriesFrom)
+	return wire.AppendTime(dst, g.UsedFrom)
 }
 
 // ParsePlainGate reads what Append wrote. If the bytes are malformed, it marks f as failed.
@@ -34,6 +39,6 @@ func ParsePlainGate(f *wire.Fields) PlainGate {
 	}
 	return PlainGate{
 		IsAlwaysOpen: flags&flagAlwaysOpen != 0, OpensAtTrigger: flags&flagOpensAtTrigger != 0, WasTried: flags&flagWasTried != 0,
-		AllowedUntil: f.Time(), OfferedAt: f.Time(), RetriesFrom: f.Time(),
+		IsInDoubt: flags&flagInDoubt != 0, AllowedUntil: f.Time(), OfferedAt: f.Time(), RetriesFrom: f.Time(), UsedFrom: f.Time(),
 	}
 }

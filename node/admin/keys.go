@@ -56,8 +56,9 @@ var (
 		"withoutBackup": "Delivers the keys without waiting for a backup. This needs the confirmation no-backup.",
 	})
 	plainBootstrapSchema = schemaOf[credentials.Permit]("PlainBootstrapPermit", notes{
-		"allow": "The value once allows one bootstrap within 24 hours, always allows every bootstrap, and none takes both back.",
-	}).enum("allow", "once always none")
+		"allow": "The value once allows one bootstrap within 24 hours, always allows every bootstrap, and none takes both back. " +
+			"The value unused opens a bootstrap that a restore has closed, until the key is used.",
+	}).enum("allow", "once always unused none")
 	keyRetirementSchema = schemaOf[credentials.Retirement]("KeyRetirement", notes{
 		"allowLockout": "Also ends the keys that a device still needs. Otherwise such a device is listed as rejected.",
 	})

@@ -48,6 +48,32 @@ func TestOpeningPlainBootstrapNeedsAConfirmation(t *testing.T) {
 	run(cli.Failed, "", "credentials", "allow-bootstrap", "keyless")
 }
 
+func TestExportAndImportCarryTheUseOfAKey(t *testing.T) {
+	t.Parallel()
+	run := typed(t, start(t, settings(t.TempDir()), app.Options{}))
+	line := func(name, remark string) string {
+		return name + ";PSK;" + name + ";00112233445566778899aabbccddeeff;NO_SEC;coaps://h;" + remark + "\n"
+	}
+	const header = "endpoint id;securityMode;lwm2m psk_id;lwm2m psk_key;bootstrapSecurityMode;lwm2m server uri;remark\n"
+	const used = "has used its key"
+	run(cli.Done, header+line("used", used)+line("later", "")+line("unused", ""), "devices", "import", "-")
+	run(cli.Done, "", "credentials", "allow-bootstrap", "later") // an open bootstrap needs no confirmation
+	run(cli.Done, header+line("later", used), "devices", "import", "--update", "-")
+	file, _ := run(cli.Done, "", "devices", "export", "--keys")
+
+	run = typed(t, start(t, settings(t.TempDir()), app.Options{}))
+	run(cli.Done, file, "devices", "import", "-")
+	run(cli.Failed, "", "credentials", "allow-bootstrap", "--filter", "*", "--unused")
+	run(cli.Done, "", "credentials", "allow-bootstrap", "--filter", "*", "--unused", "--confirm", "plain-bootstrap")
+	run(cli.Done, "", "credentials", "allow-bootstrap", "unused")
+	for _, name := range []string{"used", "later"} {
+		_, complaint := run(cli.Failed, "", "credentials", "allow-bootstrap", name)
+		if !strings.Contains(complaint, "1 device would be opened") {
+			t.Errorf("the bootstrap of %s is not closed: %s", name, complaint)
+		}
+	}
+}
+
 func TestRotationDoesNotAskToOpenABootstrapThatIsAlwaysOpen(t *testing.T) {
 	t.Parallel()
 	for _, isOpenForAll := range []bool{true, false} {

@@ -30,7 +30,7 @@ type keysCommand struct {
 	plan                       planFlags
 	bootstrapKey, dryRun, json bool
 	withoutBackup              bool
-	always, revoke             bool
+	always, revoke, unused     bool
 }
 
 func keyVerbs(inv *invocation) []command {
@@ -59,6 +59,7 @@ func keyVerbs(inv *invocation) []command {
 			Flags: func(f *flagSet) {
 				k.selectionFlags(f)
 				f.BoolVar(&k.always, "always", false, "keep it open, for devices that bootstrap at every start")
+				f.BoolVar(&k.unused, "unused", false, "after a restore, open the bootstrap of devices that have not used their key yet, until they do")
 				f.BoolVar(&k.revoke, "revoke", false, "take an earlier permission back")
 			}},
 	}
@@ -264,6 +265,10 @@ func (k *keysCommand) allowBootstrap() error {
 	switch {
 	case k.always && k.revoke:
 		return wrong("--always cannot be combined with --revoke")
+	case k.unused && (k.always || k.revoke):
+		return wrong("--unused cannot be combined with --always or --revoke")
+	case k.unused:
+		allow, result = keyring.PlainUnused, "For %s, a restore does not keep the unencrypted bootstrap closed. It is open until the key is used."
 	case k.always:
 		allow, result = keyring.PlainAlways, "The unencrypted bootstrap stays open for %s."
 	case k.revoke:

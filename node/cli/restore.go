@@ -246,6 +246,10 @@ func (s System) printAdjustments(done backup.Restored, when string) {
 	if done.ReportsPaused > 0 {
 		fmt.Fprintf(s.Out, ".\nReports: %d paused; you can continue each with dormouse reports resume", done.ReportsPaused)
 	}
+	if done.PlainBootstrapsClosed > 0 {
+		fmt.Fprintf(s.Out, ".\nUnencrypted bootstrap: closed for %s whose key may have come into use%s; for devices that are not "+
+			"in service yet, open it with dormouse credentials allow-bootstrap --unused", human.Count(int64(done.PlainBootstrapsClosed), "device"), when)
+	}
 	if done.TokensEnded > 0 {
 		fmt.Fprintf(s.Out, ".\nAPI tokens: %d ended because they may have been revoked%s; create new ones with dormouse tokens add "+
 			"(--keep-tokens keeps them valid)", done.TokensEnded, when)

@@ -6,8 +6,11 @@ import (
 )
 
 // RemarkColumn stands behind the fields of an exported file. A Reader looks in it for guardedRemark,
-// SuspendedRemark and ReplacedRemark.
+// usedKeyRemark, SuspendedRemark and ReplacedRemark.
 const RemarkColumn = "remark"
+
+// usedKeyRemark stands for Device.HasUsedKey.
+const usedKeyRemark = "has used its key"
 
 // AppendHeader appends the first line of a file of registrations, which AppendCSV goes on
 // with: a column for each field, and RemarkColumn.
@@ -45,6 +48,9 @@ func (d Device) appendCells(dst []byte, guarded bool, moreRemarks []string) []by
 	var remarks []string
 	if guarded {
 		remarks = append(remarks, guardedRemark)
+	}
+	if d.HasUsedKey {
+		remarks = append(remarks, usedKeyRemark)
 	}
 	if len(d.Servers) > 0 {
 		remarks = append(remarks, "has a list of servers: write them by JSON")

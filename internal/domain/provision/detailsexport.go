@@ -63,9 +63,11 @@ const (
 	ReplacedRemark  = "has been replaced"
 )
 
-func marksSuspension(remarks string) bool {
+// readRemarks sets what the remarks of an export say about the line's device.
+func (l *Line) readRemarks(remarks string) {
 	parts := strings.Split(strings.TrimSpace(remarks), " and ")
-	return slices.Contains(parts, SuspendedRemark) || slices.Contains(parts, ReplacedRemark)
+	l.Suspended = slices.Contains(parts, SuspendedRemark) || slices.Contains(parts, ReplacedRemark)
+	l.Device.HasUsedKey = slices.Contains(parts, usedKeyRemark) && !l.Device.PSKKey.IsZero() // a generated key would be new
 }
 
 // AppendMarkedCSV is like AppendCSV, with further remarks.

@@ -62,6 +62,10 @@ type Device struct {
 	KeepFormerKey         Optional[bool]
 	Moved                 bool // a platform-admin has moved the device to its tenant; no column has this
 
+	// HasUsedKey means that the device bootstraps without DTLS and may have used PSKKey. Only the lines of an export have
+	// it, as a remark, and no record does.
+	HasUsedKey bool
+
 	later []byte // sections of a record that a later version wrote, kept as they are
 }
 

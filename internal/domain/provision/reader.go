@@ -216,7 +216,9 @@ func (r *Reader) read(line *Line) bool {
 		return true
 	}
 	line.Device, line.Details = b.device, details
-	line.Suspended = r.header.remark > 0 && marksSuspension(r.cells[r.header.remark-1])
+	if r.header.remark > 0 {
+		line.readRemarks(r.cells[r.header.remark-1])
+	}
 	r.earlier.add(&b.device, line.Number)
 	return true
 }

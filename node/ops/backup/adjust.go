@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
 	"dormouse/actors/session"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/traffic"
@@ -45,6 +46,7 @@ var adjustments = []adjustment{
 	drop(wire.ClassAddress),      // addresses of unencrypted devices, which other devices may have taken since the backup
 	{wire.ClassContact, (*restore).adjustContact},
 	{wire.ClassBootstrap, (*restore).dropBootstrapSession},
+	{wire.ClassProvision, (*restore).closePlainBootstrap},
 	{wire.ClassReader, (*restore).announceGap},
 	{wire.ClassCredentials, (*restore).discardLostKeys},
 	{wire.ClassProvision, (*restore).discardLostKeys},
@@ -269,6 +271,19 @@ func (r *restore) dropBootstrapSession(shard ids.Shard, key, value []byte) error
 	value, changed, err := client.WithoutSession(value)
 	if changed {
 		r.batch(shard).Put(wire.ClassBootstrap, key, value)
+	}
+	return err
+}
+
+// closePlainBootstrap keeps the unencrypted bootstrap from giving away a key that the device has begun to use after the
+// backup. Below format level 8 this can be neither stored nor undone.
+func (r *restore) closePlainBootstrap(shard ids.Shard, key, value []byte) error {
+	if r.keepsKeyUse || r.level() < format.Eighth {
+		return nil
+	}
+	closes, err := endpoint.RestorePlainBootstrap(r.store, shard, key, value, r.Now, r.batch(shard))
+	if closes {
+		r.counts.PlainBootstrapsClosed++
 	}
 	return err
 }

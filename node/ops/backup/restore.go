@@ -53,6 +53,9 @@ type Restored struct {
 	TokensEnded               int `json:"tokensEnded,omitempty"` // API tokens, without sessions
 	UsersWithoutRecoveryCodes int `json:"usersWithoutRecoveryCodes,omitempty"`
 
+	// PlainBootstrapsClosed counts the devices whose unencrypted bootstrap was still waiting for the first use of the key.
+	PlainBootstrapsClosed int `json:"plainBootstrapsClosed,omitempty"`
+
 	// MissingKey is the fingerprint of an encryption key that the backup needs but the key ring lacks.
 	// It can be set only with IgnoreMissingKeys.
 	MissingKey string `json:"missingSealKey,omitempty"`
@@ -174,6 +177,7 @@ type restore struct {
 
 	isSalvage    bool                      // the records come from a damaged store, and backup has only a time and a level
 	keepsChanges bool                      // the log of changes is complete
+	keepsKeyUse  bool                      // no evidence that a device has used its key can be missing
 	keepsLogins  bool                      // no token and no second factor can be outdated
 	pending      map[ids.Shard]*wire.Batch // writes that flush has not stored yet
 	writes       int                       // the approximate number of pending writes

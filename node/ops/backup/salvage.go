@@ -154,6 +154,7 @@ func (s *salvage) fill(from string) error {
 		losses = append(losses, store.Loss{What: "the node was rebuilding itself, and had not finished copying its shards"})
 	}
 	s.keepsChanges = !mayLack(losses, wire.ClassChange, wire.ClassReader)
+	s.keepsKeyUse = !mayLack(losses, wire.ClassProvision, wire.ClassContact, wire.ClassRegistration, wire.ClassHandshakes)
 	s.keepsLogins = !mayLack(lossesIn(losses, ids.System), wire.ClassToken, wire.ClassDefinition)
 	var all []archive.Shard
 	for _, shard := range s.result.Shards.All() {

@@ -128,6 +128,9 @@ func (v view) exported(id ids.Endpoint, r records, known bool, class wire.Class,
 			if keys {
 				d, err = p.Open(v.env.Seal, wire.EndpointKey(id))
 			}
+			if keys && err == nil {
+				d.HasUsedKey, err = p.MayHaveUsedKey(v.state, v.env.Shards.Of(id), id)
+			}
 			return asObject(d, &r), err == nil, err
 		}
 	}

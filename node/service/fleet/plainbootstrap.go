@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/credentials"
@@ -18,8 +19,8 @@ import (
 
 // PermitPlainBootstrap implements credentials.RotationService.
 func (f *Fleet) PermitPlainBootstrap(ctx context.Context, r credentials.Permit) (credentials.RotationOutcome, error) {
-	if !slices.Contains([]keyring.PlainPermission{keyring.PlainOnce, keyring.PlainAlways, keyring.PlainNone}, r.Allow) {
-		return credentials.RotationOutcome{}, api.Refuse(api.ErrUnprocessable, "allow: must be once, always or none.")
+	if !slices.Contains([]keyring.PlainPermission{keyring.PlainOnce, keyring.PlainAlways, keyring.PlainUnused, keyring.PlainNone}, r.Allow) {
+		return credentials.RotationOutcome{}, api.Refuse(api.ErrUnprocessable, "allow: must be once, always, unused or none.")
 	}
 	err := f.requireLevelOfGate()
 	if err != nil {
@@ -81,6 +82,31 @@ func (f *Fleet) confirmTrigger(ctx context.Context, n *platform.NewOperation) (o
 
 func (f *Fleet) requireLevelOfGate() error {
 	return format.Require(f.env.FormatLevel(), format.Eighth, "open a device's plain bootstrap")
+}
+
+// checkUsedKey rejects an imported device whose key is in use, if the format level cannot keep its plain bootstrap closed.
+func (f *Fleet) checkUsedKey(d *provision.Device) error {
+	if !d.HasUsedKey {
+		return nil
+	}
+	return format.Require(f.env.FormatLevel(), format.Eighth, "import a device that has used the key of its plain bootstrap")
+}
+
+// learnsOfUsedKey reports whether an imported line says that an existing device has used its key, and this cluster knows
+// nothing of that use. A bootstrap by this cluster may be newer than the line, and therefore takes precedence.
+func (f *Fleet) learnsOfUsedKey(line *provision.Device) (bool, error) {
+	if !line.HasUsedKey {
+		return false, nil
+	}
+	v := f.request()
+	id := f.env.Key.Endpoint(line.Endpoint)
+	p, _, err := v.requireProvisioned(id.Object())
+	isPlain := keyring.ExposesSecrets(&p.Device) || keyring.ExposesSecrets(line)
+	if err != nil || !isPlain || !p.Gate.OfferedAt.IsZero() {
+		return false, err
+	}
+	isKnown, err := p.MayHaveUsedKey(v.state, f.env.Shards.Of(id), id)
+	return err == nil && !isKnown, err
 }
 
 // findPlainBootstrapOf is the result of a keyQuery with IsForPlain for one endpoint name.

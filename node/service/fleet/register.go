@@ -47,7 +47,14 @@ func (f *Fleet) RegisterAs(ctx context.Context, d provision.Device, call Call) (
 
 func (f *Fleet) registerAs(ctx context.Context, d provision.Device, call Call, watch bool) (ids.Object, error) {
 	f.prepareKeyPair(&d)
-	err := registerDevice.Do(ctx, f, registerArgs{d.Endpoint, d.AppendRecord(nil), d.AppendKeys(nil), call, watch, false, credentials.ConsentOf(ctx)})
+	err := f.checkUsedKey(&d)
+	if err != nil {
+		return 0, err
+	}
+	err = registerDevice.Do(ctx, f, registerArgs{
+		Endpoint: d.Endpoint, Record: d.AppendRecord(nil), Keys: d.AppendKeys(nil), Call: call, Watch: watch, HasUsedKey: d.HasUsedKey,
+		Consent: credentials.ConsentOf(ctx),
+	})
 	return f.env.Key.Endpoint(d.Endpoint).Object(), credentials.AskForConsent(err)
 }
 
@@ -60,7 +67,8 @@ type registerArgs struct {
 	Call     Call   `json:"call"`
 	Watch    bool   `json:"watch,omitempty"` // its first messages are recorded: it is none of a file
 
-	Unclaimed bool `json:"unclaimed,omitempty"` // see RegisterUnclaimed
+	Unclaimed  bool `json:"unclaimed,omitempty"`  // see RegisterUnclaimed
+	HasUsedKey bool `json:"hasUsedKey,omitempty"` // requires format level 8
 	keyring.Consent
 }
 
@@ -79,6 +87,7 @@ func (f *Fleet) registerDevice(ctx context.Context, at owner.Here, a *registerAr
 	if err != nil {
 		return fmt.Errorf("fleet: cannot read a device configuration: %w", err)
 	}
+	d.HasUsedKey = a.HasUsedKey
 	ctx = credentials.WithConsent(ctx, a.Consent)
 	id := f.env.Key.Endpoint(a.Endpoint)
 	former, err := f.readFormerReferences(id)
@@ -193,7 +202,7 @@ func (v view) eachRegistration(ctx context.Context, from ids.Object, expected in
 
 // ChangeRegistration implements api.Devices.
 func (f *Fleet) ChangeRegistration(ctx context.Context, id ids.Object, change []byte) (api.Registration, error) {
-	err := changeRegistration.Do(ctx, f, changeRegistrationArgs{id, change, f.NewCall(), credentials.ConsentOf(ctx)})
+	err := changeRegistration.Do(ctx, f, changeRegistrationArgs{ID: id, Change: change, Call: f.NewCall(), Consent: credentials.ConsentOf(ctx)})
 	if err != nil {
 		return api.Registration{}, credentials.AskForConsent(err)
 	}
@@ -205,6 +214,7 @@ type changeRegistrationArgs struct {
 	Change []byte     `json:"change"`
 	Call   Call       `json:"call"`
 
+	HasUsedKey bool `json:"hasUsedKey,omitempty"` // requires format level 8
 	keyring.Consent
 }
 
@@ -229,6 +239,7 @@ func (f *Fleet) changeRegistration(ctx context.Context, at owner.Here, a *change
 	case changed.Endpoint != d.Endpoint:
 		return api.Refuse(api.ErrUnprocessable, "endpointId cannot be changed. Add the device again under its new name.")
 	}
+	changed.HasUsedKey = a.HasUsedKey
 	f.prepareKeyPair(&changed)
 	ctx = credentials.WithConsent(ctx, a.Consent)
 	return f.credentials.In(f.whose.tenant).Register(ctx, at, changed, uint64(a.Call), p.Serial)

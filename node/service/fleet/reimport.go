@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
+	"dormouse/node/service/credentials"
 )
 
 // Differences returns the names of the columns in which a line of an import file differs from the
@@ -37,7 +38,11 @@ func (f *Fleet) Differences(line *provision.Device) (columns []string, err error
 		}
 	}
 	columns, _ = stored.Difference(line)
-	return columns, nil
+	learns, err := f.learnsOfUsedKey(line)
+	if learns {
+		columns = append(columns, provision.RemarkColumn)
+	}
+	return columns, err
 }
 
 // UpdateFrom changes an existing device to match a line of an import file. The line's Path names the device
@@ -56,10 +61,9 @@ func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids
 		return err
 	}
 	moves := path != "" && group != 0 && !p.isAt(path)
-	if columns, change := stored.Difference(&line); len(columns) > 0 {
-		if _, err := f.ChangeRegistration(ctx, id, change); err != nil {
-			return err
-		}
+	err = f.updateConfiguration(ctx, id, &stored, &line)
+	if err != nil {
+		return err
 	}
 	if !moves {
 		return nil
@@ -69,6 +73,20 @@ func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids
 		from = p.shown
 	}
 	return f.moveToGroup(ctx, id, stored.Path, from, membership{group, path})
+}
+
+// updateConfiguration applies the differences between a line and the stored configuration in one change.
+func (f *Fleet) updateConfiguration(ctx context.Context, id ids.Object, stored, line *provision.Device) (err error) {
+	line.HasUsedKey, err = f.learnsOfUsedKey(line)
+	if err == nil {
+		err = f.checkUsedKey(line)
+	}
+	columns, change := stored.Difference(line)
+	if err != nil || len(columns) == 0 && !line.HasUsedKey {
+		return err
+	}
+	args := changeRegistrationArgs{ID: id, Change: change, Call: f.NewCall(), HasUsedKey: line.HasUsedKey, Consent: credentials.ConsentOf(ctx)}
+	return credentials.AskForConsent(changeRegistration.Do(ctx, f, args))
 }
 
 // readDeviceWithKeys returns the configuration that the operator has entered for a device, with its
