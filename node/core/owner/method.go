@@ -39,6 +39,17 @@ type Args interface {
 	Shard(env *endpoint.Env) ids.Shard
 }
 
+// InShard is the Args of a method whose caller chooses the shard. A method with further arguments embeds it.
+type InShard struct {
+	In ids.Shard `json:"shard"`
+}
+
+// In returns the arguments that select a shard.
+func In(shard ids.Shard) InShard { return InShard{shard} }
+
+// Shard implements Args.
+func (a InShard) Shard(*endpoint.Env) ids.Shard { return a.In }
+
 // Tries is the retry policy of a Method. It specifies whether a call is retried when its outcome is
 // unknown.
 type Tries byte

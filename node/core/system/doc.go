@@ -11,5 +11,6 @@
 //     replica has reached that position ([Group.Await]).
 //
 // To store a new type of definition, declare a [Kind] with its record type, a function that validates a
-// record, and the permission required for changes. The Kind provides Put, Remove, Get and List.
+// record, and the permission required for changes. The Kind provides Put, Remove, Get, Find and List, and
+// [Kind.Reseal] for records with encrypted fields. A [Cache] holds what a service derives from its definitions.
 package system

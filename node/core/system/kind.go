@@ -3,6 +3,7 @@ package system
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"dormouse/codec/sealedrecord"
@@ -40,7 +41,8 @@ var kinds = map[string]*kindRules{}
 //   - name: the name of the kind. It must never change, because stored keys and audit entries contain it.
 //   - needs: the permissions required to change a definition.
 //   - most: the maximum number of definitions per tenant.
-//   - check: a function that validates a record. It must have no side effects.
+//   - check: a function that validates a record. It must have no side effects. It is nil if the service
+//     validates its records before it stores them.
 func NewKind[T any](name string, needs access.Permissions, most int, check func(*T) error) *Kind[T] {
 	if kinds[name] != nil {
 		panic("system: there are two kinds " + name)
@@ -48,7 +50,7 @@ func NewKind[T any](name string, needs access.Permissions, most int, check func(
 	k := &Kind[T]{&kindRules{name: name, needs: needs, limit: most, check: func(record json.RawMessage) error {
 		var t T
 		err := json.Unmarshal(record, &t)
-		if err == nil {
+		if err == nil && check != nil {
 			err = check(&t)
 		}
 		return err
@@ -151,6 +153,16 @@ func (k *Kind[T]) Get(g *Group, tenant, name string) (d Defined[T], found bool, 
 	return d, found && err == nil, err
 }
 
+// Find is like Get, but returns api.ErrNotFound if the definition does not exist. The message of that error is the
+// format missing, applied to the name.
+func (k *Kind[T]) Find(g *Group, tenant, name, missing string) (Defined[T], error) {
+	d, found, err := k.Get(g, tenant, name)
+	if err == nil && !found {
+		err = api.Refuse(api.ErrNotFound, missing, name)
+	}
+	return d, err
+}
+
 // All returns all of a tenant's definitions of this kind, keyed by name. The argument old is the result of an
 // earlier call, whose entries are reused without decoding if their revision is unchanged. The result changed
 // reports whether anything differs from that earlier result.
@@ -189,6 +201,27 @@ func (k *Kind[T]) List(g *Group, tenant, after string, limit int) (list []Define
 		return err
 	})
 	return list, err
+}
+
+// Records is like List, but returns the records without their names and revisions.
+func (k *Kind[T]) Records(g *Group, tenant, after string, limit int) (records []T, err error) {
+	list, err := k.List(g, tenant, after, limit)
+	for _, d := range list {
+		records = append(records, d.Record)
+	}
+	return records, err
+}
+
+var plainName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+
+// CheckName returns an error for the field "name" unless a definition's name can be used without escaping in URLs, file
+// names and commands.
+func CheckName(name string) error {
+	if !plainName.MatchString(name) {
+		return api.RefuseField(api.ErrUnprocessable, "name", "%.80q must consist of 1 to 64 letters, digits, dots, hyphens or underscores, "+
+			"and must begin with a letter or digit.", name)
+	}
+	return nil
 }
 
 // validate returns an error if an edit has an invalid name or record.

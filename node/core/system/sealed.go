@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // A definition can have secrets in its strings, such as a token in a URL. It is then stored with these strings redacted,
@@ -137,4 +138,30 @@ func (g *Group) reseal(ctx context.Context, key string, stored []byte) error {
 		return nil
 	}
 	return fmt.Errorf("system: cannot re-encrypt the URLs of the %s %q of tenant %s: %w", kind, name, tenant, err)
+}
+
+// Reseal re-encrypts the fields that a service has encrypted itself in the given tenants' definitions of this kind, and
+// returns the number of definitions that it changed. The function reseal encrypts the fields of one definition with the
+// current seal key, and reports whether any of them had an older key. It gets the tenant's name as the API shows it.
+//
+// A concurrent edit is an error, because that edit may have kept a field with the older key.
+func (k *Kind[T]) Reseal(ctx context.Context, g *Group, tenants []string, reseal func(tenant string, d *Defined[T]) (bool, error)) (count int, err error) {
+	for _, stored := range tenants {
+		tenant := access.Named(stored)
+		all, _, err := k.All(g, tenant, nil)
+		if err != nil {
+			return count, err
+		}
+		for name, d := range all {
+			changed, err := reseal(tenant, &d)
+			if err == nil && changed {
+				_, err = k.Put(ctx, g, NodeIn(tenant), name, d.Record, d.Revision)
+				count++
+			}
+			if err != nil && !errors.Is(err, api.ErrNotFound) {
+				return count, fmt.Errorf("system: cannot re-encrypt the secrets of the %s %q of tenant %s: %w", k.name, name, tenant, err)
+			}
+		}
+	}
+	return count, nil
 }

@@ -21,7 +21,7 @@ import (
 const blindTime = 5 * time.Second
 
 type blindArgs struct {
-	inShard
+	owner.InShard
 	Rule  ruleRecord   `json:"rule"`
 	From  ids.Endpoint `json:"from"`
 	Limit int          `json:"limit"`

@@ -21,14 +21,10 @@ import (
 // shelving periods (temporary alarm suppressions) and its floods (mass outages of devices). They are separate
 // records because they have different writers. See docs/formats/alarm-rules.md.
 var (
-	ruleKind  = system.NewKind("alarmRule", access.ProtocolWrite, alarmrule.MaxRules, accept[ruleRecord]).Showing(func(r *ruleRecord) any { return r.Rule })
-	shelfKind = system.NewKind("alarmRuleShelf", access.DataWrite, 2*alarmrule.MaxRules, accept[shelfRecord])
-	floodKind = system.NewKind("alarmRuleFlood", access.ProtocolWrite, 2*alarmrule.MaxRules, accept[floodRecord])
+	ruleKind  = system.NewKind[ruleRecord]("alarmRule", access.ProtocolWrite, alarmrule.MaxRules, nil).Showing(func(r *ruleRecord) any { return r.Rule })
+	shelfKind = system.NewKind[shelfRecord]("alarmRuleShelf", access.DataWrite, 2*alarmrule.MaxRules, nil)
+	floodKind = system.NewKind[floodRecord]("alarmRuleFlood", access.ProtocolWrite, 2*alarmrule.MaxRules, nil)
 )
-
-// accept is a validation function that accepts every record. It is used for records that the service
-// has already validated.
-func accept[T any](*T) error { return nil }
 
 type ruleRecord struct {
 	Rule    alarmrule.Definition `json:"rule"`
@@ -152,7 +148,6 @@ func (s *Service) find(name string) (*book, system.Defined[ruleRecord], error) {
 
 // library holds a snapshot of the alarm rules of every tenant that has rules.
 type library struct {
-	mark  string // the system.Group.DefinitionsMark at which the rules were read
 	books map[string]*book
 }
 
@@ -164,32 +159,29 @@ var emptyBook = new(book)
 // readAllTenantsRules returns the alarm rules of all tenants. It caches them, and reads them again only if a stored
 // definition, such as an alarm rule, has changed since the last call.
 func (s *Service) readAllTenantsRules() (*library, error) {
-	mark, err := s.Group.DefinitionsMark()
-	if l := s.all.Load(); err != nil || l != nil && l.mark == mark {
-		return l, err
-	}
-	l := &library{mark, map[string]*book{}}
-	tenants, err := s.Tenants()
-	if err != nil {
-		return l, err
-	}
-	for i := range tenants {
-		b, err := s.In(tenants[i]).readRuleSnapshot()
-		if b.set != nil {
-			l.books[tenants[i]] = b
-		}
+	return s.all.Current(s.Group, func() (*library, error) {
+		tenants, err := s.Tenants()
 		if err != nil {
-			return l, err
+			return nil, err
 		}
-	}
-	s.all.Store(l)
-	return l, nil
+		l := &library{map[string]*book{}}
+		for _, tenant := range tenants {
+			b, err := s.In(tenant).readRuleSnapshot()
+			if err != nil {
+				return nil, err
+			}
+			if b.set != nil {
+				l.books[tenant] = b
+			}
+		}
+		return l, nil
+	})
 }
 
 // newestVersion is the remote call that gets the latest version of a tenant's alarm rules from the leader of
 // the system group, which stores them. A node makes this call before it clears a device's state for an
 // unknown rule. If the node's own replica is behind, that rule may be new rather than removed.
-var newestVersion = owner.New("alarmRulesVersion", owner.Again, func(s *Service, _ context.Context, _ owner.Here, _ *inShard) (uint64, error) {
+var newestVersion = owner.New("alarmRulesVersion", owner.Again, func(s *Service, _ context.Context, _ owner.Here, _ *owner.InShard) (uint64, error) {
 	b, err := s.readRuleSnapshot()
 	return b.version, err
 })

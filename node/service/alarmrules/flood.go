@@ -71,7 +71,7 @@ func (s *Service) decideFloods(ctx context.Context, at owner.Here, b *book, rule
 	}
 	for shard, part := range parts {
 		if len(edits) == 0 && slices.ContainsFunc(rules, func(r *alarmrule.Rule) bool { return part[r.Name] != nil && part[r.Name].Due > 0 }) {
-			raiseErr := raiseMethod.Do(ctx, s, raiseArgs{inShard{ids.Shard(shard)}, b.version, known.Add(-floodGrace)})
+			raiseErr := raiseMethod.Do(ctx, s, raiseArgs{owner.In(ids.Shard(shard)), b.version, known.Add(-floodGrace)})
 			err = cmp.Or(err, raiseErr)
 		}
 	}
@@ -173,7 +173,7 @@ type dueDevice struct {
 }
 
 type raiseArgs struct {
-	inShard
+	owner.InShard
 	Version     uint64    `json:"version"` // the version of the rule snapshot that contains the floods
 	FloodsKnown time.Time `json:"floodsKnown"`
 }

@@ -27,7 +27,7 @@ import (
 const maxRange = 366 * 24 * time.Hour
 
 type previewArgs struct {
-	inShard
+	owner.InShard
 	Rule  ruleRecord    `json:"rule"`
 	From  time.Time     `json:"from"`
 	To    time.Time     `json:"to"`
@@ -58,7 +58,7 @@ func (s *Service) Preview(ctx context.Context, members platform.Fragments, from,
 			all.warn("The preview reached its time limit, so the counts cover only %d of %d shards.", shard, s.env.Shards)
 			break
 		}
-		part, err := previewMethod.Call(ctx, s, previewArgs{inShard{shard}, record, from, to, MaxTested - all.Tested, left - PreviewTime/4})
+		part, err := previewMethod.Call(ctx, s, previewArgs{owner.In(shard), record, from, to, MaxTested - all.Tested, left - PreviewTime/4})
 		if err != nil {
 			return all, err
 		}

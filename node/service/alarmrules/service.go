@@ -14,7 +14,6 @@ package alarmrules
 import (
 	"context"
 	"sync"
-	"sync/atomic"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
@@ -57,7 +56,7 @@ type shared struct {
 
 	books   sync.Map   // maps a tenant to its *cachedBook
 	reading sync.Mutex // held while rules are read, so that an older snapshot cannot replace a newer one
-	all     atomic.Pointer[library]
+	all     system.Cache[library]
 
 	shelving sync.Mutex // held from reading a rule's shelving periods until their commit
 }
@@ -108,12 +107,3 @@ func (s *Service) ChangeOwner(ctx context.Context, at owner.Here, c services.Cha
 	}
 	return commit(nil)
 }
-
-// inShard names the shard that a call between nodes goes to. It is embedded in the arguments of those
-// calls.
-type inShard struct {
-	In ids.Shard `json:"shard"`
-}
-
-// Shard returns the shard whose leader must serve the call. It implements owner.Args.
-func (a inShard) Shard(*endpoint.Env) ids.Shard { return a.In }

@@ -155,7 +155,7 @@ func sum(parts []tallies, name string, revision uint64) (total tally, lacking in
 }
 
 type countArgs struct {
-	inShard
+	owner.InShard
 	Version uint64        `json:"version"`        // the version of the caller's rule snapshot
 	Wait    time.Duration `json:"wait,omitzero"`  // how long to wait for a sweep with that version, or for a cheap new sweep
 	Cells   []string      `json:"cells,omitzero"` // the cells for which Expected is wanted; if nil, Missing is omitted too
@@ -172,7 +172,7 @@ func (s *Service) gatherCounts(ctx context.Context, a countArgs, wait time.Durat
 	parts := make([]tallies, s.env.Shards)
 	for i := range parts { // call all shards concurrently, because the calls mostly wait
 		calls.Go(func() {
-			parts[i], _ = countMethod.Call(ctx, s, countArgs{inShard{ids.Shard(i)}, a.Version, wait, a.Cells})
+			parts[i], _ = countMethod.Call(ctx, s, countArgs{owner.In(ids.Shard(i)), a.Version, wait, a.Cells})
 		})
 	}
 	calls.Wait()

@@ -305,7 +305,7 @@ func (p *sweepRun) hasOutdatedObservations(d *device, sc *scope) bool {
 func (s *Service) reviewStaleDevices(ctx context.Context, at owner.Here, sc *scope) error {
 	var review endpoint.ReviewRules
 	if sc.hasOrphans {
-		version, err := newestVersion.Call(ctx, s, inShard{ids.System})
+		version, err := newestVersion.Call(ctx, s, owner.In(ids.System))
 		review.Complete = err == nil && version == sc.version // otherwise a later sweep clears the state of unknown rules
 	}
 	stale := sc.stale

@@ -330,28 +330,12 @@ func (s *Service) RemoveDecoder(ctx context.Context, by *access.Principal, name 
 // Reseal re-encrypts, with the current key, all decoder secrets of the given tenants that are encrypted
 // with an old key. It returns the number of decoders that had such a secret.
 func (s *Service) Reseal(ctx context.Context, tenants []string) (count int, err error) {
-	for _, stored := range tenants {
-		tenant := access.Named(stored)
-		all, _, err := kind.All(s.o.Group, tenant, nil)
-		if err != nil {
-			return count, err
-		}
-		for name, d := range all {
-			if !s.hasOldSeal(d.Record.Secret) && !s.hasOldSeal(d.Record.Authorization) {
-				continue
-			}
-			err := errors.Join(s.sealAgain(&d.Record.Secret, secretAssociatedData(tenant, name)), s.sealAgain(&d.Record.Authorization, authorizationAssociatedData(tenant, name)))
-			if err == nil {
-				_, err = kind.Put(ctx, s.o.Group, system.NodeIn(tenant), name, d.Record, d.Revision)
-			}
-			changedMeanwhile := errors.Is(err, api.ErrConflict) || errors.Is(err, api.ErrNotFound)
-			if err != nil && !changedMeanwhile {
-				return count, fmt.Errorf("decoders: cannot re-encrypt the secret of decoder %s of tenant %s: %w", name, tenant, err)
-			}
-			count++
-		}
-	}
-	return count, nil
+	return kind.Reseal(ctx, s.o.Group, tenants, func(tenant string, d *system.Defined[record]) (bool, error) {
+		isOld := s.hasOldSeal(d.Record.Secret) || s.hasOldSeal(d.Record.Authorization)
+		secretErr := s.sealAgain(&d.Record.Secret, secretAssociatedData(tenant, d.Name))
+		authorizationErr := s.sealAgain(&d.Record.Authorization, authorizationAssociatedData(tenant, d.Name))
+		return isOld, errors.Join(secretErr, authorizationErr)
+	})
 }
 
 // hasOldSeal reports whether a secret is present and is encrypted with a key other than the current

@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"net/http"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -62,7 +61,7 @@ type shared struct {
 	callTracker
 
 	workers           *script.Pool
-	targets           atomic.Pointer[targets]
+	targets           system.Cache[targets]
 	lanes             lanes
 	redecoder, expiry *owner.Runner
 	starting          sync.Mutex // held by startRedecode from reading the old progress until the new one is committed

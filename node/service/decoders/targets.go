@@ -12,23 +12,17 @@ import (
 // targets caches loaded scripts and built-in decoders, because scripts are too large to be read from the
 // store for every payload. The cache is emptied whenever any stored definition changes.
 type targets struct {
-	mark string   // the value of system.Group.DefinitionsMark for which the cache is valid
 	read sync.Map // maps decoding.Queue to *target
 }
 
 // loadTarget returns a tenant's decoder, ready to be called, or false if the decoder does not exist.
 // Scripts and built-in decoders are served from a cache.
 func (s *shared) loadTarget(tenant, name string) (*target, bool, error) {
-	mark, err := s.o.Group.DefinitionsMark()
+	all, err := s.targets.Current(s.o.Group, func() (*targets, error) { return new(targets), nil })
 	if err != nil {
 		return nil, false, err
 	}
-	all := s.targets.Load()
 	q := decoding.Queue{Tenant: tenant, Decoder: name}
-	if all == nil || all.mark != mark {
-		all = &targets{mark: mark}
-		s.targets.Store(all)
-	}
 	if to, found := all.read.Load(q); found {
 		return to.(*target), true, nil
 	}

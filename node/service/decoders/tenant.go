@@ -14,13 +14,6 @@ import (
 	"dormouse/node/core/owner"
 )
 
-type dropArgs struct {
-	In ids.Shard `json:"shard"`
-}
-
-// Shard returns the shard whose leader must handle the request. It implements owner.Args.
-func (a dropArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
-
 var dropDecoding = owner.NewVoid("dropDecoding", owner.Again, (*Service).dropDecoding)
 
 // DropAll deletes the queued values, dead letters and stored payloads of a tenant that is being removed. The
@@ -37,12 +30,12 @@ func (s *Service) DropAll(ctx context.Context, state endpoint.State) error {
 		if err != nil || !hasValues {
 			return none, err
 		}
-		return dropDecoding.Call(ctx, s, dropArgs{shard})
+		return dropDecoding.Call(ctx, s, owner.In(shard))
 	})
 	return err
 }
 
-func (s *Service) dropDecoding(ctx context.Context, at owner.Here, _ *dropArgs) error {
+func (s *Service) dropDecoding(ctx context.Context, at owner.Here, _ *owner.InShard) error {
 	return dropValues(ctx, at, dropped.Note{}, decoding.TenantPrefix(s.tenant), tenantClasses...) // no note, because the tenant is being removed
 }
 

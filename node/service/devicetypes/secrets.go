@@ -30,7 +30,7 @@ type keptSecrets struct {
 	Resources []uint16 `json:"resources"`
 }
 
-var secretsKind = system.NewKind("secretResources", access.ProtocolWrite, maxDefinitions, func(*keptSecrets) error { return nil })
+var secretsKind = system.NewKind[keptSecrets]("secretResources", access.ProtocolWrite, maxDefinitions, nil)
 
 func secretsName(object uint16) string { return strconv.Itoa(int(object)) }
 

@@ -162,30 +162,7 @@ func sign(template, issuer *x509.Certificate, public crypto.PublicKey, key crypt
 // protects stored secrets. It returns the number of private keys that still used an old seal key. Tenant
 // names may be given in their stored form or as the API shows them.
 func (s AuthorityStore) Reseal(ctx context.Context, tenants []string) (count int, err error) {
-	for _, tenant := range tenants {
-		n, err := ResealAuthority(ctx, s, authorityKind, access.Named(tenant), func(p *KeyPair) *KeyPair { return p })
-		count += n
-		if err != nil {
-			return count, err
-		}
-	}
-	return count, nil
-}
-
-// ResealAuthority re-encrypts the private keys in a tenant's stored records of kind k with the current seal key, the
-// key that protects stored secrets. It returns the number of private keys that still used an old seal key.
-// The function pairOf must return the KeyPair within a record.
-func ResealAuthority[T any](ctx context.Context, s AuthorityStore, k *system.Kind[T], tenant string, pairOf func(*T) *KeyPair) (count int, err error) {
-	all, _, err := k.All(s.Group, tenant, nil)
-	for name, d := range all {
-		changed, err := pairOf(&d.Record).Reseal(s.Env.Seal)
-		if changed {
-			_, err = k.Put(ctx, s.Group, system.NodeIn(tenant), name, d.Record, d.Revision)
-			count++
-		}
-		if err != nil {
-			return count, fmt.Errorf("cannot re-encrypt the private key of %s in the tenant %s: %w", name, tenant, err)
-		}
-	}
-	return count, err
+	return authorityKind.Reseal(ctx, s.Group, tenants, func(_ string, d *system.Defined[KeyPair]) (bool, error) {
+		return d.Record.Reseal(s.Env.Seal)
+	})
 }

@@ -109,7 +109,7 @@ func (s *Service) CheckProof(now time.Time, proof []byte) (why string, err error
 	switch {
 	case err != nil:
 		return endpoint.WhyUntrusted, nil
-	case p.Kind == RawKey, s.last.Load().judge(now, &p) == "":
+	case p.Kind == RawKey, s.snapshots.Last().judge(now, &p) == "":
 		return "", nil
 	}
 	current, err := s.current()

@@ -29,14 +29,7 @@ const (
 	maxSentBytes  = 4096 // the maximum size of the chain sent in a handshake
 )
 
-var (
-	validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
-	validHost = regexp.MustCompile(`^(\*\.)?[A-Za-z0-9_-]{1,63}(\.[A-Za-z0-9_-]{1,63})*$`)
-)
-
-func refuseServerCertificate(format string, args ...any) error {
-	return api.Refuse(api.ErrUnprocessable, format, args...)
-}
+var validHost = regexp.MustCompile(`^(\*\.)?[A-Za-z0-9_-]{1,63}(\.[A-Za-z0-9_-]{1,63})*$`)
 
 // inManagement returns a copy of the calling user (by) that acts in the management tenant, because that
 // tenant stores the server certificates.
@@ -50,12 +43,12 @@ func inManagement(by *access.Principal) *access.Principal {
 // or issued by the cluster's CA for n.Hosts.
 func (s *ServerCertificates) Add(ctx context.Context, by *access.Principal, n NewServerCertificate) error {
 	switch {
-	case !validName.MatchString(n.Name):
-		return refuseServerCertificate("name: must consist of 1 to 64 letters, digits, dots, hyphens or underscores, and must begin with a letter or digit.")
+	case system.CheckName(n.Name) != nil:
+		return unprocessable("name: must consist of 1 to 64 letters, digits, dots, hyphens or underscores, and must begin with a letter or digit.")
 	case n.Server != LwM2MServer && n.Server != BootstrapServer:
-		return refuseServerCertificate("server: must be %s or %s.", LwM2MServer, BootstrapServer)
+		return unprocessable("server: must be %s or %s.", LwM2MServer, BootstrapServer)
 	case (len(n.Hosts) > 0) == (n.Certificate != "" || n.PrivateKey != ""):
-		return refuseServerCertificate("Specify either a certificate with its private key, or the hosts for which the cluster should generate a certificate.")
+		return unprocessable("Specify either a certificate with its private key, or the hosts for which the cluster should generate a certificate.")
 	}
 	return s.change(ctx, func(set ServerSet) error {
 		now := time.Now()
@@ -66,7 +59,7 @@ func (s *ServerCertificates) Add(ctx context.Context, by *access.Principal, n Ne
 		if other := set.first(func(c *ServerCertificate) bool {
 			return c.Server != n.Server && pemfile.Matches(key, c.Leaf().PublicKey)
 		}); other != nil {
-			return refuseServerCertificate("privateKey: the certificate %q already uses this key. The bootstrap server and the LwM2M server must use different keys.", other.Name)
+			return unprocessable("privateKey: the certificate %q already uses this key. The bootstrap server and the LwM2M server must use different keys.", other.Name)
 		}
 		pair, err := SealKeyPair(s.store.Env.Seal, chain, key)
 		if err != nil {
@@ -104,7 +97,7 @@ func (s *ServerCertificates) obtain(n NewServerCertificate, now time.Time) ([]*x
 // host is also used as the common name, because some devices check only that field.
 func generate(authority *Authority, hosts []string, now time.Time) ([]*x509.Certificate, crypto.Signer, error) {
 	if len(hosts) > maxHosts {
-		return nil, nil, refuseServerCertificate("hosts: has %d entries, but the limit is %d.", len(hosts), maxHosts)
+		return nil, nil, unprocessable("hosts: has %d entries, but the limit is %d.", len(hosts), maxHosts)
 	}
 	template := x509.Certificate{NotAfter: now.AddDate(validityYears, 0, 0), ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
 	for i, host := range hosts {
@@ -114,7 +107,7 @@ func generate(authority *Authority, hosts []string, now time.Time) ([]*x509.Cert
 		} else if validHost.MatchString(host) && len(host) <= 253 {
 			template.DNSNames = append(template.DNSNames, host)
 		} else {
-			return nil, nil, refuseServerCertificate("hosts: %.100q is not a valid host name or IP address. Omit the scheme and the port.", host)
+			return nil, nil, unprocessable("hosts: %.100q is not a valid host name or IP address. Omit the scheme and the port.", host)
 		}
 		if i == 0 {
 			template.Subject = pkix.Name{CommonName: host}
@@ -136,17 +129,17 @@ func read(n NewServerCertificate, now time.Time) ([]*x509.Certificate, crypto.Si
 		err = checkChain(chain, now)
 	}
 	if err != nil {
-		return nil, nil, refuseServerCertificate("certificate: %v.", err)
+		return nil, nil, unprocessable("certificate: %v.", err)
 	}
 	if n.PrivateKey == "" && strings.Contains(n.Certificate, "PRIVATE KEY") {
 		n.PrivateKey = n.Certificate
 	}
 	key, err := pemfile.PrivateKey([]byte(n.PrivateKey))
 	if err != nil {
-		return nil, nil, refuseServerCertificate("privateKey: %v.", err)
+		return nil, nil, unprocessable("privateKey: %v.", err)
 	}
 	if !pemfile.Matches(key, chain[0].PublicKey) {
-		return nil, nil, refuseServerCertificate("privateKey: does not match the certificate %q.", chain[0].Subject)
+		return nil, nil, unprocessable("privateKey: does not match the certificate %q.", chain[0].Subject)
 	}
 	return chain, key, nil
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"dormouse/internal/util/timing"
@@ -45,12 +44,7 @@ type ServerCertificates struct {
 	store AuthorityStore
 	hosts []string      // the hosts for which the initial certificates are generated
 	turn  chan struct{} // a lock that is held while this node changes a certificate
-	cache atomic.Pointer[cachedSet]
-}
-
-type cachedSet struct {
-	mark string // the value of system.Group.DefinitionsMark before the set was read
-	set  ServerSet
+	cache system.Cache[ServerSet]
 }
 
 // NewServerCertificates returns the server certificate service. hosts lists the names and addresses at which devices
@@ -62,13 +56,14 @@ func NewServerCertificates(store AuthorityStore, hosts []string) *ServerCertific
 // Stored returns the server certificates that have been replicated to this node. Unlike [ServerCertificates.All], it
 // never waits or generates certificates, so the result is empty until some node has called All.
 func (s *ServerCertificates) Stored() (ServerSet, error) {
-	mark, err := s.store.Group.DefinitionsMark()
+	set, err := s.cache.Current(s.store.Group, s.readSet)
 	if err != nil {
 		return nil, err
 	}
-	if cached := s.cache.Load(); cached != nil && cached.mark == mark {
-		return cached.set, nil
-	}
+	return *set, nil
+}
+
+func (s *ServerCertificates) readSet() (*ServerSet, error) {
 	list, err := serverCertificatesKind.List(s.store.Group, access.Management, "", maxServerCertificates)
 	if err != nil {
 		return nil, err
@@ -80,8 +75,7 @@ func (s *ServerCertificates) Stored() (ServerSet, error) {
 			return nil, err
 		}
 	}
-	s.cache.Store(&cachedSet{mark, set})
-	return set, nil
+	return &set, nil
 }
 
 // open parses a stored server certificate and decrypts its private key. A decryption failure is
@@ -187,5 +181,7 @@ func (s *ServerCertificates) ForHandshake(server Server, sni string) (*tls.Certi
 // Reseal re-encrypts the server certificates' private keys with the current seal key, the key that protects
 // stored secrets. It returns the number of private keys that still used an old seal key.
 func (s *ServerCertificates) Reseal(ctx context.Context) (int, error) {
-	return ResealAuthority(ctx, s.store, serverCertificatesKind, access.Management, func(r *serverRecord) *KeyPair { return &r.KeyPair })
+	return serverCertificatesKind.Reseal(ctx, s.store.Group, []string{access.Management}, func(_ string, d *system.Defined[serverRecord]) (bool, error) {
+		return d.Record.Reseal(s.store.Env.Seal)
+	})
 }

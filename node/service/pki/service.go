@@ -77,9 +77,8 @@ type Options struct {
 // It is safe for concurrent use. Its methods take tenant names as they appear in the API. A method that makes
 // a change applies it to the calling user's tenant.
 type Service struct {
-	o       Options
-	last    atomic.Pointer[snapshot]
-	reading sync.Mutex // held while a new snapshot is built
+	o         Options
+	snapshots system.Cache[snapshot]
 
 	caughtUp   atomic.Bool   // this node has caught up with the system group's leader since it started
 	catchingUp chan struct{} // a lock that is held during catchUp
@@ -88,9 +87,7 @@ type Service struct {
 
 // New returns a trust service. Certificates are not read from the store until they are first needed.
 func New(o Options) *Service {
-	s := &Service{o: o, catchingUp: make(chan struct{}, 1)}
-	s.last.Store(&snapshot{})
-	return s
+	return &Service{o: o, catchingUp: make(chan struct{}, 1)}
 }
 
 // Door implements owner.Service.

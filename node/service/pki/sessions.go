@@ -17,7 +17,7 @@ import (
 // revocation or a change to the tenant's CAs. Expiry is ignored, so that a device with an expired certificate
 // can still be found.
 func (s *Service) TenantOf(p *Proof) (tenant string, inUse bool) {
-	t := s.last.Load().byID[p.tenant]
+	t := s.snapshots.Last().byID[p.tenant]
 	if t == nil || p.Kind == RawKey {
 		return "", false
 	}
@@ -28,7 +28,7 @@ func (s *Service) TenantOf(p *Proof) (tenant string, inUse bool) {
 // session expires as soon as one of the device's certificates or of the trusted CAs above them does. If such
 // a CA was renewed without a gap in validity, its new expiry counts. The caller should call Refresh first.
 func (s *Service) EndOf(p *Proof, now time.Time) time.Time {
-	if t := s.last.Load().byID[p.tenant]; t != nil {
+	if t := s.snapshots.Last().byID[p.tenant]; t != nil {
 		if last, found := t.valid[p.CA].lastBegun(now); found && last.until.Before(p.NotAfter) {
 			return last.until
 		}

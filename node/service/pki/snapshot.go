@@ -16,8 +16,6 @@ import (
 
 // snapshot is an immutable in-memory copy of all tenants' trusted certificates and revocations.
 type snapshot struct {
-	read     bool
-	mark     string // the value of system.Group.DefinitionsMark before the snapshot was read
 	tenants  map[string]*tenantTrust
 	byID     map[tenantID]*tenantTrust
 	byIssuer map[string][]*tenantTrust // the tenants that trust a certificate, by its subject in DER
@@ -93,30 +91,24 @@ func (s *Service) Refresh() error {
 // definition has changed. If nothing has changed, it costs one store read. On an error it returns the
 // previous snapshot together with the error.
 func (s *Service) current() (*snapshot, error) {
-	mark, err := s.o.Group.DefinitionsMark()
-	if last := s.last.Load(); err != nil || last.read && last.mark == mark {
-		return last, err
-	}
-	s.reading.Lock()
-	defer s.reading.Unlock()
-	last := s.last.Load()
-	mark, err = s.o.Group.DefinitionsMark()
-	if err != nil || last.read && last.mark == mark {
-		return last, err
-	}
-	next := &snapshot{true, mark, map[string]*tenantTrust{}, map[tenantID]*tenantTrust{}, map[string][]*tenantTrust{}}
+	return s.snapshots.Current(s.o.Group, s.readSnapshot)
+}
+
+// readSnapshot builds a new snapshot, and reuses the parts of the previous one that have not changed.
+func (s *Service) readSnapshot() (*snapshot, error) {
+	last := s.snapshots.Last()
+	next := &snapshot{map[string]*tenantTrust{}, map[tenantID]*tenantTrust{}, map[string][]*tenantTrust{}}
 	tenants, err := s.tenantNames()
 	if err != nil {
-		return last, err
+		return nil, err
 	}
 	for _, name := range tenants {
 		t, err := s.readTenant(name, last.tenant(name))
 		if err != nil {
-			return last, fmt.Errorf("trust: cannot read the certificates of %s: %w", name, err)
+			return nil, fmt.Errorf("trust: cannot read the certificates of %s: %w", name, err)
 		}
 		next.add(t)
 	}
-	s.last.Store(next)
 	return next, nil
 }
 

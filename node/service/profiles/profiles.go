@@ -5,7 +5,6 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/internal/domain/profile"
-	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
 )
@@ -25,21 +24,14 @@ func New(g *system.Group) Store { return Store{g} }
 
 // List returns up to limit device profiles of the caller's tenant, sorted by name. The argument after is the
 // last name of the previous page. List implements api.Profiles.
-func (s Store) List(by *access.Principal, after string, limit int) (list []profile.Profile, err error) {
-	found, err := kind.List(s.group, by.Tenant, after, limit)
-	for _, d := range found {
-		list = append(list, d.Record)
-	}
-	return list, err
+func (s Store) List(by *access.Principal, after string, limit int) ([]profile.Profile, error) {
+	return kind.Records(s.group, by.Tenant, after, limit)
 }
 
 // Get returns the device profile with the given name, or api.ErrNotFound. It implements
 // api.Profiles.
 func (s Store) Get(by *access.Principal, name string) (profile.Profile, error) {
-	d, found, err := kind.Get(s.group, by.Tenant, name)
-	if err == nil && !found {
-		err = api.Refuse(api.ErrNotFound, "There is no profile %q.", name)
-	}
+	d, err := kind.Find(s.group, by.Tenant, name, "There is no profile %q.")
 	return d.Record, err
 }
 

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -113,17 +112,16 @@ func (s Defaults) ChangeDefaults(ctx context.Context, by *access.Principal, chan
 
 // Cache holds the default device settings of all tenants in memory, because the code that handles device
 // messages must not wait for the store. The zero value is an empty cache.
-type Cache struct{ last atomic.Pointer[snapshot] }
+type Cache struct{ snapshots system.Cache[snapshot] }
 
 type snapshot struct {
-	mark     string // the definitions mark at the time of reading
 	byTenant map[string]*endpoint.Defaults
 	since    time.Time // when it was read
 }
 
 // LastChange returns when the cache was last loaded with any defaults, or the zero time.
 func (c *Cache) LastChange() time.Time {
-	if s := c.last.Load(); s != nil && len(s.byTenant) > 0 {
+	if s := c.snapshots.Last(); len(s.byTenant) > 0 {
 		return s.since
 	}
 	return time.Time{}
@@ -132,32 +130,27 @@ func (c *Cache) LastChange() time.Time {
 // Of returns the cached device defaults of a tenant, or nil if the tenant has none. It serves as a
 // callback for endpoint.Env.
 func (c *Cache) Of(tenant string) *endpoint.Defaults {
-	if s := c.last.Load(); s != nil {
-		return s.byTenant[tenant]
-	}
-	return nil
+	return c.snapshots.Last().byTenant[tenant]
 }
 
 // Refresh reloads the default device settings of all tenants from the store, if any stored definition has
 // changed since the last load. The callback tenants must return the tenant names in the form used in stored
 // records. After an error, the cache is unchanged.
 func (c *Cache) Refresh(from Defaults, tenants func() ([]string, error)) error {
-	mark, err := from.Group.DefinitionsMark()
-	if last := c.last.Load(); err != nil || last != nil && last.mark == mark {
-		return err
-	}
-	next := &snapshot{mark: mark, byTenant: map[string]*endpoint.Defaults{}}
+	_, err := c.snapshots.Current(from.Group, func() (*snapshot, error) { return from.readSnapshot(tenants) })
+	return err
+}
+
+func (s Defaults) readSnapshot(tenants func() ([]string, error)) (*snapshot, error) {
+	next := &snapshot{byTenant: map[string]*endpoint.Defaults{}}
 	all, err := tenants()
 	for _, tenant := range all {
-		values, failed := from.Defaults(cmp.Or(tenant, access.Management))
+		values, failed := s.Defaults(cmp.Or(tenant, access.Management))
 		if failed == nil && len(values) > 0 {
 			next.byTenant[tenant], failed = endpoint.NewDefaults(values)
 		}
 		err = errors.Join(err, failed)
 	}
-	if err == nil {
-		next.since = time.Now()
-		c.last.Store(next)
-	}
-	return err
+	next.since = time.Now()
+	return next, err
 }

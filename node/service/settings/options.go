@@ -37,21 +37,14 @@ func NewOptions(g *system.Group) Options { return Options{g} }
 
 // List returns up to limit options of the caller's tenant, sorted by name. The argument after is the last
 // name of the previous page. List implements api.TenantOptions.
-func (s Options) List(by *access.Principal, after string, limit int) (list []api.Option, err error) {
-	found, err := optionKind.List(s.group, by.Tenant, after, limit)
-	for _, d := range found {
-		list = append(list, d.Record)
-	}
-	return list, err
+func (s Options) List(by *access.Principal, after string, limit int) ([]api.Option, error) {
+	return optionKind.Records(s.group, by.Tenant, after, limit)
 }
 
 // Get returns the option of the caller's tenant with the given name, or api.ErrNotFound. It
 // implements api.TenantOptions.
 func (s Options) Get(by *access.Principal, name string) (api.Option, error) {
-	d, found, err := optionKind.Get(s.group, by.Tenant, name)
-	if err == nil && !found {
-		err = api.Refuse(api.ErrNotFound, "There is no option %q.", name)
-	}
+	d, err := optionKind.Find(s.group, by.Tenant, name, "There is no option %q.")
 	return d.Record, err
 }
 

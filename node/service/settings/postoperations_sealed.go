@@ -2,7 +2,6 @@ package settings
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"dormouse/actors/changelog"
@@ -10,8 +9,6 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
-	"dormouse/node/api"
-	"dormouse/node/api/access"
 	"dormouse/node/core/system"
 )
 
@@ -46,26 +43,15 @@ func (p PostOperations) textOf(tenant string, r *postOperationsRecord) (string, 
 // Reseal encrypts the post-registration commands of the given tenants with the current seal key. It returns the number of
 // tenants whose commands had an older key.
 func (p PostOperations) Reseal(ctx context.Context, tenants []string) (count int, err error) {
-	for _, stored := range tenants {
-		tenant := access.Named(stored)
-		d, _, err := postOperationsKind.Get(p.Group, tenant, postOperationsName)
-		if err != nil {
-			return count, err
-		}
+	return postOperationsKind.Reseal(ctx, p.Group, tenants, func(tenant string, d *system.Defined[postOperationsRecord]) (bool, error) {
 		if d.Record.Sealed == nil || p.Env.Seal.Current(d.Record.Sealed) {
-			continue
+			return false, nil
 		}
 		text, err := p.textOf(tenant, &d.Record)
 		if err != nil {
-			return count, err
+			return false, err
 		}
 		d.Record.Sealed = p.Env.Seal.Seal(nil, []byte(text), postOperationsPlace(tenant))
-		_, err = postOperationsKind.Put(ctx, p.Group, system.NodeIn(tenant), postOperationsName, d.Record, d.Revision)
-		hasChanged := errors.Is(err, api.ErrConflict) || errors.Is(err, api.ErrNotFound)
-		if err != nil && !hasChanged {
-			return count, err
-		}
-		count++
-	}
-	return count, nil
+		return true, nil
+	})
 }

@@ -31,8 +31,8 @@ const (
 )
 
 var (
-	sweepKind = system.NewKind("operationSweep", access.DeviceAdmin, 1, func(*sweepRecord) error { return nil })
-	asideKind = system.NewKind("problemAside", access.InventoryWrite, maxAsides, func(*api.Aside) error { return nil })
+	sweepKind = system.NewKind[sweepRecord]("operationSweep", access.DeviceAdmin, 1, nil)
+	asideKind = system.NewKind[api.Aside]("problemAside", access.InventoryWrite, maxAsides, nil)
 )
 
 // FailsStarvedOperations reports whether a tenant's starved operations, which have been EXECUTING for too long, are

@@ -27,7 +27,7 @@ var errNoReader = api.Refuse(api.ErrNotFound, "The subscription or stream is not
 // Place returns a reader's stored state in one shard, including its cursor. It returns
 // api.ErrNotFound if the reader is not registered there.
 func (l *Log) Place(ctx context.Context, r Reader, shard ids.Shard) (Place, error) {
-	return placeMethod.Call(ctx, l.In(r.Tenant), readerArgs{inShard{shard}, r.ID})
+	return placeMethod.Call(ctx, l.In(r.Tenant), readerArgs{owner.In(shard), r.ID})
 }
 
 func (l *Log) place(ctx context.Context, at owner.Here, a *readerArgs) (Place, error) {
@@ -63,7 +63,7 @@ type saveArgs struct {
 // The optional callback also can add further writes, such as dead letters, to the same atomic batch. It runs
 // on the shard's goroutine, so it may be used only if this node leads the shard.
 func (l *Log) SaveCursor(ctx context.Context, r Reader, shard ids.Shard, generation uint64, c changelog.Cursor, also func(*wire.Batch)) error {
-	a := saveArgs{readerArgs{inShard{shard}, r.ID}, generation, c, also}
+	a := saveArgs{readerArgs{owner.In(shard), r.ID}, generation, c, also}
 	if also == nil {
 		return saveMethod.Do(ctx, l.In(r.Tenant), a)
 	}
@@ -111,7 +111,7 @@ type seekArgs struct {
 // Seek increments the reader's generation, so that SaveCursor rejects cursors from before the move. It also
 // calls the tenant's Watch callbacks.
 func (l *Log) Seek(ctx context.Context, r Reader, t time.Time) error {
-	return l.eachShard(func(in inShard) error {
+	return l.eachShard(func(in owner.InShard) error {
 		return seekMethod.Do(ctx, l.In(r.Tenant), seekArgs{readerArgs{in, r.ID}, changelog.NumberAt(t)})
 	})
 }
@@ -134,11 +134,11 @@ func (l *Log) seek(ctx context.Context, at owner.Here, a *seekArgs) error {
 // tenant must have at least one registered reader.
 func (l *Log) End(ctx context.Context, tenant string) (Position, error) {
 	return owner.AskLeaders(l.Options.Door, func(shard ids.Shard) (changelog.Cursor, error) {
-		return endMethod.Call(ctx, l.In(tenant), inShard{shard})
+		return endMethod.Call(ctx, l.In(tenant), owner.In(shard))
 	})
 }
 
-func (l *Log) end(ctx context.Context, at owner.Here, _ *inShard) (changelog.Cursor, error) {
+func (l *Log) end(ctx context.Context, at owner.Here, _ *owner.InShard) (changelog.Cursor, error) {
 	if err := l.Options.Door.Barrier(ctx, at.Shard()); err != nil {
 		return changelog.Cursor{}, err
 	}

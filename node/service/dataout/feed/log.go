@@ -112,17 +112,8 @@ func (l *Log) lockOf(tenant string, shard ids.Shard) *sync.RWMutex {
 	return &l.locks[(maphash.String(l.seed, tenant)+uint64(shard))%uint64(len(l.locks))]
 }
 
-// inShard selects the shard whose leader handles a call. The arguments of this package's calls between nodes
-// embed it.
-type inShard struct {
-	In ids.Shard `json:"shard"`
-}
-
-// Shard implements owner.Args.
-func (a inShard) Shard(*endpoint.Env) ids.Shard { return a.In }
-
 // eachShard calls f for every shard, several at a time, and stops at the first error.
-func (l *Log) eachShard(f func(inShard) error) error {
-	_, err := owner.AskLeaders(l.Options.Door, func(shard ids.Shard) (owner.Nothing, error) { return owner.Nothing{}, f(inShard{shard}) })
+func (l *Log) eachShard(f func(owner.InShard) error) error {
+	_, err := owner.AskLeaders(l.Options.Door, func(shard ids.Shard) (owner.Nothing, error) { return owner.Nothing{}, f(owner.In(shard)) })
 	return err
 }

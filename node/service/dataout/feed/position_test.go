@@ -45,7 +45,7 @@ func TestPositionText(t *testing.T) {
 
 // The names and the JSON of methods are a format (docs/formats/calls.md).
 func TestGoldenMethods(t *testing.T) {
-	reader := readerArgs{inShard{3}, math.MaxUint64}
+	reader := readerArgs{owner.In(3), math.MaxUint64}
 	got, err := owner.Encode(nil, []any{
 		registerArgs{readerArgs: reader, Service: changelog.Streams, Kinds: alarms, Lease: time.Second},
 		saveArgs{readerArgs: reader, Generation: 2, Cursor: changelog.Cursor{Number: 5, Place: 1}}, seekArgs{reader, 5},

@@ -23,7 +23,7 @@ var (
 )
 
 type readerArgs struct {
-	inShard
+	owner.InShard
 	ID uint64 `json:"reader,string"`
 }
 
@@ -48,7 +48,7 @@ type registerArgs struct {
 // If Register fails, the reader may exist in some shards, so the caller must either retry or call Unregister.
 func (l *Log) Register(ctx context.Context, r Reader, kinds changelog.Kinds, lease time.Duration) (Position, error) {
 	return owner.AskLeaders(l.Options.Door, func(shard ids.Shard) (changelog.Cursor, error) {
-		return registerMethod.Call(ctx, l.In(r.Tenant), registerArgs{readerArgs: readerArgs{inShard{shard}, r.ID}, Service: r.Service, Kinds: kinds, Lease: lease})
+		return registerMethod.Call(ctx, l.In(r.Tenant), registerArgs{readerArgs: readerArgs{owner.In(shard), r.ID}, Service: r.Service, Kinds: kinds, Lease: lease})
 	})
 }
 
@@ -102,7 +102,7 @@ func (l *Log) register(ctx context.Context, at owner.Here, a *registerArgs) (sta
 // Unregister deletes a reader and its dead letters from every shard. Deleting a tenant's last reader
 // also deletes the tenant's log rows. Unregister is idempotent.
 func (l *Log) Unregister(ctx context.Context, r Reader) error {
-	return l.eachShard(func(in inShard) error { return unregisterMethod.Do(ctx, l.In(r.Tenant), readerArgs{in, r.ID}) })
+	return l.eachShard(func(in owner.InShard) error { return unregisterMethod.Do(ctx, l.In(r.Tenant), readerArgs{in, r.ID}) })
 }
 
 // UnregisterAt deletes a reader and its dead letters from a single shard that this node leads. It is
@@ -128,10 +128,10 @@ func (l *Log) deleteReaders(ctx context.Context, at owner.Here, goes func(now ti
 
 // RemoveTenant deletes a tenant's change logs, readers and dead letters from every shard.
 func (l *Log) RemoveTenant(ctx context.Context, tenant string) error {
-	return l.eachShard(func(in inShard) error { return dropMethod.Do(ctx, l.In(tenant), in) })
+	return l.eachShard(func(in owner.InShard) error { return dropMethod.Do(ctx, l.In(tenant), in) })
 }
 
-func (l *Log) drop(ctx context.Context, at owner.Here, _ *inShard) error {
+func (l *Log) drop(ctx context.Context, at owner.Here, _ *owner.InShard) error {
 	return l.changeReaders(ctx, at, func(_ time.Time, _ *endpoint.Shard, b *wire.Batch, _ []Place) error {
 		changelog.DeleteTenant(b, l.tenant)
 		return nil

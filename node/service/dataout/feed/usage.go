@@ -26,7 +26,7 @@ type Usage struct {
 func (l *Log) Usage(ctx context.Context, tenant string) (Usage, error) {
 	sum := Usage{Reach: l.Retention.Unread}
 	all, err := owner.AskLeaders(l.Options.Door, func(shard ids.Shard) (Usage, error) {
-		return usageMethod.Call(ctx, l.In(tenant), inShard{shard})
+		return usageMethod.Call(ctx, l.In(tenant), owner.In(shard))
 	})
 	for _, u := range all {
 		sum.Bytes += u.Bytes
@@ -41,7 +41,7 @@ func (l *Log) Usage(ctx context.Context, tenant string) (Usage, error) {
 const rateWindow = 15 * time.Minute
 
 // usage runs at a shard's leader, and returns the usage of the tenant's change log in that shard.
-func (l *Log) usage(_ context.Context, at owner.Here, _ *inShard) (Usage, error) {
+func (l *Log) usage(_ context.Context, at owner.Here, _ *owner.InShard) (Usage, error) {
 	now := time.Now()
 	log := l.local(l.tenant, at.Shard())
 	e, extentErr := log.Extent()

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"regexp"
 	"strings"
 	"time"
 
@@ -129,16 +128,6 @@ func (r *record) apply(c *ReportChange, actor string) {
 	}
 }
 
-var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
-
-func checkName(name string) error {
-	if !validName.MatchString(name) {
-		return invalidField("name", "%.80q must consist of 1 to 64 letters, digits, dots, hyphens or underscores, "+
-			"and must begin with a letter or digit", name)
-	}
-	return nil
-}
-
 // invalidField returns the error for a field that a user must correct.
 func invalidField(field, format string, args ...any) error {
 	return api.RefuseField(api.ErrUnprocessable, field, "%s.", strings.TrimSuffix(fmt.Sprintf(format, args...), "."))
@@ -156,10 +145,7 @@ type definition struct {
 
 // findDefinition reads a report from this node's replica of the system group.
 func findDefinition(g *system.Group, tenant, name string) (definition, error) {
-	d, found, err := kind.Get(g, tenant, name)
-	if err == nil && !found {
-		err = api.Refuse(api.ErrNotFound, "The report %.80q does not exist.", name)
-	}
+	d, err := kind.Find(g, tenant, name, "The report %.80q does not exist.")
 	return definition{d, tenant}, err
 }
 

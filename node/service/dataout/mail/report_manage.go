@@ -12,12 +12,13 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
+	"dormouse/node/core/system"
 	"dormouse/node/service/groups"
 )
 
 // Create adds a report to the caller's tenant. The latest period that is due is sent soon afterwards.
 func (s *Reports) Create(ctx context.Context, by *access.Principal, c ReportChange) (Report, error) {
-	if err := checkName(c.Name); err != nil {
+	if err := system.CheckName(c.Name); err != nil {
 		return Report{}, err
 	}
 	d := definition{tenant: by.Tenant}
@@ -53,7 +54,7 @@ func (s *Reports) Update(ctx context.Context, by *access.Principal, name string,
 // CheckSave validates the complete definition of a report, and stores nothing. The groups and the device that its
 // query names need not exist yet.
 func (s *Reports) CheckSave(ctx context.Context, by *access.Principal, name string, c ReportChange) (r api.ConfigResult, err error) {
-	if err := checkName(name); err != nil {
+	if err := system.CheckName(name); err != nil {
 		return r, err
 	}
 	d := definition{tenant: by.Tenant}

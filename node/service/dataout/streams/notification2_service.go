@@ -162,10 +162,7 @@ func (s *Notifications) Create(ctx context.Context, by *access.Principal, sub *N
 
 // Get returns the tenant's notification subscription with the given ID, or api.ErrNotFound.
 func (s *Notifications) Get(tenant, id string) (NotificationSubscription, error) {
-	d, found, err := subscriptionKind.Get(s.o.Group, tenant, id)
-	if err == nil && !found {
-		err = api.Refuse(api.ErrNotFound, "There is no subscription with the ID %.40q.", id)
-	}
+	d, err := subscriptionKind.Find(s.o.Group, tenant, id, "There is no subscription with the ID %.40q.")
 	return d.Record, err
 }
 

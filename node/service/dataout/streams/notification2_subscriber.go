@@ -24,7 +24,7 @@ type subscriber struct {
 	Reader uint64 `json:"reader,string"`
 }
 
-var subscriberKind = system.NewKind("notification subscriber", access.TenantAdmin, maxSubscribers, func(*subscriber) error { return nil })
+var subscriberKind = system.NewKind[subscriber]("notification subscriber", access.TenantAdmin, maxSubscribers, nil)
 
 func (b subscriber) readerIn(tenant string) feed.Reader {
 	return feed.Reader{Tenant: access.Stored(tenant), ID: b.Reader, Service: changelog.Notifications}

@@ -24,15 +24,8 @@ var (
 	dropMethod = owner.NewVoid("dropRealtimeSessions", owner.Again, (*Realtime).dropHere)
 )
 
-type inShard struct {
-	In ids.Shard `json:"shard"`
-}
-
-// Shard implements owner.Args.
-func (a inShard) Shard(*endpoint.Env) ids.Shard { return a.In }
-
 type editArgs struct {
-	inShard
+	owner.InShard
 	Key  []byte `json:"key"`
 	Edit edit   `json:"edit"`
 }
@@ -59,7 +52,7 @@ func readSession(state endpoint.State, shard ids.Shard, key []byte) (*session, e
 // the position, it also wakes this node's polls of that session.
 func (s *Realtime) edit(ctx context.Context, id clientID, e edit) error {
 	e.Revision = rand.Uint64() | 1
-	err := editMethod.Do(ctx, s.In(access.Stored(id.tenant)), editArgs{inShard{id.shard(s.env.Shards)}, id.key(), e})
+	err := editMethod.Do(ctx, s.In(access.Stored(id.tenant)), editArgs{owner.In(id.shard(s.env.Shards)), id.key(), e})
 	if e.Advance == 0 {
 		s.edits.announce(id)
 	}
@@ -170,12 +163,12 @@ func (s *Realtime) hasSessions(shard ids.Shard, from, to []byte) (found bool) {
 // access.Stored).
 func (s *Realtime) RemoveTenant(ctx context.Context, tenant string) error {
 	_, err := owner.AskShards(s.env.Shards, func(shard ids.Shard) (owner.Nothing, error) {
-		return dropMethod.Call(ctx, s.In(tenant), inShard{shard})
+		return dropMethod.Call(ctx, s.In(tenant), owner.In(shard))
 	})
 	return err
 }
 
-func (s *Realtime) dropHere(ctx context.Context, at owner.Here, _ *inShard) error {
+func (s *Realtime) dropHere(ctx context.Context, at owner.Here, _ *owner.InShard) error {
 	return s.write(ctx, at, func(b *wire.Batch) error {
 		from := tenantPrefix(s.tenant)
 		if to := wire.PrefixEnd(from); s.hasSessions(at.Shard(), from, to) {

@@ -119,7 +119,7 @@ func (s *shared) raiseLosses(ctx context.Context, d *definition, spans map[ids.S
 	}
 	s.logger.Warn("a subscription has missed changes", "tenant", access.Named(d.tenant), "subscription", d.Name,
 		"shards", len(spans), "to", all.times().To, "reason", all.Reason)
-	return s.eachShard(func(in inShard) error {
+	return s.eachShard(func(in owner.InShard) error {
 		at, led := s.o.Door.Led(in.In)
 		if raised, found := spans[in.In]; found && led {
 			return s.changeLosses(ctx, at, d.reader(), func(l *losses, _ feed.Place) {

@@ -9,11 +9,12 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/api/access"
+	"dormouse/node/core/system"
 )
 
 // CheckSave validates the complete definition of a subscription, and stores nothing. Omitted secrets keep their values.
 func (s *Service) CheckSave(ctx context.Context, by *access.Principal, name string, c Change) (r api.ConfigResult, err error) {
-	if err := checkName(name); err != nil {
+	if err := system.CheckName(name); err != nil {
 		return r, err
 	}
 	if c.Target == nil {

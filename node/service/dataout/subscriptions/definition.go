@@ -4,13 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"regexp"
 	"strconv"
 	"time"
 
 	"dormouse/actors/changelog"
 	"dormouse/internal/util/msgcode"
-	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
 	"dormouse/node/service/dataout/feed"
@@ -114,22 +112,10 @@ func (d *definition) present() Subscription {
 	}
 }
 
-var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
-
-func checkName(name string) error {
-	if !validName.MatchString(name) {
-		return api.RefuseField(api.ErrUnprocessable, "name", "%.80q must consist of 1 to 64 letters, digits, dots, hyphens or underscores, and must begin with a letter or digit.", name)
-	}
-	return nil
-}
-
 // find returns a tenant's subscription from this node's copy of the system group. It returns
 // api.ErrNotFound if there is no subscription with that name.
 func (s *shared) find(tenant, name string) (definition, error) {
-	d, found, err := kind.Get(s.o.Group, access.Named(tenant), name)
-	if err == nil && !found {
-		err = api.Refuse(api.ErrNotFound, "The subscription %.80q does not exist.", name)
-	}
+	d, err := kind.Find(s.o.Group, access.Named(tenant), name, "The subscription %.80q does not exist.")
 	return definition{d, tenant}, err
 }
 

@@ -192,7 +192,7 @@ func (s *Service) countReadGap(ctx context.Context, at owner.Here, a *gapArgs) e
 // reportGap asks the leader of a shard to record a gap that a subscription has read from that shard's
 // change log.
 func (s *shared) reportGap(ctx context.Context, d *definition, shard ids.Shard, generation uint64, gap span) error {
-	return countGapMethod.Do(ctx, &Service{s, d.tenant}, gapArgs{readerArgs{inShard{shard}, d.Record.ID}, generation, gap})
+	return countGapMethod.Do(ctx, &Service{s, d.tenant}, gapArgs{readerArgs{owner.In(shard), d.Record.ID}, generation, gap})
 }
 
 type findGapArgs struct {
@@ -238,7 +238,7 @@ func (s *shared) countNextGap(ctx context.Context, at owner.Here, p feed.Place) 
 func (s *Service) findGaps(ctx context.Context, d *definition, rewindTo uint64) {
 	ctx, cancel := context.WithTimeout(ctx, stopPatience)
 	defer cancel()
-	_ = s.eachShard(func(in inShard) error {
+	_ = s.eachShard(func(in owner.InShard) error {
 		return findGapMethod.Do(ctx, s.In(d.tenant), findGapArgs{readerArgs{in, d.Record.ID}, rewindTo})
 	})
 }

@@ -28,7 +28,7 @@ const (
 // Create creates a subscription in the caller's tenant. It returns after every shard has started to log
 // changes for the subscription.
 func (s *Service) Create(ctx context.Context, by *access.Principal, c Change) (Subscription, error) {
-	if err := checkName(c.Name); err != nil {
+	if err := system.CheckName(c.Name); err != nil {
 		return Subscription{}, err
 	}
 	if c.Target == nil {

@@ -27,7 +27,7 @@ var (
 // readerArgs are the arguments of a call to a shard's leader that identify one subscription of the
 // calling tenant in that shard.
 type readerArgs struct {
-	inShard
+	owner.InShard
 	ID uint64 `json:"reader,string"`
 }
 
@@ -57,7 +57,7 @@ func (s *Service) Messages(ctx context.Context, by *access.Principal, name strin
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	var mu sync.Mutex
-	_ = s.eachShard(func(in inShard) error {
+	_ = s.eachShard(func(in owner.InShard) error {
 		some, err := messagesMethod.Call(ctx, s.In(d.tenant), readerArgs{in, d.Record.ID})
 		mu.Lock()
 		defer mu.Unlock()
@@ -111,7 +111,7 @@ func (s *Service) DeleteDeadLetters(ctx context.Context, by *access.Principal, n
 	if err != nil {
 		return err
 	}
-	return s.eachShard(func(in inShard) error {
+	return s.eachShard(func(in owner.InShard) error {
 		return deleteLettersMethod.Do(ctx, s.In(d.tenant), readerArgs{in, d.Record.ID})
 	})
 }

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/codec/ids"
+	"dormouse/node/core/owner"
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/service/dataout/target"
 )
@@ -58,9 +59,9 @@ func TestGoldenJSON(t *testing.T) {
 			`"sealed":"AQ==","secrets":["secret"],"rateLimit":5,"paused":"p","rewoundTo":"1970-01-01T00:00:01Z","commandSession":6}`: record{
 			1<<64 - 1, at, changelog.Alarms, changelog.Values, "f", target.Config{Type: "webhook", URL: "u"}, []byte{1}, []string{"secret"}, 5, "p", "", at, 6,
 		},
-		`{"shard":1,"revision":"2"}`: syncArgs{inShard{1}, 2},
-		`{"shard":1,"reader":"2"}`:   readerArgs{inShard{1}, 2},
-		`{"shard":1,"reader":"2","generation":3,"gap":{"from":"4","to":"5","reason":"r"}}`: gapArgs{readerArgs{inShard{1}, 2}, 3, goldenLosses.last},
+		`{"shard":1,"revision":"2"}`: syncArgs{owner.In(1), 2},
+		`{"shard":1,"reader":"2"}`:   readerArgs{owner.In(1), 2},
+		`{"shard":1,"reader":"2","generation":3,"gap":{"from":"4","to":"5","reason":"r"}}`: gapArgs{readerArgs{owner.In(1), 2}, 3, goldenLosses.last},
 		`{"lag":1,"delivered":2,"deadLetters":3,"gaps":4,"failing":true,"dropped":true,"warning":"w","lastError":{"time":"1970-01-01T00:00:01Z","message":"m"},"earlierLag":0}`: shardStatus{
 			1, 2, 3, 4, true, true, "w", &Problem{Time: at, Message: "m"}, new(0.0),
 		},

@@ -10,7 +10,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"dormouse/actors/changelog"
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
@@ -35,34 +34,25 @@ var (
 	revisionMethod = owner.New("subscriptions.revision", owner.Again, (*Service).readRevision)
 )
 
-// inShard selects the shard whose leader handles a call. The arguments of all of this package's calls
-// between nodes embed it.
-type inShard struct {
-	In ids.Shard `json:"shard"`
-}
-
-// Shard implements owner.Args.
-func (a inShard) Shard(*endpoint.Env) ids.Shard { return a.In }
-
 // eachShard calls f concurrently for every shard, even if some calls fail. It returns the first error.
-func (s *shared) eachShard(f func(inShard) error) error {
+func (s *shared) eachShard(f func(owner.InShard) error) error {
 	var calls errgroup.Group
 	calls.SetLimit(shardsAtOnce)
 	for shard := range ids.Shard(s.env.Shards) {
-		calls.Go(func() error { return f(inShard{shard}) })
+		calls.Go(func() error { return f(owner.In(shard)) })
 	}
 	return calls.Wait()
 }
 
 type syncArgs struct {
-	inShard
+	owner.InShard
 	Revision uint64 `json:"revision,string"`
 }
 
 // syncShards waits until the leader of every shard has applied the given revision of a tenant's
 // subscription definitions.
 func (s *Service) syncShards(ctx context.Context, tenant string, revision uint64) error {
-	return s.eachShard(func(in inShard) error { return syncMethod.Do(ctx, s.In(tenant), syncArgs{in, revision}) })
+	return s.eachShard(func(in owner.InShard) error { return syncMethod.Do(ctx, s.In(tenant), syncArgs{in, revision}) })
 }
 
 // notifyShards is a best-effort version of syncShards that waits at most stopPatience and ignores
@@ -94,7 +84,7 @@ func (s *shared) localRevision(tenant string) (uint64, error) {
 	return uint64(newest.ID), err
 }
 
-func (s *Service) readRevision(ctx context.Context, at owner.Here, _ *inShard) (uint64, error) {
+func (s *Service) readRevision(ctx context.Context, at owner.Here, _ *owner.InShard) (uint64, error) {
 	if err := s.o.Door.Barrier(ctx, at.Shard()); err != nil {
 		return 0, err
 	}
@@ -119,7 +109,7 @@ func (s *shared) awaitRevision(ctx context.Context, tenant string, revision uint
 // catchUp waits until this node has received all of a tenant's definitions that were committed before
 // the call.
 func (s *Service) catchUp(ctx context.Context, tenant string) error {
-	revision, err := revisionMethod.Call(ctx, s.In(tenant), inShard{ids.System})
+	revision, err := revisionMethod.Call(ctx, s.In(tenant), owner.In(ids.System))
 	if err != nil {
 		return err
 	}

@@ -59,7 +59,7 @@ func (s *shardStatus) add(other shardStatus) {
 
 // readStatus runs at a shard's leader, and returns the status in that shard of each of the tenant's
 // subscriptions, keyed by subscription ID.
-func (s *Service) readStatus(_ context.Context, at owner.Here, _ *inShard) (map[uint64]shardStatus, error) {
+func (s *Service) readStatus(_ context.Context, at owner.Here, _ *owner.InShard) (map[uint64]shardStatus, error) {
 	places, err := changelog.Log{State: s.env.State, Shard: at.Shard(), Tenant: s.tenant}.Readers()
 	if err != nil {
 		return nil, err
@@ -191,7 +191,7 @@ func (s *Service) presentWithStatus(ctx context.Context, list []definition) (sho
 			reach = usage.Reach
 		}
 	})
-	_ = s.eachShard(func(in inShard) error {
+	_ = s.eachShard(func(in owner.InShard) error {
 		answer, err := statusMethod.Call(ctx, s.In(tenant), in)
 		mu.Lock()
 		defer mu.Unlock()

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/api/access"
+	"dormouse/node/core/system"
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/service/dataout/target"
 )
@@ -62,7 +63,7 @@ func (s *Service) Test(ctx context.Context, by *access.Principal, name string, o
 func (s *shared) targetToTest(by *access.Principal, name string, other *target.Config) (c target.Config, err error) {
 	d, err := s.findFor(by, name)
 	if other != nil && errors.Is(err, api.ErrNotFound) {
-		err = checkName(name)
+		err = system.CheckName(name)
 	}
 	switch {
 	case err != nil:

@@ -34,7 +34,7 @@ func (s *Service) countUnsent(ctx context.Context, d *definition) (sum unsent) {
 	ctx, cancel := context.WithTimeout(ctx, unsentTimeout)
 	defer cancel()
 	var mu sync.Mutex // guards sum
-	_ = s.eachShard(func(in inShard) error {
+	_ = s.eachShard(func(in owner.InShard) error {
 		n, err := unsentMethod.Call(ctx, s.In(d.tenant), unsentArgs{readerArgs{in, d.Record.ID}, d.Record.Filter})
 		mu.Lock()
 		defer mu.Unlock()
