@@ -94,13 +94,19 @@ func (s *Tracker) Time() (time.Time, error) {
 		last, err := s.searchAudit()
 		return last.time, err
 	}
+	return parseTime(value, "time")
+}
+
+// parseTime decodes a record that consists of the version byte and a time of the last backup. The argument what names
+// that time in an error.
+func parseTime(value []byte, what string) (time.Time, error) {
 	f := wire.NewFields(value)
 	v := f.Byte()
-	saved := f.Time()
+	stored := f.Time()
 	if f.Err() != nil || v != version {
-		return time.Time{}, fmt.Errorf("lastbackup: the stored time of the last backup (%x) cannot be decoded", value)
+		return time.Time{}, fmt.Errorf("lastbackup: the stored %s of the last backup (%x) cannot be decoded", what, value)
 	}
-	return saved, nil
+	return stored, nil
 }
 
 // Token returns the API token that made the last backup, or nil if the audit log names none. If the token has

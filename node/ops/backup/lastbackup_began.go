@@ -2,7 +2,6 @@ package backup
 
 import (
 	"encoding/binary"
-	"fmt"
 	"time"
 
 	"dormouse/codec/wire"
@@ -20,13 +19,7 @@ func (s *Tracker) Began() (time.Time, error) {
 	if err != nil || !found {
 		return time.Time{}, err
 	}
-	f := wire.NewFields(value)
-	v := f.Byte()
-	began := f.Time()
-	if f.Err() != nil || v != version {
-		return time.Time{}, fmt.Errorf("lastbackup: the stored start of the last backup (%x) cannot be decoded", value)
-	}
-	return began, nil
+	return parseTime(value, "start")
 }
 
 // putBegan records the start of a backup that has just succeeded. The argument mark is the backup's mark, or 0 if the

@@ -1,7 +1,6 @@
 package certs
 
 import (
-	"crypto/tls"
 	"crypto/x509"
 	"fmt"
 	"os"
@@ -95,17 +94,9 @@ func (i *Identity) Credentials() stream.Credentials { return *i.now.Load() }
 func (i *Identity) Until() time.Time { return i.now.Load().Certificate.Leaf.NotAfter }
 
 func (i *Identity) read() (*stream.Credentials, error) {
-	certificate, err := os.ReadFile(i.certificate)
-	if err != nil {
-		return nil, fmt.Errorf("certs: cannot read the certificate: %w", err)
-	}
-	key, err := readSecret(i.key)
+	pair, err := readPair(i.certificate, i.key)
 	if err != nil {
 		return nil, err
-	}
-	pair, err := tls.X509KeyPair(certificate, key)
-	if err != nil {
-		return nil, fmt.Errorf("%w: cannot load %s with the key %s: %w", ErrFile, i.certificate, i.key, err)
 	}
 	ca, err := os.ReadFile(i.ca)
 	if err != nil {
@@ -115,7 +106,7 @@ func (i *Identity) read() (*stream.Credentials, error) {
 	if !roots.AppendCertsFromPEM(ca) {
 		return nil, fmt.Errorf("%w: %s contains no certificate", ErrFile, i.ca)
 	}
-	c := &stream.Credentials{Certificate: &pair, Roots: roots}
+	c := &stream.Credentials{Certificate: pair, Roots: roots}
 	if err := c.Verify(time.Now()); err != nil {
 		return nil, fmt.Errorf("%w: cannot verify %s against the CA %s: %w", ErrFile, i.certificate, i.ca, err)
 	}

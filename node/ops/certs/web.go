@@ -45,10 +45,10 @@ func OwnWeb(dir string, hosts []string) (*Web, error) {
 // Reload reads the files again, and first makes a certificate of our own that is about to
 // end anew. Where that fails, what was read before stays.
 func (w *Web) Reload() error {
-	c, err := w.read()
+	c, err := readPair(w.certificate, w.key)
 	if w.hosts != nil && (errors.Is(err, fs.ErrNotExist) || err == nil && time.Until(c.Leaf.NotAfter) < renewed) {
 		if err = w.make(); err == nil {
-			c, err = w.read()
+			c, err = readPair(w.certificate, w.key)
 		}
 	}
 	switch {
@@ -61,18 +61,19 @@ func (w *Web) Reload() error {
 	return nil
 }
 
-func (w *Web) read() (*tls.Certificate, error) {
-	certificate, err := os.ReadFile(w.certificate)
+// readPair loads a certificate and its private key from their PEM files.
+func readPair(certificateFile, keyFile string) (*tls.Certificate, error) {
+	certificate, err := os.ReadFile(certificateFile)
 	if err != nil {
 		return nil, fmt.Errorf("certs: cannot read the certificate: %w", err)
 	}
-	key, err := readSecret(w.key)
+	key, err := readSecret(keyFile)
 	if err != nil {
 		return nil, err
 	}
 	pair, err := tls.X509KeyPair(certificate, key)
 	if err != nil {
-		return nil, fmt.Errorf("%w: cannot load %s with the key %s: %w", ErrFile, w.certificate, w.key, err)
+		return nil, fmt.Errorf("%w: cannot load %s with the key %s: %w", ErrFile, certificateFile, keyFile, err)
 	}
 	return &pair, nil
 }

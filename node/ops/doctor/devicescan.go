@@ -14,6 +14,24 @@ type DeviceScan struct {
 	Leads func(ids.Shard) bool // reports whether this node leads a shard
 }
 
+// scanLedShards passes up to limit records of a class to visit, from the shards that this node leads. It stops early if
+// visit returns false. The result is true if it has stopped for either reason, or if a read has failed.
+func (s DeviceScan) scanLedShards(class wire.Class, limit int, visit func(key, record []byte) (more bool)) (isPartial bool) {
+	more := true
+	for _, shard := range s.Env.Shards.All() {
+		if !more || !s.Leads(shard) {
+			continue
+		}
+		err := s.Env.State.Scan(shard, class, nil, nil, false, func(key, record []byte) bool {
+			limit--
+			more = visit(key, record) && limit > 0
+			return more
+		})
+		isPartial = isPartial || err != nil
+	}
+	return isPartial || !more
+}
+
 // maxDevicesDiagnosed is the maximum number of devices that a node examines for stalled observations during
 // one health check.
 const maxDevicesDiagnosed = 100_000
@@ -22,27 +40,20 @@ const maxDevicesDiagnosed = 100_000
 // renewal is postponed, in the shards that this node leads. The result is marked as partial if a read fails or
 // maxDevicesDiagnosed is reached.
 func (s DeviceScan) QuietObservations() (found Observations) {
-	left := maxDevicesDiagnosed
 	var contact endpoint.Contact
-	for _, shard := range s.Env.Shards.All() {
-		if left <= 0 || !s.Leads(shard) {
-			continue
+	isPartial := s.scanLedShards(wire.ClassContact, maxDevicesDiagnosed, func(key, record []byte) bool {
+		switch id, err := ids.ParseEndpoint(key); {
+		case err != nil || contact.Parse(record) != nil:
+		case contact.MissesNotifications():
+			found.Quiet++
+			found.Example = id.Object().String()
+		case contact.AwaitsRenewal():
+			found.Postponed++
+			found.PostponedExample = id.Object().String()
 		}
-		err := s.Env.State.Scan(shard, wire.ClassContact, nil, nil, false, func(key, record []byte) bool {
-			switch id, err := ids.ParseEndpoint(key); {
-			case err != nil || contact.Parse(record) != nil:
-			case contact.MissesNotifications():
-				found.Quiet++
-				found.Example = id.Object().String()
-			case contact.AwaitsRenewal():
-				found.Postponed++
-				found.PostponedExample = id.Object().String()
-			}
-			left--
-			return left > 0
-		})
-		found.Partial = found.Partial || err != nil || left <= 0
-	}
+		return true
+	})
+	found.Partial = isPartial
 	return found
 }
 
@@ -54,23 +65,15 @@ func (s DeviceScan) RepeatedPlainBootstraps() (found PlainBootstraps) {
 	if s.Env.Settings().PlainBootstrapAlways {
 		return found
 	}
-	left := maxDevicesDiagnosed
-	hasRoom := func() bool { return left > 0 && len(found.Endpoints) < maxBootstrapsReported }
-	for _, shard := range s.Env.Shards.All() {
-		if !hasRoom() || !s.Leads(shard) {
-			continue
+	isPartial := s.scanLedShards(wire.ClassBootstrap, maxDevicesDiagnosed, func(key, record []byte) bool {
+		id, _ := ids.ParseEndpoint(key) // every key of this class is an ID
+		name := client.RepeatsPlainBootstrap(s.Env, id, record)
+		if name != "" {
+			found.Endpoints = append(found.Endpoints, name)
 		}
-		err := s.Env.State.Scan(shard, wire.ClassBootstrap, nil, nil, false, func(key, record []byte) bool {
-			id, _ := ids.ParseEndpoint(key) // every key of this class is an ID
-			name := client.RepeatsPlainBootstrap(s.Env, id, record)
-			if name != "" {
-				found.Endpoints = append(found.Endpoints, name)
-			}
-			left--
-			return hasRoom()
-		})
-		found.Partial = found.Partial || err != nil || !hasRoom()
-	}
+		return len(found.Endpoints) < maxBootstrapsReported
+	})
+	found.Partial = isPartial
 	return found
 }
 
@@ -79,29 +82,22 @@ const maxFirmwareDiagnosed = 10_000
 
 // FirmwareObstacles returns the devices of this node's shards whose next firmware update would probably fail.
 func (s DeviceScan) FirmwareObstacles() (found FirmwareObstacles) {
-	left := maxFirmwareDiagnosed
 	var contact endpoint.Contact
-	for _, shard := range s.Env.Shards.All() {
-		if left <= 0 || !s.Leads(shard) {
-			continue
+	isPartial := s.scanLedShards(wire.ClassContact, maxFirmwareDiagnosed, func(key, record []byte) bool {
+		id, _ := ids.ParseEndpoint(key) // every key of this class is an ID
+		if contact.Parse(record) != nil {
+			return true
 		}
-		err := s.Env.State.Scan(shard, wire.ClassContact, nil, nil, false, func(key, record []byte) bool {
-			left--
-			id, _ := ids.ParseEndpoint(key) // every key of this class is an ID
-			if contact.Parse(record) != nil {
-				return left > 0
-			}
-			device, err := s.Env.FindFirmwareObstacles(id, &contact)
-			found.Partial = found.Partial || err != nil
-			if device.NeedsPlainDownload {
-				found.PlainDownload = append(found.PlainDownload, device.Endpoint)
-			}
-			if device.FailsVersionCheck {
-				found.OtherVersion = append(found.OtherVersion, device.Endpoint)
-			}
-			return left > 0
-		})
-		found.Partial = found.Partial || err != nil || left <= 0
-	}
+		device, err := s.Env.FindFirmwareObstacles(id, &contact)
+		found.Partial = found.Partial || err != nil
+		if device.NeedsPlainDownload {
+			found.PlainDownload = append(found.PlainDownload, device.Endpoint)
+		}
+		if device.FailsVersionCheck {
+			found.OtherVersion = append(found.OtherVersion, device.Endpoint)
+		}
+		return true
+	})
+	found.Partial = found.Partial || isPartial
 	return found
 }

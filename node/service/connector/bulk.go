@@ -182,6 +182,15 @@ var errInterrupted = errors.New("connector: the work was interrupted")
 
 // keep writes what j has of outcomes, if the job is not over.
 func (w *worker) keep(j *connector.Job, rows []byte) error {
+	return w.storeProgress(j, rows, func(now time.Time, at stored) {
+		at.Unknown = w.unknown
+		w.show(now, at)
+	})
+}
+
+// storeProgress stores a job together with new rows of its results, and with the changes that update makes. It returns
+// errOver if the job has ended.
+func (w *worker) storeProgress(j *connector.Job, rows []byte, update func(now time.Time, at stored)) error {
 	return w.change(w.at, w.id, w.by, func(now time.Time, at stored, fx *endpoint.Effects) error {
 		if at.State != connector.Waiting {
 			return errOver
@@ -191,8 +200,7 @@ func (w *worker) keep(j *connector.Job, rows []byte) error {
 			j.Results++
 		}
 		*at.Job = *j
-		at.Unknown = w.unknown
-		w.show(now, at)
+		update(now, at)
 		return nil
 	})
 }

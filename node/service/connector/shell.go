@@ -14,7 +14,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
-	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/service/fleet"
 )
@@ -77,19 +76,11 @@ func add(op *operations.Operation, c *connector.Command, text string, err error)
 
 // keepShell writes the job, rows of results, and a change of its operation.
 func (w *worker) keepShell(j *connector.Job, rows []byte, f func(*operations.Operation)) error {
-	return w.change(w.at, w.id, w.by, func(now time.Time, at stored, fx *endpoint.Effects) error {
-		if at.State != connector.Waiting {
-			return errOver
-		}
-		if len(rows) > 0 {
-			fx.Batch.Put(wire.ClassPiece, connector.ResultKey(w.id, j.Results), rows)
-			j.Results++
-		}
-		*at.Job = *j
-		if at.op.Updated = now; f != nil {
+	return w.storeProgress(j, rows, func(now time.Time, at stored) {
+		at.op.Updated = now
+		if f != nil {
 			f(at.op)
 		}
-		return nil
 	})
 }
 
