@@ -91,7 +91,7 @@ func (b *book) readSheetList(part string, related relationships) error {
 			}
 		}
 		if len(b.sheets) > maxSheets {
-			return tooLarge("sheets", maxSheets)
+			return tooLarge("sheets", maxSheets, copyValues)
 		}
 		return nil
 	})
@@ -107,7 +107,7 @@ func (b *book) readStrings(part string) error {
 			b.stringEnds = append(b.stringEnds, uint32(all.Len()))
 		}
 		if all.Len()+4*len(b.stringEnds) > maxStrings {
-			return tooLarge("unpacked bytes of text", maxStrings)
+			return tooLarge("unpacked bytes of text", maxStrings, copyValues)
 		}
 		return text.add(t)
 	})
@@ -123,6 +123,7 @@ func (b *book) sharedString(index string) (string, error) {
 	if i > 0 {
 		text = text[b.stringEnds[i-1]:]
 	}
+	b.shared += len(text)
 	return text, b.charge(len(text))
 }
 
@@ -144,7 +145,7 @@ func (b *book) readStyles(part string) error {
 			b.formats = append(b.formats, byID[id])
 		}
 		if len(byID)+len(b.formats) > maxStyles {
-			return tooLarge("cell formats", maxStyles)
+			return tooLarge("cell formats", maxStyles, copyValues)
 		}
 		return nil
 	})
@@ -171,7 +172,7 @@ func (c *textCollector) add(t xml.Token) error {
 		}
 	}
 	if len(c.text) > maxText {
-		return tooLarge("unpacked bytes in one cell", maxText)
+		return tooLarge("unpacked bytes in one cell", maxText, shortenText)
 	}
 	return nil
 }

@@ -35,8 +35,15 @@ var ErrWorkbookTooLarge = errors.New("the workbook is too large")
 
 var errDamaged = errors.New("the workbook is damaged or incomplete: save it again as .xlsx or as CSV")
 
-func tooLarge(what string, limit int) error {
-	return fmt.Errorf("%w: it has more than the limit of %d %s. Split it into smaller files", ErrWorkbookTooLarge, limit, what)
+// The remedies for a workbook that exceeds a limit.
+const (
+	splitFile   = "Split it into smaller files"
+	shortenText = "Shorten or delete the longest texts"
+	copyValues  = "Copy only the values that you need into a new workbook, or save the sheet as CSV"
+)
+
+func tooLarge(what string, limit int, remedy string) error {
+	return fmt.Errorf("%w: it has more than the limit of %d %s. %s", ErrWorkbookTooLarge, limit, what, remedy)
 }
 
 // archive is the ZIP file of a workbook. Its files are called parts.
@@ -44,6 +51,7 @@ type archive struct {
 	ctx      context.Context
 	parts    map[string]*zip.File // by partKey
 	unpacked int
+	shared   int // the part of unpacked that stands for uses of shared strings
 	limit    int // of unpacked
 }
 
@@ -67,10 +75,13 @@ func partKey(name string) string {
 // charge counts bytes towards the limit of the archive.
 func (a *archive) charge(bytes int) error {
 	a.unpacked += bytes
-	if a.unpacked > a.limit {
-		return tooLarge("unpacked bytes", a.limit)
+	switch {
+	case a.unpacked <= a.limit:
+		return nil
+	case a.shared > a.unpacked/2:
+		return tooLarge("bytes for a file of its size, because a text counts once for each cell that repeats it", a.limit, shortenText)
 	}
-	return nil
+	return tooLarge("unpacked bytes", a.limit, copyValues)
 }
 
 // walk calls visit for each XML token of a part that has at most limit bytes, until visit returns an error.
@@ -81,7 +92,7 @@ func (a *archive) walk(name string, limit int, visit func(xml.Token) error) erro
 	}
 	limit = min(limit, a.limit)
 	if f.UncompressedSize64 > uint64(limit) { // package zip fails if a file is longer than it claims
-		return tooLarge("unpacked bytes", limit)
+		return tooLarge(fmt.Sprintf("unpacked bytes in its part %.60q", f.Name), limit, copyValues)
 	}
 	content, err := f.Open()
 	if err != nil {
@@ -147,7 +158,7 @@ func (r *partReader) Read(b []byte) (int, error) {
 	r.inToken += n
 	r.stopped = cmp.Or(r.charge(n), r.ctx.Err())
 	if r.inToken > maxText {
-		r.stopped = tooLarge("unpacked bytes in one element", maxText)
+		r.stopped = tooLarge("unpacked bytes in one element", maxText, shortenText)
 	}
 	return n, cmp.Or(r.stopped, err)
 }

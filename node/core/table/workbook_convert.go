@@ -176,7 +176,7 @@ func (c *converter) addCell(stored *cell, row int) {
 
 func (c *converter) checkSize() error {
 	if len(c.text) > c.maxSize {
-		return tooLarge("bytes as CSV", c.maxSize)
+		return tooLarge("bytes as CSV", c.maxSize, splitFile)
 	}
 	return nil
 }

@@ -216,12 +216,12 @@ func TestLimits(t *testing.T) {
 	long := "<si><t>" + strings.Repeat("x", 30_000) + "</t></si>"
 	manyRows := []string{data(texts("ID"), strings.Repeat(use+"</row><row>", 9000))}
 	for want, b := range map[string]testBook{
-		"bytes as CSV":          {strings: long, sheets: manyRows},
-		"unpacked bytes. Split": {strings: strings.ReplaceAll(long, "x", " "), sheets: manyRows},
-		"in one row":            {strings: long, sheets: []string{data(strings.Repeat(use, 40))}},
-		"in one element":        {sheets: []string{strings.Repeat(" ", 2*maxText)}},
-		"bytes of text":         {strings: strings.Repeat(long, 1400)},
-		"1000 sheets":           {sheets: make([]string, maxSheets+1)},
+		"bytes as CSV. Split":     {strings: long, sheets: manyRows},
+		"repeats it. Shorten":     {strings: strings.ReplaceAll(long, "x", " "), sheets: manyRows},
+		"in one row. Shorten":     {strings: long, sheets: []string{data(strings.Repeat(use, 40))}},
+		"in one element. Shorten": {sheets: []string{strings.Repeat(" ", 2*maxText)}},
+		"bytes of text. Copy":     {strings: strings.Repeat(long, 1400)},
+		"1000 sheets. Copy":       {sheets: make([]string, maxSheets+1)},
 	} {
 		_, err := ConvertWorkbook(t.Context(), b.pack(t), WorkbookOptions{MaxSize: provision.MaxFile})
 		if !errors.Is(err, ErrWorkbookTooLarge) || !strings.Contains(err.Error(), want) {
@@ -242,7 +242,7 @@ func TestASmallFileThatExpandsEnormouslyIsNotRead(t *testing.T) {
 	if err == nil {
 		err = a.walk("sheet.xml", maxUnpacked, nil)
 	}
-	if !errors.Is(err, ErrWorkbookTooLarge) {
+	if !errors.Is(err, ErrWorkbookTooLarge) || !strings.Contains(err.Error(), `"sheet.xml". Copy`) {
 		t.Error(err)
 	}
 }

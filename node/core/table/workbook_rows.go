@@ -155,7 +155,7 @@ func (r *rowReader) endCell() (err error) {
 	}
 	r.row.size += len(c.value) + len(c.kind)
 	if r.row.size > maxText {
-		return tooLarge("unpacked bytes in one row", maxText)
+		return tooLarge("unpacked bytes in one row", maxText, shortenText)
 	}
 	if len(r.row.cells) == maxColumns {
 		return errDamaged
