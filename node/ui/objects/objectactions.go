@@ -3,6 +3,7 @@ package objects
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"io"
 	"mime/multipart"
 	"net/url"
@@ -206,7 +207,10 @@ func setNotificationAttributes(v *web.Visit) (string, error) {
 	path := v.PostFormValue("path")
 	var attributes []string
 	for _, c := range notificationAttributes {
-		now := strings.TrimSpace(v.PostFormValue(c.name))
+		now, err := attributeValue(v.FormText(c.name), c.isPeriod)
+		if err != nil {
+			return "", web.InvalidField(c.name, "%s.", err)
+		}
 		was := v.PostFormValue("was." + c.name)
 		switch {
 		case now != "":
@@ -220,6 +224,24 @@ func setNotificationAttributes(v *web.Visit) (string, error) {
 		line = "writeattr " + path + " " + strings.Join(attributes, "&") + "\n" + line
 	}
 	return operationview.SubmitCommand(v, line)
+}
+
+// attributeValue converts the text in the field of a notification attribute to the attribute's value. An empty text stays empty.
+func attributeValue(text string, isPeriod bool) (string, error) {
+	if text == "" {
+		return "", nil
+	}
+	if !isPeriod {
+		if _, err := strconv.ParseFloat(text, 64); err != nil {
+			return "", fmt.Errorf("“%.40s” is not a number", text)
+		}
+		return text, nil
+	}
+	seconds, err := strconv.ParseUint(web.InUnit(text, time.Second), 10, 32)
+	if err != nil {
+		return "", fmt.Errorf("“%.40s” is not a whole number of seconds. Enter a period such as 60, 30 s or 2 hours", text)
+	}
+	return strconv.FormatUint(seconds, 10), nil
 }
 
 // createInstance queues the command that creates an object instance with the form's values.

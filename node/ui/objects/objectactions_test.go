@@ -20,3 +20,20 @@ func TestEmptiedFieldRemovesItsInstance(t *testing.T) {
 		}
 	}
 }
+
+func TestThePeriodsOfAnObservationTakeDurations(t *testing.T) {
+	for text, want := range map[string]string{"": "", "0": "0", "60": "60", "2 hours": "7200", "soon": "", "-1": "", "1.5": "", "1&gt=2": ""} {
+		got, err := attributeValue(text, true)
+		if got != want || (err != nil) != (want == "" && text != "") {
+			t.Errorf("%q gives %q, %v", text, got, err)
+		}
+	}
+	if _, err := attributeValue("2 hours", false); err == nil {
+		t.Error("a duration is accepted as a threshold")
+	}
+	for _, field := range notificationForm("Battery", "/3/0/9", "", false).Fields[:2] {
+		if field.Kind != "text" {
+			t.Errorf("%s is an input of the type %s", field.Name, field.Kind)
+		}
+	}
+}

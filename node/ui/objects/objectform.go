@@ -186,9 +186,12 @@ func executeForm(row *resourceView) *objectForm {
 }
 
 // notificationAttributes lists the notification attributes in the order of the form.
-var notificationAttributes = []struct{ name, label string }{
-	{"pmin", "At most every … s"}, {"pmax", "At least every … s"}, {"gt", "When above"}, {"lt", "When below"},
-	{"st", "On a change by"},
+var notificationAttributes = []struct {
+	name, label string
+	isPeriod    bool
+}{
+	{"pmin", "At most every … s", true}, {"pmax", "At least every … s", true},
+	{"gt", "When above", false}, {"lt", "When below", false}, {"st", "On a change by", false},
 }
 
 // notificationForm builds the form for the notification attributes of a path, filled in with the
@@ -206,9 +209,11 @@ func notificationForm(name, path, conditions string, observed bool) *objectForm 
 	}
 	current, _ := url.ParseQuery(conditions) // the server wrote these attributes, so they parse
 	for _, c := range notificationAttributes {
-		f.Fields = append(f.Fields, formInput{
-			Name: c.name, Label: c.label, Kind: "number", Step: "any", Value: current.Get(c.name), Size: 8,
-		})
+		field := formInput{Name: c.name, Label: c.label, Kind: "text", Value: current.Get(c.name), Size: 8}
+		if !c.isPeriod {
+			field.Kind, field.Step = "number", "any"
+		}
+		f.Fields = append(f.Fields, field)
 	}
 	return f
 }
