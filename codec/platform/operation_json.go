@@ -2,6 +2,7 @@ package platform
 
 import (
 	"encoding/json"
+	"slices"
 	"time"
 )
 
@@ -90,6 +91,18 @@ func (n *NewOperationJSON) UnmarshalJSON(text []byte) error { return DecodeObjec
 func (n NewOperationJSON) MarshalJSON() ([]byte, error) {
 	type fields NewOperationJSON
 	return EncodeObject(fields(n), n.Members)
+}
+
+// Replacing returns the JSON of n, together with those fields of the operation former that request no action, such as its
+// description and the user's own fragments. The argument former may be nil.
+func (n NewOperationJSON) Replacing(former json.RawMessage) json.RawMessage {
+	members := Members{}
+	_ = json.Unmarshal(former, &members) // anything but an object has nothing to keep
+	for _, name := range slices.Concat(SupportedOperations(), SoftwareOperations()) {
+		delete(members, name)
+	}
+	_ = json.Unmarshal(Encode(n), &members) // a struct is encoded as an object
+	return Encode(members)
 }
 
 // OperationChangeJSON is the request that changes the status of an operation.

@@ -12,7 +12,7 @@ var (
 	campaignRequestSchema = withoutRequired(describePlan(schemaOf[rollout.Plan]("CampaignRequest", notes{
 		"": "A new plan requires targets, and one of firmware, profile and operationPrototype. In " +
 			"a PUT request, omitted fields keep their values, including fields within stop, " +
-			"limits and canary. Set window or end to null to remove it.",
+			"limits, canary, targets and window. Set window or end to null to remove it.",
 		"requires": "A search filter that devices must match. A device that does not match is skipped.",
 		"targets":  "The devices of the campaign. Specify one of filter, groupId, deviceIds and failedParentId.",
 		"canary.devices": "The number of devices that receive the change first. The default is 1 % of the " +

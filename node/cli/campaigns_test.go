@@ -4,6 +4,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -45,6 +46,13 @@ func TestCampaignFlagsAndFilesBecomeRequests(t *testing.T) {
 			`POST  {"firmware":{"version":"4.10"},"limits":{"perCell":2,"running":3}}`},
 		{`{"targets":{"groupId":18446744073709551615}}`, "create|-", `POST  {"targets":{"groupId":"18446744073709551615","dynamic":false}}`},
 		{"limits: {running: 1, perCell: 2}", "create|-|--running|500", `POST  {"limits":{"perCell":2}}`},
+		{"firmware: {version: 2}\ntargets: {groupId: 7, dynamic: true, every: 1h}", "create|-|--command|read /3|--filter|a",
+			`POST  {"operationPrototype":{"c8y_Command":{"text":"read /3"}},"targets":{"filter":"a","dynamic":true,"every":"1h"}}`},
+		{"operationPrototype: {c8y_Restart: {}, description: d}", "create|-|--command|read /3",
+			`POST  {"operationPrototype":{"c8y_Command":{"text":"read /3"},"description":"d"}}`},
+		{"operationPrototype: {c8y_Restart: {}}", "create|-|--profile|b", `POST  {"profile":{"name":"b","keep":false}}`},
+		{"profile: {name: a, revision: 3, keep: true}", "create|-|--profile|b", `POST  {"profile":{"name":"b","keep":true}}`},
+		{"profile: {name: a}", "create|-|--version|2", `POST  {"firmware":{"version":"2"}}`},
 		{"name: a", "create|-|--start", `POST /1/start {}`},
 		{"", "set|1|--window|02:00-03:00", `PUT /1 {"window":{"from":"02:00","to":"03:00","zone":"Asia/Tokyo","covers":"all"}}`},
 		{"", "set|1|--window|off|--stop-percent|2.5", `PUT /1 {"stop":{"percent":2.5},"window":null}`},
@@ -122,6 +130,17 @@ func TestStartOfACampaignWarnsOfItsCommand(t *testing.T) {
 	for _, words := range []string{"start|1", "retry|1|--start"} {
 		if _, said, _ := runCampaigns(t, `{"id":1,"state":"DRAFT","operationPrototype":{"c8y_Restart":{}}}`, "", words); !strings.Contains(said, "is Reboot") {
 			t.Errorf("%s says:\n%s", words, said)
+		}
+	}
+}
+
+func TestGroupAndDeviceFlagsReplaceTheTargetsOfAFile(t *testing.T) {
+	t.Parallel()
+	file := rollout.Plan{Targets: rollout.Targets{Filter: "a", Dynamic: true, Every: 5}}
+	for flags, want := range map[*planFlags]rollout.Targets{{group: "North"}: {Dynamic: true, Every: 5}, {devices: []string{"m"}}: {}} {
+		got, err := flags.appliedTo(file)
+		if err != nil || !reflect.DeepEqual(got.Targets, want) {
+			t.Errorf("got %+v, %v; want %+v", got.Targets, err, want)
 		}
 	}
 }

@@ -157,6 +157,8 @@ func (p *planFlags) changes(inv *invocation, base rollout.Plan, file []byte) (pl
 // appliedTo returns a plan with the values of the flags, except for --group and --device.
 func (p *planFlags) appliedTo(plan rollout.Plan) (rollout.Plan, error) {
 	p.Plan = plan
+	p.dropReplaced()
+	plan = p.Plan
 	p.firmware = *cmp.Or(plan.Firmware, &rollout.Firmware{})
 	p.profile = *cmp.Or(plan.Profile, &rollout.Profile{})
 	p.window = *cmp.Or(plan.Window, &rollout.Window{})
@@ -164,11 +166,14 @@ func (p *planFlags) appliedTo(plan rollout.Plan) (rollout.Plan, error) {
 	if p.firmware != (rollout.Firmware{}) {
 		p.Firmware = &p.firmware
 	}
+	if plan.Profile != nil && plan.Profile.Name != p.profile.Name {
+		p.profile.Revision = 0 // it is a revision of the other profile
+	}
 	if p.profile != (rollout.Profile{}) {
 		p.Profile = &p.profile
 	}
 	if p.commands != nil {
-		p.Prototype = platform.Encode(platform.NewOperationJSON{Command: platform.Command{Text: strings.Join(p.commands, "\n")}})
+		p.Prototype = platform.NewOperationJSON{Command: platform.Command{Text: strings.Join(p.commands, "\n")}}.Replacing(p.Prototype)
 	}
 	if plan.Targets.Dynamic && !p.Targets.Dynamic {
 		p.Targets.Every = 0
@@ -177,12 +182,32 @@ func (p *planFlags) appliedTo(plan rollout.Plan) (rollout.Plan, error) {
 	return p.Plan, err
 }
 
+// dropReplaced removes the plan's change and its selection of devices if the flags specify an alternative.
+func (p *planFlags) dropReplaced() {
+	firmware := p.edits.sets(&p.firmware.Name, &p.firmware.Version, &p.firmware.URL)
+	profile := p.edits.sets(&p.profile.Name, &p.profile.Keep)
+	if profile || p.commands != nil {
+		p.Firmware = nil
+	}
+	if firmware || p.commands != nil {
+		p.Profile = nil
+	}
+	if firmware || profile {
+		p.Prototype = nil
+	}
+	if p.devices != nil {
+		p.Targets = rollout.Targets{} // a list of devices cannot be dynamic
+	} else if p.group != "" || p.edits.sets(&p.Targets.Filter) {
+		p.Targets = rollout.Targets{Dynamic: p.Targets.Dynamic, Every: p.Targets.Every}
+	}
+}
+
 func (p *planFlags) applyWindow() error {
 	from, to, isRange := strings.Cut(strings.Replace(p.hours, "–", "-", 1), "-")
 	switch {
 	case isRange:
 		p.window.From, p.window.To = strings.TrimSpace(from), strings.TrimSpace(to)
-	case p.hours == "off" && (p.edits[&p.window.Zone] != nil || p.edits[&p.window.Covers] != nil):
+	case p.hours == "off" && p.edits.sets(&p.window.Zone, &p.window.Covers):
 		return wrong("--window off conflicts with --zone or --covers, which sets the same field")
 	case p.hours == "off":
 		p.Window = nil

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -14,6 +15,11 @@ func (e flagEdits) apply() {
 	for _, assign := range e {
 		assign()
 	}
+}
+
+// sets reports whether a flag sets any of the fields with these addresses.
+func (e flagEdits) sets(fields ...any) bool {
+	return slices.ContainsFunc(fields, func(field any) bool { return e[field] != nil })
 }
 
 // declareField adds a flag that sets a field when the edits are applied.

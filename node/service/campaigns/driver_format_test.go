@@ -46,7 +46,7 @@ func TestCampaignRecordIsGolden(t *testing.T) {
 		`"prototype":{"c8y_Firmware":{"version":"2"}},"note":"n","selected":true,"shards":[3],"due":"2026-11-01T12:00:00Z",` +
 		`"counts":{"of":[1,2,7,5,6,15,9],"reasons":{"The device has been silent since the change":4}},` +
 		`"campaign":{"plan":{"name":"n","firmware":{"name":"m","version":"2"},"targets":{"filter":"fw:<2","dynamic":false},"canary":{"gate":"manual"},"waves":[{"percent":100}],` +
-		`"soak":"24h","watch":"1h","silentAfter":"30m","failAfter":"24h","retries":2,"retryAfter":["1h","12h"],"stop":{"percent":5,"least":3},` +
+		`"soak":"24h","watch":"1h","silentAfter":"30m","failAfter":"24h","retries":2,"retryAfter":["1h","12h"],"stop":{"percent":5,"least":3,"early":false},` +
 		`"limits":{"startsPerMinute":60,"running":500,"perCell":5,"bytesPerSecond":0,"unheard":50}},` +
 		`"state":"PAUSED","revision":4,"started":"2026-11-01T12:00:00Z","selected":true,"opened":["2026-11-01T12:00:00Z"],` +
 		`"pause":{"kind":"person","by":"t/u","time":"2026-11-01T12:00:00Z","wave":0,"reason":"r"},"held":"h",` +
@@ -59,12 +59,15 @@ func TestCampaignRecordIsGolden(t *testing.T) {
 	if got, err := ParseJob([]byte(record)); err != nil || !reflect.DeepEqual(got, j) {
 		t.Errorf("%+v, %v", got, err)
 	}
+	if got, err := ParseJob([]byte(strings.Replace(record, `,"early":false`, "", 1))); err != nil || !reflect.DeepEqual(got, j) {
+		t.Errorf("as release 0.6.0 stores it: %+v, %v", got, err)
+	}
 	if _, err := ParseJob([]byte("\x01" + record[1:])); err == nil {
 		t.Error("a campaign is read with the version of a plain job")
 	}
 
 	const hardware = `{"word":"hw","value":"B","filter":"hw:B","count":3,"of":4}`
-	early := strings.NewReplacer(`"least":3}`, `"least":3,"early":true}`, `"reason":"r"}`, `"reason":"r","shared":`+hardware+`}`,
+	early := strings.NewReplacer(`"early":false`, `"early":true`, `"reason":"r"}`, `"reason":"r","shared":`+hardware+`}`,
 		`},"alarmed"`, `,"failingHardware":`+hardware+`},"alarmed"`).Replace(record)
 	c := j.Campaign
 	c.Plan.Stop.Early, c.FailingHardware, c.Pause.Shared = true, c.Shared[campaign.Silence], c.Shared[campaign.Silence]

@@ -189,17 +189,17 @@ func (d *campaignDraft) edited(base rollout.Plan) (rollout.Plan, error) {
 
 // setChange replaces what a plan sends with what the fields of the chosen tab specify.
 func (d *campaignDraft) setChange(p *rollout.Plan) {
-	former := p.Profile
+	former, prototype := p.Profile, p.Prototype
 	p.Firmware, p.Profile, p.Prototype = nil, nil, nil
 	switch d.tab.kind {
 	case campaign.Firmware:
 		chosen, _ := url.ParseQuery(d.text("firmware")) // the API rejects a malformed value
 		p.Firmware = &rollout.Firmware{Name: chosen.Get("name"), Version: chosen.Get("version"), URL: chosen.Get("url")}
 	case campaignview.SoftwareKind:
-		p.Prototype = platform.Encode(softwarePrototype(d.typed))
+		p.Prototype = softwarePrototype(d.typed).Replacing(prototype)
 	case campaign.Command:
 		lines := web.CommandLines(d.text("operationPrototype"))
-		p.Prototype = platform.Encode(platform.NewOperationJSON{Command: platform.Command{Text: strings.Join(lines, "\n")}})
+		p.Prototype = platform.NewOperationJSON{Command: platform.Command{Text: strings.Join(lines, "\n")}}.Replacing(prototype)
 	case campaign.Profile:
 		keep := max(0, slices.Index(keepTexts, d.text("profile.keep")))
 		p.Profile = &rollout.Profile{Name: d.text("profile.name"), Keep: rollout.KeepMode(keep)}

@@ -23,6 +23,8 @@ func TestEditedDraft(t *testing.T) {
 		{meter + all, "", "firmware=" + next, meter3 + all},
 		{meter + all + `,"name":"Spring"`, "", "firmware=" + next, meter3 + all + `,"name":"Spring"`},
 		{meter + all, "command", "operationPrototype=read /3", `"operationPrototype":{"c8y_Command":{"text":"read /3"}}` + all},
+		{`"operationPrototype":{"c8y_Restart":{},"description":"d","ticket":{"n":1}}` + all, "", "operationPrototype=read /3",
+			`"operationPrototype":{"c8y_Command":{"text":"read /3"},"description":"d","ticket":{"n":1}}` + all},
 		{restart + all, "", "note=Now", restart + all + `,"note":"Now"`},
 		{`"profile":{"name":"a","revision":3}` + all, "", "profile.keep=report", `"profile":{"name":"a","revision":3,"keep":"report"}` + all},
 		{`"profile":{"name":"a","revision":3,"keep":true}` + all, "", "profile.name=b", `"profile":{"name":"b","keep":true}` + all},

@@ -15,7 +15,7 @@ func TestFormSendsTheEarlyStopAsItIsShown(t *testing.T) {
 	for _, c := range []struct{ field, text, want string }{
 		{"stop.least", "3", `{}`},
 		{"stop.least", "9", `{"stop":{"least":9}}`},
-		{"stop.early", "", `{"stop":{"early":null}}`},
+		{"stop.early", "", `{"stop":{"early":false}}`},
 	} {
 		typed := maps.Clone(shown)
 		typed.Set(c.field, c.text)

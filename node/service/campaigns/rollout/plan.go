@@ -138,7 +138,7 @@ type StopRule struct {
 	Least   int64   `json:"least"`
 	// Early also applies the limit to all waves together, and pauses when the change fails on one kind of
 	// hardware. It is on by default.
-	Early bool `json:"early,omitempty"`
+	Early bool `json:"early"`
 }
 
 // Limits restricts how fast a campaign starts devices and how many devices it changes at the same time.

@@ -40,7 +40,7 @@ func ParsePlan(body []byte) (Plan, error) { return DefaultPlan().Changed(body, f
 // body may be the response to an earlier GET.
 //
 // Each JSON field in the body replaces the corresponding field of p, and null restores the default. The
-// nested objects "stop", "limits" and "canary" are merged field by field instead.
+// nested objects "targets", "canary", "stop", "limits" and "window" are merged field by field instead.
 //
 // If the argument started is true, only the plan's [Rules], name and note may change. Any other change
 // returns api.ErrConflict.
@@ -130,6 +130,9 @@ func (p *Plan) read(r *jsonobject.Reader) {
 	// any other body, "endTime" is a mistake for "end" and must be reported.
 	if r.Gives("self", "counts") {
 		r.Members = r.Members.Without(memberNames(reflect.TypeFor[Campaign]())...)
+		if r.Gives("stop") {
+			p.Stop.Early = false // release 0.6.0 omits "early" from a campaign if it is false
+		}
 	}
 	r.Members = r.Members.Without("id")
 	defaults := DefaultPlan()
@@ -150,7 +153,10 @@ func (p *Plan) read(r *jsonobject.Reader) {
 	r.Time("start", &p.Start)
 	jsonobject.Merge(r, "stop", &p.Stop, defaults.Stop, (*StopRule).read)
 	jsonobject.Merge(r, "limits", &p.Limits, defaults.Limits, (*Limits).read)
-	jsonobject.Replace(r, "window", &p.Window, (*Window).read)
+	jsonobject.Merge(r, "window", &p.Window, nil, func(w **Window, r *jsonobject.Reader) {
+		*w = new(*cmp.Or(*w, &Window{})) // the former plan keeps its own window
+		(*w).read(r)
+	})
 	r.Time("end", &p.End)
 }
 
@@ -185,13 +191,19 @@ func (p *Profile) read(r *jsonobject.Reader) {
 	jsonobject.Value(r, "keep", &p.Keep, WriteOnce)
 }
 
+// read applies the JSON fields of a campaign's targets to t. One way to select devices replaces the others.
 func (t *Targets) read(r *jsonobject.Reader) {
-	*t = Targets{}
+	if r.Gives("filter", "groupId", "deviceIds", "failedParentId") {
+		*t = Targets{Dynamic: t.Dynamic && r.Gives("filter", "groupId"), Every: t.Every}
+	}
 	r.Text("filter", &t.Filter)
 	jsonobject.Value(r, "groupId", &t.Group, 0)
-	t.Devices = readDeviceIDs(r, "deviceIds")
+	devices := readDeviceIDs(r, "deviceIds")
+	if r.Members.Get("deviceIds") != nil {
+		t.Devices = devices
+	}
 	hasEmptyList := t.Devices == nil && r.Gives("deviceIds")
-	var parent ObjectID
+	parent := ObjectID(t.FailedParent)
 	jsonobject.Value(r, "failedParentId", &parent, 0)
 	if parent > math.MaxInt64 {
 		r.Fail("failedParentId", "%s is not a valid ID of a campaign or bulk operation", parent)
@@ -201,10 +213,14 @@ func (t *Targets) read(r *jsonobject.Reader) {
 		r.Fail("deviceIds", "is empty, and so selects no device; omit it to select the devices in another way")
 	}
 	jsonobject.Value(r, "dynamic", &t.Dynamic, false)
+	var byDefault Duration
 	if t.Dynamic {
-		t.Every = defaultLookupInterval
+		byDefault = defaultLookupInterval
+		t.Every = cmp.Or(t.Every, byDefault)
+	} else {
+		t.Every = 0
 	}
-	jsonobject.Value(r, "every", &t.Every, t.Every)
+	jsonobject.Value(r, "every", &t.Every, byDefault)
 }
 
 func readDeviceIDs(r *jsonobject.Reader, name string) (list []ObjectID) {

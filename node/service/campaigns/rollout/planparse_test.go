@@ -191,13 +191,13 @@ func TestPlanChanged(t *testing.T) {
 		{`{"limits":{"running":7},"stop":{"least":9}}`, func(p *Plan) { p.Limits.Running, p.Stop.Least = 7, 9 }, ""},
 		{`{"limits":{"bytesPerSecond":null}}`, func(p *Plan) { p.Limits.BytesPerSecond = 0 }, ""},
 		{`{"window":null,"end":null,"note":null,"name":"b"}`, func(p *Plan) { p.Window, p.End, p.Note, p.Name = nil, time.Time{}, "", "b" }, ""},
-		{`{"window":{"from":"02:00","to":"03:00"}}`, func(p *Plan) { p.Window = &Window{"02:00", "03:00", "UTC", CoversInstall} }, ""},
+		{`{"window":{"from":"02:00","to":"03:00"}}`, func(p *Plan) { p.Window = &Window{"02:00", "03:00", "Europe/Berlin", CoversInstall} }, ""},
 		{`{"soak":"1d"}`, func(*Plan) {}, ""},
 		{`{"soak":"1h"}`, func(p *Plan) { p.Soak = Duration(time.Hour) }, "soak"},
 		{`{"requires":null}`, func(p *Plan) { p.Requires = "" }, "requires"},
 		{`{"canary":{"gate":"auto"}}`, func(p *Plan) { p.Canary.Gate = Auto }, "canary"},
 		{`{"waves":null}`, func(p *Plan) { p.Waves = DefaultPlan().Waves }, "waves"},
-		{`{"targets":{"groupId":5}}`, func(p *Plan) { p.Targets = Targets{Group: 5} }, "targets"},
+		{`{"targets":{"groupId":5}}`, func(p *Plan) { p.Targets.Filter, p.Targets.Group = "", 5 }, "targets"},
 		{`{"profile":{"name":"b"}}`, func(p *Plan) { p.Firmware, p.Profile = nil, &Profile{Name: "b"} }, "firmware"},
 	} {
 		want := p
@@ -323,5 +323,38 @@ func TestSameJSON(t *testing.T) {
 		if SameJSON([]byte(pair[0]), []byte(pair[1])) != want {
 			t.Errorf("%q: want %t", pair, want)
 		}
+	}
+}
+
+// A zero that the JSON omitted would turn into the field's default.
+func TestZeroValuesSurviveTheRoundTrip(t *testing.T) {
+	zeros := Plan{Canary: Canary{Devices: new(0)}, Waves: []Wave{{Percent: 100}}, RetryAfter: []Duration{}}
+	shown := jsonText(t, Campaign{Plan: zeros})
+	for _, body := range []string{jsonText(t, zeros), shown, strings.Replace(shown, `,"early":false`, "", 1)} { // the last is from 0.6.0
+		got, err := DefaultPlan().Overlaid([]byte(body))
+		if err != nil || !reflect.DeepEqual(got, zeros) {
+			t.Errorf("%s is read as %+v, %v", body, got, err)
+		}
+	}
+}
+
+func TestPartialTargetsAndWindowsAreMerged(t *testing.T) {
+	const members = `"targets":{"filter":"a","dynamic":true,"every":"1h"},"window":{"from":"01:00","to":"04:00","zone":"Asia/Tokyo"}`
+	stored := parsedWith(t, members)
+	for body, want := range map[string]string{
+		`{"targets":{"filter":"b"}}`:    `{"filter":"b","dynamic":true,"every":"1h"}`,
+		`{"targets":{"groupId":5}}`:     `{"groupId":"5","dynamic":true,"every":"1h"}`,
+		`{"targets":{"deviceIds":[5]}}`: `{"deviceIds":["5"],"dynamic":false}`,
+		`{"targets":{"dynamic":false}}`: `{"filter":"a","dynamic":false}`,
+		`{"targets":{"every":null}}`:    `{"filter":"a","dynamic":true,"every":"10m"}`,
+		`{"window":{"to":"05:00"}}`:     `{"from":"01:00","to":"05:00","zone":"Asia/Tokyo","covers":"install"}`,
+	} {
+		got, err := stored.Changed([]byte(body), false)
+		if err != nil || !strings.Contains(jsonText(t, got), want) {
+			t.Errorf("%s gives %s, %v", body, jsonText(t, got), err)
+		}
+	}
+	if !reflect.DeepEqual(stored, parsedWith(t, members)) {
+		t.Errorf("the former plan has changed to %s", jsonText(t, stored))
 	}
 }
