@@ -91,6 +91,12 @@ func (d *keyedDevice) credentials() *endpoint.Credentials {
 	return &c
 }
 
+func (d *keyedDevice) keyStatus() endpoint.KeyStatus {
+	keys, err := endpoint.ReadKeyStatus(d.store, d.env.Shards.Of(d.id), d.id)
+	d.check(err)
+	return keys
+}
+
 // noteKeys remembers the server's newest keys, and returns them.
 func (d *keyedDevice) noteKeys() [2]string {
 	p, err := endpoint.ParseProvision(d.record(wire.ClassProvision))
@@ -98,7 +104,9 @@ func (d *keyedDevice) noteKeys() [2]string {
 	opened, err := p.Open(d.seal, wire.EndpointKey(d.id))
 	d.check(err)
 	newest := [2]string{string(opened.PSKKey.Bytes()), string(opened.BootstrapPSKKey.Bytes())}
-	d.serials[serverAccount][newest[serverAccount]] = d.credentials().Serial
+	if newest[serverAccount] != "" {
+		d.serials[serverAccount][newest[serverAccount]] = d.credentials().Serial
+	}
 	d.serials[bootstrapAccount][newest[bootstrapAccount]] = p.Serial
 	return newest
 }
@@ -171,7 +179,12 @@ func (d *keyedDevice) visit(account int) bool {
 	d.mid++
 	d.path = d.pathTo(account)
 	d.inbox = nil
-	d.check(d.shakes(accountIdentities[account], d.serials[account][d.working[account]]))
+	if d.working[account] == "" { // the account has no security
+		d.path.Listener = 0
+		d.cipher = nil
+	} else {
+		d.check(d.shakes(accountIdentities[account], d.serials[account][d.working[account]]))
+	}
 	next := &coap.Message{Code: coap.POST, MessageID: d.mid, Token: []byte{byte(d.mid)}}
 	next.AddPath([2]string{"rd", "bs"}[account])
 	next.AddString(coap.OptUriQuery, "ep="+testName)
@@ -197,11 +210,9 @@ func (d *keyedDevice) visit(account int) bool {
 func (d *keyedDevice) receive() *coap.Message {
 	d.advance(time.Second)
 	for len(d.inbox) > 0 {
-		header, fragment, _, err := dtlsrec.ParseHeader(d.inbox[0].Payload, 0)
-		d.check(err)
+		payload := d.open(d.inbox[0].Payload)
 		d.inbox = d.inbox[1:]
-		payload, kind, err := d.cipher.Open(nil, header, fragment)
-		if err != nil || kind != dtlsrec.TypeApplicationData {
+		if payload == nil {
 			continue
 		}
 		var m coap.Message
@@ -211,6 +222,22 @@ func (d *keyedDevice) receive() *coap.Message {
 		}
 	}
 	return nil
+}
+
+// open returns the message in a datagram, or nil if the current session has none in it.
+func (d *keyedDevice) open(datagram []byte) []byte {
+	header, fragment, _, err := dtlsrec.ParseHeader(datagram, 0)
+	if d.cipher == nil && err != nil {
+		return datagram
+	}
+	if d.cipher == nil || err != nil {
+		return nil
+	}
+	payload, kind, err := d.cipher.Open(nil, header, fragment)
+	if err != nil || kind != dtlsrec.TypeApplicationData {
+		return nil
+	}
+	return payload
 }
 
 func (d *keyedDevice) answer(request *coap.Message) (response *coap.Message, isLast bool) {

@@ -43,7 +43,7 @@ func (d *keyedDevice) verify() {
 
 func (d *keyedDevice) wantState(want keyring.State) {
 	d.t.Helper()
-	if got := d.credentials().KeyState(); got != want {
+	if got := d.keyStatus().State(); got != want {
 		d.t.Fatalf("got %q, want %q", got.Text(), want.Text())
 	}
 }

@@ -40,7 +40,6 @@ func (c *Credentials) setRing(r keyring.Ring, level format.Level) {
 	if c.Mode != "" {
 		r.Server.Progress = c.ring.Server.Progress
 		r.Server.Older = nil
-		r.Delivery = keyring.Delivery{}
 	}
 	c.ring = storableRing(r, level)
 }
@@ -56,24 +55,6 @@ func storableRing(r keyring.Ring, level format.Level) keyring.Ring {
 
 // HasPreSharedKey reports whether c holds a pre-shared key for the LwM2M server. It is false for the zero value.
 func (c *Credentials) HasPreSharedKey() bool { return c.Endpoint != "" && c.Mode == "" }
-
-// IsKeyOf reports whether c holds a pre-shared key and belongs to the given tenant.
-func (c *Credentials) IsKeyOf(tenant string) bool {
-	return c.HasPreSharedKey() && c.Tenant == tenant
-}
-
-// KeyState returns the status of the device's key rotation as it is shown to users. It returns keyring.StateNone for a
-// device that uses a key pair, unless a bootstrap key that had been replaced is valid again.
-func (c *Credentials) KeyState() keyring.State {
-	if c.Mode != "" && c.ring.Bootstrap.IsReinstated {
-		return keyring.StateReinstated
-	}
-	if !c.HasPreSharedKey() {
-		return keyring.StateNone
-	}
-	r := c.Ring()
-	return r.State()
-}
 
 // OpenKey decrypts k, one of the device's pre-shared keys. The parameter place is the database key under which the
 // credentials are stored.
@@ -99,11 +80,29 @@ func (c *Credentials) newestKey() keyring.Key {
 	return keyring.Key{Identity: c.Identity, Encrypted: c.Key, Serial: c.Serial}
 }
 
+// Restored is like [Credentials.Restored], for the ring that the configuration holds.
+func (p *Provision) Restored() bool {
+	p.ring.Restored()
+	return !p.ring.IsZero()
+}
+
 // KeyRing returns the state of the device's key rotation, including uncommitted changes. It must be called inside
 // Endpoint.Transact.
 func (e *Endpoint) KeyRing() keyring.Ring {
-	c := e.mustReadCredentials()
+	c, _ := e.keyRecords()
 	return c.Ring()
+}
+
+// keyRecords returns the device's credentials with its ring. It returns the configuration only for a device that has no
+// pre-shared key for the LwM2M server.
+func (e *Endpoint) keyRecords() (Credentials, *Provision) {
+	c := e.mustReadCredentials()
+	if c.HasPreSharedKey() {
+		return c, nil
+	}
+	configuration, _ := e.provisioned() // a failed read fails the event
+	c.AdoptRing(configuration)
+	return c, configuration
 }
 
 // mustReadCredentials returns the device's credentials, or the zero value if it has none. A read error aborts the
@@ -117,11 +116,12 @@ func (e *Endpoint) mustReadCredentials() Credentials {
 }
 
 // ChangeKeyRing lets the given function modify the state of the device's key rotation, and stores the result if it
-// differs. It does nothing for a device without credentials. It must be called inside Endpoint.Transact.
+// differs. It does nothing for a device that has neither credentials nor a configuration. It must be called inside
+// Endpoint.Transact.
 func (e *Endpoint) ChangeKeyRing(change func(*keyring.Ring), fx *Effects) {
-	c := e.mustReadCredentials()
+	c, configuration := e.keyRecords()
 	r := c.Ring()
-	if c.Endpoint == "" {
+	if !c.Exist() && configuration == nil {
 		return
 	}
 	before := r.Append(make([]byte, 0, 256))
@@ -129,8 +129,14 @@ func (e *Endpoint) ChangeKeyRing(change func(*keyring.Ring), fx *Effects) {
 	if r.IsZero() || bytes.Equal(before, r.Append(make([]byte, 0, 256))) {
 		return
 	}
+	if !c.Exist() {
+		p := *configuration
+		p.ring = storableRing(r, e.shard.Env.FormatLevel())
+		e.storeProvision(&p, fx)
+		return
+	}
 	if c.ring.IsZero() && r.Server.Progress != keyring.Unchanged { // a release before 0.6.0 has begun the rotation
-		configuration, _ := e.provisioned() // a failed read fails the event
+		configuration, _ = e.provisioned() // a failed read fails the event
 		describeBootstrap(&r, configuration)
 	}
 	c.setRing(r, e.shard.Env.FormatLevel())
@@ -206,7 +212,7 @@ func (e *Endpoint) confirmKey(now time.Time, ev *SetCredentials, fx *Effects) {
 // retireServerKeys invalidates all of the device's keys for the LwM2M server except the newest, and closes its session.
 // It does nothing if there are no older keys.
 func (e *Endpoint) retireServerKeys(now time.Time, fx *Effects) {
-	if len(e.KeyRing().Server.Older) == 0 {
+	if len(e.keys().Ring.Server.Older) == 0 {
 		return
 	}
 	e.ChangeKeyRing(func(r *keyring.Ring) { r.Server.Retire() }, fx)

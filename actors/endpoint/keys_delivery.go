@@ -24,11 +24,12 @@ func deliversKeys(op *operations.Operation) bool { return command.IsKeyDelivery(
 // check returns an error if no key can be delivered to the device. Delivery requires a new pre-shared key and a device
 // that is able to bootstrap.
 func (k keyDelivery) check() error {
-	r := k.e.KeyRing()
+	keys := k.e.keys()
+	r := keys.Ring
 	switch {
-	case k.e.at.SecurityMode() != provision.PSK:
+	case !keys.HasKey:
 		return errors.New("the device has no pre-shared key")
-	case r.IsZero():
+	case r.IsZero(), !keys.HasServerKey && len(r.Bootstrap.Older) == 0:
 		return errors.New("the device has no new key; use dormouse credentials rotate")
 	case !r.CanDeliver():
 		return errors.New("the device does not use bootstrap, so no key can be delivered to it")
@@ -49,7 +50,7 @@ func (k keyDelivery) created(op *operations.Operation, fx *Effects) {
 }
 
 func (k keyDelivery) nextStep() keyring.Step {
-	r := k.e.KeyRing()
+	r := k.e.keys().Ring
 	return r.NextStep(k.e.at.LastContact, k.e.at.Count)
 }
 
@@ -156,16 +157,19 @@ func (k keyDelivery) follow(now time.Time, fx *Effects) {
 }
 
 func (k keyDelivery) result(line *command.Line, step keyring.Step) command.Result {
-	r := k.e.KeyRing()
+	keys := k.e.keys()
+	r := keys.Ring
 	switch {
-	case r.IsZero(), k.e.at.SecurityMode() != provision.PSK:
+	case r.IsZero():
 		return line.Failed("the device no longer has a new pre-shared key")
+	case step == keyring.Succeed && !keys.HasServerKey:
+		return command.Result{Line: line.Text, OK: true, Text: "the device has accepted its new bootstrap key"}
 	case step == keyring.Succeed:
 		return command.Result{Line: line.Text, OK: true, Text: "the device uses its new key"}
 	case r.Delivery.LacksAccount:
 		return line.Failed("the new bootstrap key was not sent, because the device does not show which Security instance is its " +
 			"bootstrap account; if that is instance 0, set securityInstanceOffset to 1 and send deliverkeys again")
-	case r.Delivery.IsRefused && r.Server.Progress == keyring.InUse:
+	case r.Delivery.IsRefused && r.Server.Progress == keyring.InUse && keys.HasServerKey:
 		return line.Failed("the device uses its new key, but has refused the new bootstrap key")
 	case r.Delivery.IsRefused:
 		return line.Failed("the device has refused its new key; its bootstrap events have the details")

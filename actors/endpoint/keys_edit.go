@@ -15,7 +15,7 @@ import (
 // security mode, so that no sequence of edits makes the server forget a leaked key.
 
 // ErrRotating is returned for an attempt to switch a device away from pre-shared keys while its bootstrap key is being
-// rotated. The switch would invalidate an older bootstrap key that the device may still need.
+// rotated below format level 8, at which only a device with a key for the LwM2M server can finish a rotation.
 var ErrRotating = errors.New("endpoint: the bootstrap key is being rotated")
 
 // ErrSupersededKey is returned when a change would bring back a key that has been replaced, and the operator has not
@@ -27,7 +27,7 @@ var ErrSupersededKey = errors.New("endpoint: this key has been replaced")
 var ErrKeptBootstrapKey = errors.New("endpoint: the replaced key is also the bootstrap key")
 
 // AdoptRing completes the credentials that were read for a device. If the device has none, c is the zero value, and
-// receives the ended keys that the configuration p remembers. The parameter p may be nil.
+// receives the ring that the configuration p holds. The parameter p may be nil.
 func (c *Credentials) AdoptRing(p *Provision) {
 	if c.Endpoint == "" && p != nil {
 		c.ring = p.ring
@@ -51,7 +51,7 @@ func (e *Endpoint) planRingForEdit(c *Credentials, old *Provision, ev *Announce)
 	}
 	isSameKey := bytes.Equal(previous.BootstrapPSKKey.Bytes(), edited.BootstrapPSKKey.Bytes())
 	isSame := isSameKey && previous.BootstrapIdentity() == edited.BootstrapIdentity()
-	if isSame && edited.Identity() == "" && len(c.ring.Bootstrap.Older) > 0 {
+	if isSame && edited.Identity() == "" && len(c.ring.Bootstrap.Older) > 0 && e.shard.Env.FormatLevel() < format.Eighth {
 		return nil, ErrRotating
 	}
 	serverKey := edited.PSKKey.Bytes()

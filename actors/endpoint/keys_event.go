@@ -5,16 +5,20 @@ import (
 	"time"
 
 	"dormouse/actors/keyring"
+	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 	"dormouse/internal/util/timing"
 )
 
+// ErrRotationNeedsLevel is returned below format level 8 for a device whose only pre-shared key is its bootstrap key.
+var ErrRotationNeedsLevel = errors.New("a device with only a bootstrap key can be rotated after you have run dormouse members finalize")
+
 // RotateKeys is the event that assigns new pre-shared keys to a device. The device receives them at its next bootstrap.
-// The event fails with ErrNotFound unless the device belongs to Tenant and has a pre-shared key.
+// The event fails with ErrNotFound unless the device belongs to Tenant and has a pre-shared key that the event replaces.
 type RotateKeys struct {
 	Tenant       string
-	Key          []byte
+	Key          []byte // it is ignored if the device has no pre-shared key for the LwM2M server
 	BootstrapKey []byte // nil keeps the bootstrap key; it is ignored if the device has none
 
 	// These fields require format level 8.
@@ -29,6 +33,9 @@ type Rotated struct {
 	Ring              keyring.Ring
 	HasPlainBootstrap bool // the device bootstraps without DTLS
 	AwaitsBackup      bool
+
+	HasOnlyBootstrapKey    bool
+	HasKeysForOtherServers bool // they have not changed
 }
 
 func (ev *RotateKeys) refuse(err error) { ev.Reply(Rotated{}, err) }
@@ -44,29 +51,42 @@ func (ev *RotateKeys) apply(e *Endpoint, now time.Time, fx *Effects) (result Rot
 	if err != nil {
 		return result, err
 	}
-	if !old.IsKeyOf(ev.Tenant) {
+	keys := e.keysIn(ev.Tenant)
+	switch {
+	case keys.HasServerKey:
+	case !keys.HasKey, ev.BootstrapKey == nil:
 		return result, ErrNotFound
+	case e.shard.Env.FormatLevel() < format.Eighth:
+		return result, ErrRotationNeedsLevel
 	}
-	r := old.Ring()
+	r := e.KeyRing()
 	r.Delivery = keyring.Delivery{}
-	r.IsFromEdit = false
-	r.IsBootstrapAhead = ev.BootstrapKey != nil
-	err = r.Server.Rotate(old.newestKey())
+	if keys.HasServerKey {
+		r.IsFromEdit = false
+		r.IsBootstrapAhead = ev.BootstrapKey != nil
+		err = r.Server.Rotate(old.newestKey())
+	}
+	if err == nil && configuration != nil {
+		err = ev.changeConfiguration(e, now, configuration, &r, fx)
+	}
 	if err != nil {
 		return result, err
 	}
-	if configuration != nil {
-		err = ev.changeConfiguration(e, now, configuration, &r, fx)
-		if err != nil {
-			return result, err
-		}
-		result.HasPlainBootstrap = configuration.Device.BootstrapSecurity() == provision.NoSec
+	if keys.HasServerKey {
+		e.prove(now, &SetCredentials{Endpoint: old.Endpoint, Tenant: old.Tenant, Identity: old.Identity, Key: ev.Key}, &old, r, fx)
+	} else {
+		r.LacksBootstrap = false
+		e.ChangeKeyRing(func(stored *keyring.Ring) { *stored = r }, fx)
 	}
-	e.prove(now, &SetCredentials{Endpoint: old.Endpoint, Tenant: old.Tenant, Identity: old.Identity, Key: ev.Key}, &old, r, fx)
 	if ev.OpensPlainBootstrap {
 		e.confirmTriggers(fx)
 	}
-	result.Ring = e.KeyRing()
+	if configuration != nil {
+		result.HasPlainBootstrap = e.said.Device.BootstrapSecurity() == provision.NoSec
+		result.HasKeysForOtherServers = e.said.Device.HasKeysForOtherServers()
+	}
+	result.HasOnlyBootstrapKey = !keys.HasServerKey
+	result.Ring = e.keys().Ring
 	result.AwaitsBackup = e.shard.Env.AwaitsBackup(&result.Ring)
 	return result, nil
 }
@@ -78,7 +98,12 @@ func (ev *RotateKeys) changeConfiguration(e *Endpoint, now time.Time, old *Provi
 	if err != nil {
 		return err
 	}
-	d.PSKKey = provision.NewKey(ev.Key)
+	if d.Identity() != "" {
+		if e.at.Count > 0 { // the device has registered here, so one of its servers is this cluster
+			d.InheritCopiedKey()
+		}
+		d.PSKKey = provision.NewKey(ev.Key)
+	}
 	if ev.BootstrapKey != nil && d.BootstrapIdentity() != "" {
 		err = r.Bootstrap.Rotate(e.bootstrapKeyOf(&d, old.Serial))
 		if err != nil {
@@ -111,12 +136,11 @@ func (ev *RetireKeys) refuse(err error) { ev.Reply(err) }
 
 func (ev *RetireKeys) handle(e *Endpoint, now time.Time, fx *Effects) {
 	var err error
-	c := e.mustReadCredentials()
-	ring := c.Ring()
+	keys := e.keysIn(ev.Tenant)
 	switch {
-	case !c.IsKeyOf(ev.Tenant):
+	case !keys.HasKey:
 		err = ErrNotFound
-	case ring.NeedsOlderKey() && !ev.AllowsLockout:
+	case keys.Ring.NeedsOlderKey() && !ev.AllowsLockout:
 		err = ErrKeyNeeded
 	default:
 		e.retireServerKeys(now, fx)

@@ -21,7 +21,7 @@ type Provision struct {
 
 	Gate keyring.PlainGate // from format level 8 on; its changes leave Serial as it is
 
-	ring keyring.Ring // the ended keys of a device without Credentials, encrypted as they would be there
+	ring keyring.Ring // the ring of a device without Credentials, with its keys, encrypted as they would be there
 }
 
 const (

@@ -40,7 +40,7 @@ func (s State) Text() string {
 		StateNoBootstrap:      "The server cannot deliver a key, because the device has no usable bootstrap account or does not show where it is. Install the key yourself.",
 		StateRefused:          "The device has refused to bootstrap, or has refused the new key.",
 		StateGivenUp:          "The server has stopped asking the device to fetch its new key.",
-		StateBootstrapRefused: "The new key is in use, but the device has refused the new bootstrap key.",
+		StateBootstrapRefused: "The device needs no older key for the LwM2M server, but has refused the new bootstrap key.",
 		StateOldBootstrap:     "The device has its new bootstrap key. The old one stays valid until you retire it.",
 	}[s]
 }
@@ -52,6 +52,19 @@ func (r *Ring) NeedsOlderKey() bool {
 
 func (r *Ring) needsOlderBootstrapKey() bool {
 	return len(r.Bootstrap.Older) > 0 && (r.Bootstrap.Progress.IsPending() || r.HasReverted)
+}
+
+// WithoutServerKey returns the ring by which to judge a device whose only pre-shared key is its bootstrap key. Such a device
+// needs no new key for the LwM2M server, so that account has no older keys and follows the bootstrap account.
+func (r *Ring) WithoutServerKey() Ring {
+	judged := *r
+	judged.KeepsBootstrapKey = false
+	judged.IsFromEdit = false
+	judged.Server = Account{Progress: r.Bootstrap.Progress}
+	if r.Bootstrap.Progress.IsPending() || r.IsCutOff {
+		judged.Server.Progress = InUse
+	}
+	return judged
 }
 
 // State returns the summary for a device that has a pre-shared key.

@@ -45,8 +45,8 @@ var (
 		"plainBootstrap":    "The devices that bootstrap without DTLS.",
 		"awaitingBackup":    "The devices whose new keys are not delivered until a successful backup contains them.",
 		"alwaysOpen":        "The devices among plainBootstrap that have the permission to bootstrap at any time.",
-		"keysInServers":     "The devices whose field servers has pre-shared keys of its own, which no rotation changes.",
-		"onlyBootstrapKey":  "The further devices whose only pre-shared key is their bootstrap key. A selection by key: does not count them.",
+		"keysInServers":     "The devices whose field servers has keys for other LwM2M servers, which you must change on those servers.",
+		"onlyBootstrapKey":  "The devices whose only pre-shared key is their bootstrap key.",
 		"lockedOut":         "The devices that have not used their new key, and that a retirement would lock out.",
 		"losingBootstrap":   "The further devices that could no longer bootstrap after a retirement.",
 		"unprovenBootstrap": "The devices that have accepted their new bootstrap key, but have not used it.",
@@ -63,11 +63,13 @@ var (
 		"allowLockout": "Also ends the keys that a device still needs. Otherwise such a device is listed as rejected.",
 	})
 	keyOutcomeSchema = schemaOf[credentials.RotationOutcome]("KeyChange", notes{
-		"next":           "If present, repeat the request with this value as its field after.",
-		"confirmed":      "The codes that the request for the next page must have in its header Dormouse-Confirm.",
-		"awaitingBackup": "The number of changed devices whose keys are not delivered until a successful backup contains them.",
-		"deliverable":    "The IDs of the changed devices that use bootstrap.",
-		"plainBootstrap": "The number of changed devices that bootstrap without DTLS.",
+		"next":             "If present, repeat the request with this value as its field after.",
+		"confirmed":        "The codes that the request for the next page must have in its header Dormouse-Confirm.",
+		"awaitingBackup":   "The number of changed devices whose keys are not delivered until a successful backup contains them.",
+		"keysInServers":    "The number of changed devices that keep their keys for other LwM2M servers, which you must change on those servers.",
+		"onlyBootstrapKey": "The number of changed devices whose only pre-shared key is their bootstrap key.",
+		"deliverable":      "The IDs of the changed devices that use bootstrap.",
+		"plainBootstrap":   "The number of changed devices that bootstrap without DTLS.",
 	})
 )
 

@@ -30,16 +30,24 @@ func TestKeyStatusOmitsNoKey(t *testing.T) {
 	}
 	run(0, "", "credentials", "rotate", "--filter", "*", "--confirm", "plain-bootstrap")
 	run(1, "", "credentials", "retire", "--filter", "key:old")
-	if s := status(); s.Old != 2 || s.States["noBootstrap"] != 1 || s.PlainBootstrap != 1 || s.OnlyBootstrapKey != 1 {
+	if s := status(); s.Old != 3 || s.States["noBootstrap"] != 1 || s.PlainBootstrap != 1 || s.OnlyBootstrapKey != 1 {
 		t.Errorf("after the rotation: %+v", s)
 	}
+	found, _ := run(0, "", "devices", "find", "key:waiting")
+	if !strings.Contains(found, "other") {
+		t.Errorf("the search omits the device with only a bootstrap key: %s", found)
+	}
 	_, warning := run(0, "", "devices", "export", "--keys")
-	if !strings.Contains(warning, "2 devices may still need an older key") {
+	if !strings.Contains(warning, "3 devices may still need an older key") {
 		t.Errorf("the export during the rotation says: %s", warning)
 	}
 	run(0, "", "credentials", "retire", "--filter", "spa", "--yes")
-	if s := status(); s.States["waiting"] != 1 || s.States["unused"] != 1 {
+	if s := status(); s.States["waiting"] != 2 || s.States["unused"] != 1 {
 		t.Errorf("after the retirement: %+v", s)
+	}
+	run(0, "", "credentials", "retire", "other", "--yes")
+	if s := status(); s.Old != 1 || s.States["cutOff"] != 1 {
+		t.Errorf("after the retirement of the only bootstrap key: %+v", s)
 	}
 }
 
@@ -75,7 +83,7 @@ func TestLeakedListCannotBringBackABootstrapKeyThatWasReplacedByHand(t *testing.
 		t.Errorf("the import says: %s%s", out, complaints)
 	}
 	setBootstrapKeys(leaked)
-	if got := reinstated(); got != 2 { // a device without security has no state
+	if got := reinstated(); got != 3 {
 		t.Errorf("after the deliberate edits, %d devices count as reinstated", got)
 	}
 }
@@ -109,6 +117,20 @@ func TestStatusNamesWhatARotationHasNotAchieved(t *testing.T) {
 	run(cli.Done, "", "credentials", "rotate", "edited")
 	if s := status("edited"); s.KeyFromEdit != 0 {
 		t.Errorf("after the next rotation: %+v", s)
+	}
+}
+
+func TestEveryStepOfARotationNamesTheKeysForOtherServers(t *testing.T) {
+	t.Parallel()
+	n := start(t, settings(t.TempDir()), app.Options{})
+	run := typed(t, n)
+	const key = `"00112233445566778899aabbccddeeff"`
+	caller{t, n.api}.do("POST", registrations, `{"endpointId":"listed","securityMode":"PSK_GENERATED",`+
+		`"bootstrapSecurityMode":"PSK","bootstrapPskId":"b","bootstrapPskKey":`+key+`,"servers":[{"uri":"coaps://h","shortServerId":1},`+
+		`{"uri":"coaps://g","shortServerId":2,"security":{"securityMode":"PSK","lwm2mPskId":"g","lwm2mPskKey":`+key+`}}]}`)
+	for _, step := range [][]string{{"rotate"}, {"status"}, {"retire", "--yes"}} {
+		out, warnings := run(cli.Done, "", append([]string{"credentials", step[0], "--filter", "*"}, step[1:]...)...)
+		mentions(t, out+warnings, "1 device has keys for other LwM2M servers")
 	}
 }
 

@@ -69,13 +69,17 @@ type Device struct {
 	later []byte // sections of a record that a later version wrote, kept as they are
 }
 
-// GetsKeyByBootstrap reports whether a bootstrap can deliver a new key for the LwM2M server to the device.
+// GetsKeyByBootstrap reports whether a bootstrap can deliver a new key to the device. That is the key for the LwM2M server,
+// or the bootstrap key if the device has no other.
 func (d *Device) GetsKeyByBootstrap() bool {
-	if len(d.Servers) > 0 {
-		return slices.ContainsFunc(d.Servers, func(s Server) bool { return s.Security.Mode == "" })
+	if len(d.Servers) > 0 && !d.HasOnlyBootstrapKey() {
+		return slices.ContainsFunc(d.Servers, Server.inheritsSecurity)
 	}
 	return d.HasBootstrap() || d.BootstrapIdentity() != "" || d.BootstrapMode != ""
 }
+
+// HasOnlyBootstrapKey reports whether the device has a pre-shared key for the bootstrap server, but none for the LwM2M server.
+func (d *Device) HasOnlyBootstrapKey() bool { return d.Identity() == "" && d.BootstrapIdentity() != "" }
 
 // HasBootstrap says that the device is to get its servers by bootstrap.
 func (d *Device) HasBootstrap() bool {

@@ -1,7 +1,9 @@
 package provision
 
 import (
+	"bytes"
 	"cmp"
+	"slices"
 	"time"
 )
 
@@ -29,6 +31,29 @@ type Security struct {
 	Mode   SecurityMode
 	PSKID  string
 	PSKKey Key
+}
+
+func (s Server) inheritsSecurity() bool { return s.Security.Mode == "" }
+
+// HasKeysForOtherServers reports whether one of the device's servers has a pre-shared key of its own. A bootstrap writes
+// such a key to the device, but this cluster does not accept it, and cannot tell the other server of a new one.
+func (d *Device) HasKeysForOtherServers() bool {
+	return slices.ContainsFunc(d.Servers, func(s Server) bool { return s.Security.Mode == PSK })
+}
+
+// InheritCopiedKey makes the server that repeats the device's own identity and key inherit them instead, so that it follows
+// a change of the key. It does so only if no other server has that key, because the server is then known to be the one
+// at which the device uses its own key.
+func (d *Device) InheritCopiedKey() {
+	hasKey := func(s Server) bool {
+		return s.inheritsSecurity() || s.Security.PSKID == d.Identity() && bytes.Equal(s.Security.PSKKey.Bytes(), d.PSKKey.Bytes())
+	}
+	i := slices.IndexFunc(d.Servers, hasKey)
+	if i < 0 || slices.ContainsFunc(d.Servers[i+1:], hasKey) {
+		return
+	}
+	d.Servers = slices.Clone(d.Servers)
+	d.Servers[i].Security = Security{}
 }
 
 // DefaultShortServerID is that of the LwM2M server where none is given.

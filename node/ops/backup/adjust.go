@@ -300,10 +300,14 @@ func (r *restore) credentials(shard ids.Shard, key, value []byte) error {
 	return r.addMissingClaims(c.Endpoint, c.Identities())
 }
 
-func (r *restore) provision(_ ids.Shard, _, value []byte) error {
+func (r *restore) provision(shard ids.Shard, key, value []byte) error {
 	p, err := endpoint.ParseProvision(value)
 	if err != nil {
 		return err
+	}
+	hasChanged := p.Restored()
+	if hasChanged && r.holds(shard) {
+		r.batch(shard).Put(wire.ClassProvision, key, p.Append(nil))
 	}
 	return r.addMissingClaims(p.Device.Endpoint, endpoint.Identities(&p.Device))
 }

@@ -73,6 +73,8 @@ type RotationOutcome struct {
 	BootstrapKeyStaysValid int64    `json:"bootstrapKeyStaysValid,omitempty"`
 	PlainBootstrap         int64    `json:"plainBootstrap,omitempty"`
 	AwaitingBackup         int64    `json:"awaitingBackup,omitempty"`
+	OnlyBootstrapKey       int64    `json:"onlyBootstrapKey,omitempty"`
+	KeysInServers          int64    `json:"keysInServers,omitempty"`
 	Deliverable            []string `json:"deliverable,omitempty"`
 }
 
@@ -87,6 +89,8 @@ func (o *RotationOutcome) Add(other RotationOutcome) {
 	o.Changed += other.Changed
 	o.BootstrapKeyStaysValid += other.BootstrapKeyStaysValid
 	o.PlainBootstrap += other.PlainBootstrap
+	o.OnlyBootstrapKey += other.OnlyBootstrapKey
+	o.KeysInServers += other.KeysInServers
 	o.AwaitingBackup += other.AwaitingBackup
 	o.Rejected = append(o.Rejected, other.Rejected...)
 	o.Deliverable = append(o.Deliverable, other.Deliverable...)

@@ -2,7 +2,6 @@ package credentials
 
 import (
 	"fmt"
-	"slices"
 
 	"dormouse/actors/keyring"
 	"dormouse/internal/domain/provision"
@@ -22,7 +21,7 @@ type RotationStatus struct {
 
 	WithBootstrap    int64 `json:"withBootstrap,omitempty"` // the devices that can fetch a new key
 	PlainBootstrap   int64 `json:"plainBootstrap"`
-	OnlyBootstrapKey int64 `json:"onlyBootstrapKey"` // not included in Devices
+	OnlyBootstrapKey int64 `json:"onlyBootstrapKey"`
 	KeysInServers    int64 `json:"keysInServers"`
 	AlwaysOpen       int64 `json:"alwaysOpen,omitempty"` // included in PlainBootstrap
 
@@ -58,16 +57,13 @@ func (s *RotationStatus) Count(r keyring.Ring) {
 	}
 }
 
-// CountKeyPair adds the state of a device whose only pre-shared key is for bootstrap. It does not count as one of Devices.
-func (s *RotationStatus) CountKeyPair(state keyring.State) { s.addState(search.KeyStates[state], 1) }
-
 // CountBootstrap counts a device if it can fetch a new key, and if its bootstrap has a weakness that no rotation removes.
 func (s *RotationStatus) CountBootstrap(d *provision.Device, gate keyring.PlainGate) {
-	if d.Identity() != "" && d.GetsKeyByBootstrap() {
+	if d.HasOnlyBootstrapKey() || d.Identity() != "" && d.GetsKeyByBootstrap() {
 		s.WithBootstrap++
 	}
 	switch {
-	case d.Identity() == "" && d.BootstrapIdentity() != "":
+	case d.HasOnlyBootstrapKey():
 		s.OnlyBootstrapKey++
 	case d.Identity() != "" && d.BootstrapSecurity() == provision.NoSec:
 		s.PlainBootstrap++
@@ -75,7 +71,7 @@ func (s *RotationStatus) CountBootstrap(d *provision.Device, gate keyring.PlainG
 			s.AlwaysOpen++
 		}
 	}
-	if slices.ContainsFunc(d.Servers, func(s provision.Server) bool { return s.Security.Mode == provision.PSK }) {
+	if d.HasKeysForOtherServers() {
 		s.KeysInServers++
 	}
 }
@@ -147,10 +143,8 @@ func (s RotationStatus) Remarks() (list sentences) {
 	list.add(s.KeyFromEdit, "The key of %s comes from an import or an edit. Rotate it unless you know that it is not on a leaked list.")
 	list.addKeptBootstrapKeys(s.BootstrapKeyStaysValid)
 	list.add(s.PlainBootstrap, plainBootstrapRemark)
-	list.add(s.OnlyBootstrapKey, "The total omits %s with a pre-shared key only for bootstrap. "+
-		"No rotation changes such a key, so replace it by setting bootstrapPskKey.")
-	list.add(s.KeysInServers, "The field servers of %s has keys of its own. "+
-		"Only an edit changes them, and each bootstrap writes them to the device.")
+	list.add(s.OnlyBootstrapKey, onlyBootstrapKeyRemark)
+	list.add(s.KeysInServers, otherServersRemark)
 	return list
 }
 
@@ -171,12 +165,19 @@ func (o RotationOutcome) Remarks() (list sentences) {
 	list.add(o.Changed-int64(len(o.Deliverable)), "No key can be delivered to %s without bootstrap. The filter key:noBootstrap selects them.")
 	list.addKeptBootstrapKeys(o.BootstrapKeyStaysValid)
 	list.add(o.PlainBootstrap, plainBootstrapRemark)
+	list.add(o.OnlyBootstrapKey, onlyBootstrapKeyRemark)
+	list.add(o.KeysInServers, otherServersRemark)
 	return list
 }
 
 const (
 	plainBootstrapRemark = "The bootstrap of %s is not encrypted. While it is open, anybody who knows the endpoint name can obtain the key."
 	awaitingBackupRemark = "No backup contains the new bootstrap key of %s yet. " + BackupRemark
+
+	onlyBootstrapKeyRemark = "The only pre-shared key of %s is the bootstrap key. If a device's private key has leaked too, " +
+		"replace it and revoke its certificate, because a rotation does neither."
+	otherServersRemark = "The field servers of %s has keys for other LwM2M servers, which a rotation cannot change. " +
+		"If they have leaked, retire the old bootstrap keys, and then change them on those servers and in that field."
 )
 
 type sentences []string

@@ -175,7 +175,8 @@ func (f *Fleet) changeKeys(ctx context.Context, at owner.Here, a *keyChangeArgs)
 		switch {
 		case errors.Is(err, api.ErrNotFound): // the device has just been deleted or moved
 			return credentials.RotationOutcome{}, nil
-		case errors.Is(err, keyring.ErrTooMany), errors.Is(err, endpoint.ErrKeyNeeded), errors.Is(err, endpoint.ErrPlainBootstrapCloses):
+		case errors.Is(err, keyring.ErrTooMany), errors.Is(err, endpoint.ErrKeyNeeded), errors.Is(err, endpoint.ErrPlainBootstrapCloses),
+			errors.Is(err, endpoint.ErrRotationNeedsLevel):
 			return credentials.RotationOutcome{Rejected: []credentials.RotationRejection{{Endpoint: name, Reason: err.Error()}}}, nil
 		}
 		return outcome, err
@@ -208,6 +209,12 @@ func (f *Fleet) rotateKeysOf(ctx context.Context, at owner.Here, id ids.Endpoint
 	}
 	if rotated.AwaitsBackup {
 		outcome.AwaitingBackup = 1
+	}
+	if rotated.HasOnlyBootstrapKey {
+		outcome.OnlyBootstrapKey = 1
+	}
+	if rotated.HasKeysForOtherServers {
+		outcome.KeysInServers = 1
 	}
 	if rotated.HasPlainBootstrap {
 		outcome.PlainBootstrap = 1

@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/keyring"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/search"
@@ -16,7 +16,7 @@ import (
 	"dormouse/node/service/groups"
 )
 
-// keyQuery makes a search read the credentials of the matching devices. Unlike the roster, these records are never stale.
+// keyQuery makes a search read the keys of the matching devices. Unlike the roster, these records are never stale.
 type keyQuery struct {
 	Terms string     `json:"terms,omitempty"` // the filter's terms about keys
 	After ids.Object `json:"after,omitempty"`
@@ -38,6 +38,8 @@ type keyHolder struct {
 	Endpoint string     `json:"endpoint"`
 }
 
+func compareKeyHolders(a, b keyHolder) int { return cmp.Compare(a.ID, b.ID) }
+
 func (r *keyResult) add(other keyResult) {
 	r.Status.Add(other.Status)
 	r.Devices = append(r.Devices, other.Devices...)
@@ -45,7 +47,7 @@ func (r *keyResult) add(other keyResult) {
 
 // keepFirst keeps the devices with the lowest IDs.
 func (r *keyResult) keepFirst(limit int) {
-	slices.SortFunc(r.Devices, func(a, b keyHolder) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(r.Devices, compareKeyHolders)
 	r.Devices = r.Devices[:min(limit, len(r.Devices))]
 }
 
@@ -93,17 +95,22 @@ func (f *Fleet) findKeyOf(name string, q *keyQuery) (keyResult, error) {
 	if err != nil {
 		return keyResult{}, err
 	}
-	if c.Endpoint != name || !c.IsKeyOf(f.whose.tenant) {
-		return keyResult{}, api.Refuse(api.ErrNotFound, "endpointId %q has no pre-shared key for the LwM2M server.", name)
+	id := f.env.Key.Endpoint(name).Object()
+	configuration, _, isConfigured, err := f.request().provisioned(id) // it finds only the tenant's devices
+	if err != nil {
+		return keyResult{}, err
+	}
+	keys := endpoint.KeyStatusOf(c, &configuration)
+	isOwn := c.Endpoint == name && c.Tenant == f.whose.tenant || configuration.Device.Endpoint == name
+	if !isOwn || !keys.HasKey {
+		return keyResult{}, api.Refuse(api.ErrNotFound, "endpointId %q has no pre-shared key.", name)
 	}
 	collector := q.newCollector(f.env)
-	id := f.env.Key.Endpoint(name).Object()
-	collector.take(id, &c)
-	configuration, _, isConfigured, err := f.request().provisioned(id)
+	collector.take(keyHolder{id, name}, keys, c.Changed)
 	if isConfigured && q.Terms == "" {
 		collector.Status.CountBootstrap(&configuration.Device, configuration.Gate)
 	}
-	return collector.keyResult, err
+	return collector.keyResult, nil
 }
 
 type keyCollector struct {
@@ -112,29 +119,32 @@ type keyCollector struct {
 	limit int
 	env   *endpoint.Env
 
-	counted []ids.Object
+	counted map[ids.Object]bool
 }
 
 func (q *keyQuery) newCollector(env *endpoint.Env) *keyCollector {
 	terms, _ := search.Parse(q.Terms) // findKeys has written them
-	return &keyCollector{terms: terms, limit: q.Limit, env: env}
+	return &keyCollector{terms: terms, limit: q.Limit, env: env, counted: map[ids.Object]bool{}}
 }
 
-func (k *keyCollector) take(id ids.Object, c *endpoint.Credentials) {
+func (k *keyCollector) take(device keyHolder, keys endpoint.KeyStatus, changed time.Time) {
 	switch {
-	case !k.terms.Match(&search.Device{KeyState: int(c.KeyState())}, nil, c.Changed):
-	case c.Mode != "": // no rotation changes the keys of such a device
-		k.Status.CountKeyPair(c.KeyState())
+	case !k.terms.Match(&search.Device{KeyState: int(keys.State())}, nil, changed):
 	case k.limit == 0:
-		ring := c.Ring()
-		k.Status.Count(ring)
-		k.counted = append(k.counted, id)
-		if k.env.AwaitsBackup(&ring) {
+		k.Status.Count(keys.Ring)
+		k.counted[device.ID] = true
+		if k.env.AwaitsBackup(&keys.Ring) {
 			k.Status.AwaitingBackup++
 		}
 	default:
-		k.Devices = append(k.Devices, keyHolder{id, c.Endpoint})
+		i, _ := slices.BinarySearchFunc(k.Devices, device, compareKeyHolders) // isFullBefore relies on the order
+		k.Devices = slices.Insert(k.Devices, i, device)
 	}
+}
+
+// isFullBefore reports whether a page has enough devices with lower IDs than the given one.
+func (k *keyCollector) isFullBefore(id ids.Object) bool {
+	return k.limit > 0 && len(k.Devices) >= k.limit && k.Devices[k.limit-1].ID < id
 }
 
 // readsAllKeys reports whether a keyQuery needs no roster. It then also finds the keys of devices that have never registered.
@@ -153,58 +163,71 @@ func (l *searcher) collectKeys(shard ids.Shard) error {
 		return l.collectPlainBootstraps(shard)
 	}
 	collector := q.newCollector(l.env)
-	var withBothKeys []ids.Object
-	var malformed error
-	err := l.state.Scan(shard, wire.ClassCredentials, wire.EndpointKey(q.After.Endpoint()), nil, false, func(key, record []byte) bool {
-		id, _ := ids.ParseEndpoint(key) // every key of this class is an ID
-		_, isMatched := slices.BinarySearch(l.matched, id.Object())
-		if id.Object() == q.After {
-			return true
-		}
-		var c endpoint.Credentials
-		c, malformed = endpoint.ParseCredentials(record)
-		if c.Tenant == l.whose.tenant && c.KeyState() != keyring.StateNone && (isMatched || l.readsAllKeys() || l.matchesUnlisted(id, c.Endpoint)) {
-			collector.take(id.Object(), &c)
-		}
-		if r := c.Ring(); c.HasPreSharedKey() && (r.KeepsBootstrapKey || len(r.Bootstrap.Older) > 0) {
-			withBothKeys = append(withBothKeys, id.Object())
-		}
-		return malformed == nil && (q.Limit == 0 || len(collector.Devices) < q.Limit)
-	})
+	err := l.scanKeyRecords(shard, wire.ClassCredentials, collector, l.collectServerKey)
+	if err == nil {
+		err = l.scanKeyRecords(shard, wire.ClassProvision, collector, l.collectConfiguration)
+	}
 	result.add(collector.keyResult)
 	result.keepFirst(q.Limit)
-	if len(collector.terms.Words) > 0 || l.readsAllKeys() {
-		l.matched = append(l.matched[:0], collector.counted...)
-	}
-	if err == nil && q.Limit == 0 {
-		err = l.countBootstraps(shard, withBothKeys)
-	}
-	return errors.Join(err, malformed)
+	return err
 }
 
-// countBootstraps adds the configurations of the matched devices to the status. Decoding them is slow, so it skips
-// the devices that are known to have both pre-shared keys.
-func (l *searcher) countBootstraps(shard ids.Shard, withBothKeys []ids.Object) error {
-	matched := len(l.matched)
-	l.matched = slices.DeleteFunc(l.matched, func(id ids.Object) bool {
-		_, isKnown := slices.BinarySearch(withBothKeys, id)
-		return isKnown
+// scanKeyRecords visits the records of a class whose devices may belong to the page.
+func (l *searcher) scanKeyRecords(shard ids.Shard, class wire.Class, k *keyCollector, visit func(*keyCollector, ids.Endpoint, []byte) error) error {
+	after := l.args.Keys.After
+	var failed error
+	err := l.state.Scan(shard, class, wire.EndpointKey(after.Endpoint()), nil, false, func(key, record []byte) bool {
+		id, _ := ids.ParseEndpoint(key) // every key of these classes is an ID
+		if k.isFullBefore(id.Object()) {
+			return false
+		}
+		if id.Object() != after {
+			failed = visit(k, id, record)
+		}
+		return failed == nil
 	})
-	l.result.Keys.Status.WithBootstrap += int64(matched - len(l.matched))
-	if len(l.matched) == 0 {
+	return errors.Join(err, failed)
+}
+
+func (l *searcher) isMatched(id ids.Endpoint) bool {
+	_, isMatched := slices.BinarySearch(l.matched, id.Object())
+	return isMatched
+}
+
+// collectServerKey takes a device if its credentials hold a pre-shared key.
+func (l *searcher) collectServerKey(k *keyCollector, id ids.Endpoint, record []byte) error {
+	c, err := endpoint.ParseCredentials(record)
+	if c.Tenant == l.whose.tenant && c.HasPreSharedKey() && (l.isMatched(id) || l.readsAllKeys() || l.matchesUnlisted(id, c.Endpoint)) {
+		k.take(keyHolder{id.Object(), c.Endpoint}, endpoint.KeyStatusOf(c, nil), c.Changed)
+	}
+	return err
+}
+
+// collectConfiguration takes a device if its only pre-shared key is its bootstrap key. It also adds the configuration of
+// each selected device to the status.
+func (l *searcher) collectConfiguration(k *keyCollector, id ids.Endpoint, record []byte) error {
+	if !l.isMatched(id) && !l.readsAllKeys() {
 		return nil
 	}
-	var malformed error
-	err := l.state.Scan(shard, wire.ClassProvision, nil, nil, false, func(key, record []byte) bool {
-		id, _ := ids.ParseEndpoint(key) // every key of this class is an ID
-		if _, isMatched := slices.BinarySearch(l.matched, id.Object()); isMatched {
-			var p endpoint.Provision
-			p, malformed = endpoint.ParseProvision(record)
-			l.result.Keys.Status.CountBootstrap(&p.Device, p.Gate)
-		}
-		return malformed == nil
-	})
-	return errors.Join(err, malformed)
+	p, err := endpoint.ParseProvision(record)
+	if err == nil && p.Device.HasOnlyBootstrapKey() {
+		err = l.collectBootstrapKey(k, id, &p)
+	}
+	isSelected := k.counted[id.Object()] || l.isMatched(id) && len(k.terms.Words) == 0
+	if isSelected && k.limit == 0 {
+		k.Status.CountBootstrap(&p.Device, p.Gate)
+	}
+	return err
+}
+
+func (l *searcher) collectBootstrapKey(k *keyCollector, id ids.Endpoint, p *endpoint.Provision) error {
+	_, isOwn, err := l.records(id)
+	if !isOwn {
+		return err
+	}
+	keys, err := endpoint.ReadKeyStatus(l.state, l.env.Shards.Of(id), id)
+	k.take(keyHolder{id.Object(), p.Device.Endpoint}, keys, p.Changed)
+	return err
 }
 
 // matchesUnlisted reports whether a search for text matches an endpoint that has a key, but is not in the inventory yet.

@@ -48,13 +48,8 @@ func (v view) awaitsBackup(op *operations.Operation, r *records) (bool, error) {
 	if !command.IsKeyDelivery(op.Text) {
 		return false, nil
 	}
-	record, found, err := v.get(v.env.Shards.Of(r.ID), wire.ClassCredentials, wire.EndpointKey(r.ID))
-	if !found {
-		return false, err
-	}
-	c, err := endpoint.ParseCredentials(record)
-	ring := c.Ring()
-	return v.env.AwaitsBackup(&ring), err
+	keys, err := endpoint.ReadKeyStatus(v.state, v.env.Shards.Of(r.ID), r.ID)
+	return v.env.AwaitsBackup(&keys.Ring), err
 }
 
 // explainHold updates w, the explanation of why the operation op is pending, if a campaign is delaying the

@@ -112,7 +112,7 @@ func (s *slot) note(b *wire.Batch) {
 		case wire.ClassObject:
 			s.objectNames.note(&w)
 		}
-		if w.Class != wire.ClassRegistration && w.Class != wire.ClassCredentials {
+		if w.Class != wire.ClassRegistration && w.Class != wire.ClassCredentials && w.Class != wire.ClassProvision {
 			return nil
 		}
 		id, single := endpointOfKey(w.Key)

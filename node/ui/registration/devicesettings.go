@@ -31,6 +31,7 @@ type deviceSettingsPage struct {
 	Saved     int    // number of settings that were just saved
 	Request   string // the curl command that makes the same change
 	Bootstrap bool   // the device can be asked to bootstrap
+	HasKey    bool   // the device has a pre-shared key for one of the two servers
 }
 
 type settingGroup struct {
@@ -168,6 +169,7 @@ func showDeviceSettings(v *web.Visit, top *deviceview.Header) (web.View, error) 
 	}}
 	p.Editing = p.CanChange && (params.Has("edit") || refused)
 	p.Bootstrap = registered && top.CanOperate && bootstrapTrigger(top.Device) != ""
+	p.HasKey = top.Device.Registration.SecurityMode == "PSK" || own["bootstrapPskId"] != ""
 	saved := map[string]string{}
 	for _, f := range settingFields(registered) {
 		if top.Gateway != nil && deviceview.IsGatewaySetting(f.Name) {

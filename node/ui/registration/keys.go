@@ -242,6 +242,3 @@ func rejectionsOf(outcome credentials.RotationOutcome) []string {
 	count := words.Count(int64(len(outcome.Rejected)), "device")
 	return []string{fmt.Sprintf("The keys of %s were not changed. For example, %s: %s.", count, first.Endpoint, first.Reason)}
 }
-
-// HasKey reports whether the device authenticates with a pre-shared key.
-func (p *deviceSettingsPage) HasKey() bool { return p.Top.Device.Registration.SecurityMode == "PSK" }
