@@ -35,10 +35,19 @@ type Security struct {
 
 func (s Server) inheritsSecurity() bool { return s.Security.Mode == "" }
 
-// HasKeysForOtherServers reports whether one of the device's servers has a pre-shared key of its own. A bootstrap writes
-// such a key to the device, but this cluster does not accept it, and cannot tell the other server of a new one.
+// HasKeysForOtherServers reports whether a bootstrap gives the device a pre-shared key for a server that this cluster cannot
+// tell of a new key. Such a server either has a key of its own, or is one of several that use the device's own key.
 func (d *Device) HasKeysForOtherServers() bool {
-	return slices.ContainsFunc(d.Servers, func(s Server) bool { return s.Security.Mode == PSK })
+	withOwnKey := 0
+	for _, s := range d.Servers {
+		if s.Security.Mode == PSK {
+			return true
+		}
+		if s.inheritsSecurity() && d.Identity() != "" {
+			withOwnKey++
+		}
+	}
+	return withOwnKey > 1
 }
 
 // InheritCopiedKey makes the server that repeats the device's own identity and key inherit them instead, so that it follows

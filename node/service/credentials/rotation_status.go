@@ -177,7 +177,8 @@ const (
 	onlyBootstrapKeyRemark = "The only pre-shared key of %s is the bootstrap key. If a device's private key has leaked too, " +
 		"replace it and revoke its certificate, because a rotation does neither."
 	otherServersRemark = "The field servers of %s has keys for other LwM2M servers, which a rotation cannot change. " +
-		"If they have leaked, retire the old bootstrap keys, and then change them on those servers and in that field."
+		"If they have leaked, retire the old bootstrap keys, and then change them on those servers and in that field. " +
+		"A server without its own key in that field needs the device's new key."
 )
 
 type sentences []string
