@@ -59,7 +59,11 @@ func TestSavingAReportKeepsAChangeMadeMeanwhile(t *testing.T) {
 
 	form = r.openTrackedForm(t, page, "save")
 	n.store(t, http.MethodPut, mail.ReportsPath+"/monthly", fields{"query": query + "&rollover=1000"})
-	r.submit(t, page, form, http.StatusConflict, "cleared “Devices”", "unit", "m3")
+	r.submit(t, page, form, http.StatusOK, "Saved.", "unit", "m3")
+	n.readJSON(t, mail.ReportsPath+"/monthly", &stored)
+	if strings.Contains(stored.Query, "q=") || !strings.Contains(stored.Query, "unit=m3") || !strings.Contains(stored.Query, "rollover=1000") {
+		t.Errorf("changes of different fields were merged into %q", stored.Query)
+	}
 
 	form = r.openTrackedForm(t, page, "save")
 	n.store(t, http.MethodPut, mail.ReportsPath+"/monthly", fields{"to": []string{"third@example.com"}})
