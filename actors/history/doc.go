@@ -26,7 +26,7 @@
 //
 // The code that writes these records does not know the index. A [TimelineWriter] derives the index entries from each
 // batch before the batch is proposed. Records from before format level 6 are indexed in the background, and
-// [IsTimelineComplete] reports when that is done. From then on, every record has an entry. An entry may outlive its
-// record, so a reader must look the record up with [TimelineEntry.ReadRecord]. docs/formats/list-indexes.md describes
-// the keys.
+// [IsTimelineComplete] reports when that is done. In a new shard, the index is complete from the first record on. In a
+// complete index, every record has an entry. An entry may outlive its record, so a reader must look the record up with
+// [TimelineEntry.ReadRecord]. docs/formats/list-indexes.md describes the keys.
 package history

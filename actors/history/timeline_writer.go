@@ -19,6 +19,7 @@ type TimelineWriter struct {
 
 	watched map[TimelineEntry]bool // see Watch
 	scratch []byte
+	written [256]bool // by class: whether a record has been written during this leadership
 }
 
 // Index appends to b the changes of the index that follow from the writes in b. It must see every batch of the shard.
@@ -40,6 +41,10 @@ func (w *TimelineWriter) Index(b *wire.Batch) {
 }
 
 func (w *TimelineWriter) indexPut(b *wire.Batch, write *wire.Write) {
+	if !w.written[write.Class] {
+		w.written[write.Class] = true
+		w.markCompleteIfEmpty(b, write.Class)
+	}
 	if write.Class == wire.ClassEvent {
 		if _, hasWrapped, _ := parseLifecycleEvent(write.Key, write.Value); hasWrapped {
 			w.indexDelete(b, write)
@@ -48,6 +53,20 @@ func (w *TimelineWriter) indexPut(b *wire.Batch, write *wire.Write) {
 	if e, ok := entryOf(write.Class, write.Key, write.Value); ok {
 		b.Put(wire.ClassTimeline, e.Bytes(), nil)
 		delete(w.watched, e)
+	}
+}
+
+// markCompleteIfEmpty makes the index of a class usable together with the shard's first record of that class. If a
+// read or the batch fails, the background task that builds the index marks it later.
+func (w *TimelineWriter) markCompleteIfEmpty(b *wire.Batch, class wire.Class) {
+	isComplete, err := IsTimelineComplete(w.State, w.Shard, class)
+	if err != nil || isComplete {
+		return
+	}
+	first, err := firstKey(w.State, w.Shard, class, nil, nil)
+	if err == nil && first == nil {
+		MarkTimelineStarted(b)
+		MarkTimelineComplete(b, class)
 	}
 }
 

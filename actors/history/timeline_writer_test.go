@@ -93,3 +93,17 @@ func TestRewrittenRecordKeepsItsWatchedEntry(t *testing.T) {
 		t.Errorf("the entries are %v", got)
 	}
 }
+
+func TestIndexIsCompleteWithTheFirstRecordOfAShard(t *testing.T) {
+	for _, isEmpty := range []bool{true, false} {
+		s := newIndexedShard()
+		if !isEmpty {
+			s.Put(0, wire.ClassReport, series.Key{Device: 1}.Append(nil, 0), new(series.Event).Append(nil))
+		}
+		s.putEvent(0, series.Key{Device: 2})
+		isComplete, err := IsTimelineComplete(s, 0, wire.ClassReport)
+		if err != nil || isComplete != isEmpty {
+			t.Errorf("the shard was empty: %t; the index is complete: %t, %v", isEmpty, isComplete, err)
+		}
+	}
+}
