@@ -71,7 +71,8 @@ func (s *Service) event(r *report) (platform.Event, error) {
 	}
 	e, err := present.Event(key, stored)
 	e.ID = r.ID // the ID of a lifecycle event differs from its key
-	if err == nil {
+	e.Name = r.Source
+	if err == nil && e.Name == "" {
 		e.Name, _, _, err = s.Sources.Source(s.tenant, key.Device)
 	}
 	return e, err

@@ -3,6 +3,7 @@ package telemetry
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -17,18 +18,30 @@ import (
 // the time index, these events would be scattered among those of other tenants.
 const fewDevices = 64
 
+// A tenant with more devices finds its lifecycle events by looking up the owner of each device in the time index. Once
+// freeForeign devices, plus foreignPerOwned for each of its own, have turned out to belong to other tenants, it reads
+// the list of its devices instead.
+const freeForeign, foreignPerOwned = 32, 8
+
 // lifecycleFinder adds lifecycle events (actors/lifecycle), such as registrations and bootstraps, to a list of events.
 type lifecycleFinder struct {
 	*reportFinder
 	service *Service
-	sources Sources             // of the shard, which has the records of its devices
-	owned   map[ids.Object]bool // the results of earlier ownership checks
+	sources Sources                      // of the shard, which has the records of its devices
+	checked map[ids.Object]checkedSource // the results of earlier ownership checks
+	foreign int                          // how many of these devices the tenant does not own
+}
+
+// checkedSource is the result of looking up a device for a tenant.
+type checkedSource struct {
+	name    string
+	isOwned bool
 }
 
 // addLifecycleEvents adds the lifecycle events of the requested devices to the list, or those of all of the tenant's
 // devices if none are specified.
 func (f *reportFinder) addLifecycleEvents(s *Service) error {
-	if err := (&lifecycleFinder{f, s, s.sourcesIn(f.all.State), map[ids.Object]bool{}}).find(); err != nil {
+	if err := (&lifecycleFinder{reportFinder: f, service: s, sources: s.sourcesIn(f.all.State), checked: map[ids.Object]checkedSource{}}).find(); err != nil {
 		return fmt.Errorf("telemetry: cannot read the device lifecycle events of shard %d: %w", f.all.Shard, err)
 	}
 	return nil
@@ -49,30 +62,46 @@ func (f *lifecycleFinder) find() error {
 	} else if !isIndexed {
 		return f.scan(nil)
 	}
-	objects, ownsAll, err := objectsOfTenant(f.all.State, f.all.Shard, f.service.tenant)
-	if err == nil && !ownsAll && len(objects) <= fewDevices {
-		return f.scanDevices(objects)
+	isDone, err := f.findIndexed(types, fewDevices)
+	if err == nil && !isDone {
+		_, err = f.findIndexed(types, math.MaxInt) // the list drops the events that are added twice
 	}
+	return err
+}
+
+// findIndexed adds the tenant's events of the given types. It reads a list of at most maxObjects managed objects. If
+// that is not enough and most events belong to other tenants, it gives up and returns false.
+func (f *lifecycleFinder) findIndexed(types []lifecycle.Type, maxObjects int) (isDone bool, err error) {
+	objects, err := objectsOfTenant(f.all.State, f.all.Shard, f.service.tenant, maxObjects)
 	if err != nil {
-		return err
+		return false, err
 	}
-	for i := range types {
-		err = f.addIndexed(types[i], func(device ids.Object) bool {
-			_, found := slices.BinarySearch(objects, device)
-			return ownsAll || found
-		})
+	if !objects.ownsAll && !objects.isCut && len(objects.sorted) <= fewDevices {
+		return true, f.scanDevices(objects.sorted)
+	}
+	for _, t := range types {
+		err = f.addIndexed(t, &objects)
 		if err != nil {
-			return err
+			return false, err
 		}
 	}
-	return nil
+	return !f.mustListObjects(&objects), nil
+}
+
+// mustListObjects reports whether looking up the owners of devices has become more costly than reading all objects.
+func (f *lifecycleFinder) mustListObjects(objects *tenantObjects) bool {
+	return objects.isCut && f.foreign > freeForeign+foreignPerOwned*(len(f.checked)-f.foreign)
 }
 
 // addIndexed adds the events of one type from the time index. It reads only the events that pass the filter.
-func (f *lifecycleFinder) addIndexed(t lifecycle.Type, mayOwn func(ids.Object) bool) error {
+func (f *lifecycleFinder) addIndexed(t lifecycle.Type, objects *tenantObjects) error {
 	list := history.TimelineList{Kind: history.TimelineLifecycleEvent, Number: uint16(t)}
 	return f.walkTimeline(list, f.kept.Oldest(Events), func(e history.TimelineEntry) (more bool, err error) {
-		if !mayOwn(e.Device) || !f.matches(e.Device, t, e.At()) || !f.members.contains(e.Device) {
+		if f.mustListObjects(objects) {
+			return false, nil
+		}
+		source, isKnown := f.checked[e.Device]
+		if isKnown && !source.isOwned || !objects.mayOwn(e.Device) || !f.matches(e.Device, t, e.At()) || !f.members.contains(e.Device) {
 			return true, nil
 		}
 		record, err := e.ReadRecord(f.all.State, f.all.Shard)
@@ -124,16 +153,20 @@ func (f *lifecycleFinder) addRecord(device ids.Object, record []byte) error {
 		return nil
 	}
 	// A source that the tenant requests may have been moved to another tenant, so ownership is checked.
-	isOwned, isKnown := f.owned[device]
+	source, isKnown := f.checked[device]
 	if !isKnown {
-		if _, _, isOwned, err = f.sources.Source(f.service.tenant, device); err != nil {
+		source.name, _, source.isOwned, err = f.sources.Source(f.service.tenant, device)
+		if err != nil {
 			return err
 		}
-		f.owned[device] = isOwned
+		f.checked[device] = source
+		if !source.isOwned {
+			f.foreign++
+		}
 	}
-	if isOwned {
+	if source.isOwned {
 		stored := series.Event{Report: series.Report{Type: e.Type.String(), Text: e.Text, Created: e.At, Updated: e.At}}
-		f.take(k, func() string { return fmt.Sprintf("%s-%d-%d", device, e.Type.Ring(), e.Number) }, stored.Append)
+		f.take(k, source.name, func() string { return fmt.Sprintf("%s-%d-%d", device, e.Type.Ring(), e.Number) }, stored.Append)
 	}
 	return nil
 }

@@ -8,8 +8,8 @@ import (
 	"dormouse/node/core/owner"
 )
 
-// spareReports is the number of items that a shard is asked for beyond its share of a page, so that one round usually
-// suffices.
+// spareReports is the number of items that a shard is asked for beyond its share of a page, so that one round
+// suffices for most shards.
 const spareReports = 8
 
 // placedReport is an event or alarm with its list position.
@@ -22,7 +22,8 @@ type placedReport struct {
 // set. If sources is not empty, it has the requested sources by shard.
 //
 // Each shard is first asked for a little more than its share of the page. Only a shard whose items end before the page
-// does is asked again, for more items. A page therefore reads about as many records as it returns.
+// does is asked again, for more items up to the end of the page so far. A page
+// therefore reads about as many records as it returns.
 func (s *Service) gatherReports(ctx context.Context, a reportArgs, sources map[ids.Shard][]ids.Object) (all []report, total int64, err error) {
 	next := map[ids.Shard]reportArgs{}
 	for shard := range ids.Shard(s.Env.Shards) {
@@ -35,7 +36,7 @@ func (s *Service) gatherReports(ctx context.Context, a reportArgs, sources map[i
 	page := make([]placedReport, 0, 2*a.Limit)
 	seen := make(map[string]bool, a.Limit)
 	order := func(x, y *placedReport) int { return compare(x.at, y.at, a.Revert) }
-	for limit := a.Limit*5/4/len(next) + spareReports; len(next) > 0; limit *= 2 {
+	for limit := a.Limit/len(next) + spareReports; len(next) > 0; limit *= 2 {
 		limit = min(limit, a.Limit)
 		parts, err := owner.AskLeaders(s.Options.Door, func(shard ids.Shard) (reports, error) {
 			args, isAsked := next[shard]
@@ -65,6 +66,9 @@ func (s *Service) gatherReports(ctx context.Context, a reportArgs, sources map[i
 			args.Count = false
 			args.After = items[limit-1].At
 			args.Tie = items[limit-1].position().tie
+			if len(page) == a.Limit {
+				args.endAt(page[a.Limit-1].at.Time)
+			}
 			next[shard] = args
 		}
 	}
@@ -73,6 +77,15 @@ func (s *Service) gatherReports(ctx context.Context, a reportArgs, sources map[i
 		all = append(all, page[i].report)
 	}
 	return all, total, nil
+}
+
+// endAt excludes the times that come after ms in the list's order.
+func (a *reportArgs) endAt(ms int64) {
+	if a.Revert {
+		a.From = max(a.From, ms)
+	} else {
+		a.To = min(a.To, ms+1)
+	}
 }
 
 // placedOnce returns the items whose IDs are not in the set seen, and adds them to it. An alarm can come twice if it is

@@ -54,7 +54,8 @@ type report struct {
 	At     string `json:"at"`
 	ID     string `json:"id"`
 	Stored []byte `json:"stored"`
-	Size   int    `json:"size,omitempty"` // the size of Stored, if Stored is omitted
+	Size   int    `json:"size,omitempty"`   // the size of Stored, if Stored is omitted
+	Source string `json:"source,omitempty"` // the name of the source, if the shard had to look it up anyway
 }
 
 var findReports = owner.New("findReports", owner.Again, onSnapshot((*Service).findReports))
@@ -214,12 +215,12 @@ func (f *reportFinder) add(r history.Report) {
 	default:
 		return
 	}
-	f.take(at, id.ID, stored)
+	f.take(at, "", id.ID, stored)
 }
 
 // take counts a matching event or alarm, and adds it to the list if it may belong on the requested
 // page. It skips an item whose source is outside the requested groups.
-func (f *reportFinder) take(at position, id func() string, stored func([]byte) []byte) {
+func (f *reportFinder) take(at position, sourceName string, id func() string, stored func([]byte) []byte) {
 	if !f.args.Count && f.list.beyond(at) || !f.members.contains(at.Device) { // the first test saves a read
 		return
 	}
@@ -228,6 +229,9 @@ func (f *reportFinder) take(at position, id func() string, stored func([]byte) [
 		return
 	}
 	r := report{At: at.ID(), ID: id(), Stored: stored(nil)}
+	if len(r.Stored)+len(sourceName) <= f.args.Inline { // otherwise the caller looks the name up
+		r.Source = sourceName
+	}
 	if f.args.Inline > 0 && len(r.Stored) > f.args.Inline {
 		r.Size = len(r.Stored)
 		r.Stored = nil

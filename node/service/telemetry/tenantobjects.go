@@ -9,24 +9,37 @@ import (
 	"dormouse/codec/wire"
 )
 
-// objectsOfTenant returns a sorted list of a tenant's managed objects in a shard that includes all of its LwM2M devices.
-// If no other tenant has any objects there, it may instead return true and no list.
-func objectsOfTenant(state wire.Reader, shard ids.Shard, tenant string) (objects []ids.Object, ownsAll bool, err error) {
+// tenantObjects describes which managed objects in a shard belong to a tenant.
+type tenantObjects struct {
+	sorted  []ids.Object // includes all of the tenant's LwM2M devices, unless ownsAll or isCut is set
+	ownsAll bool         // no other tenant has any objects in the shard
+	isCut   bool         // there were too many objects to read
+}
+
+func (o *tenantObjects) mayOwn(id ids.Object) bool {
+	_, found := slices.BinarySearch(o.sorted, id)
+	return found || o.ownsAll || o.isCut
+}
+
+// objectsOfTenant determines a tenant's managed objects in a shard. It gives up after it has read limit objects.
+func objectsOfTenant(state wire.Reader, shard ids.Shard, tenant string, limit int) (o tenantObjects, err error) {
 	appendIDs := func(list *[]ids.Object, class wire.Class, prefix []byte) error {
 		return state.Scan(shard, class, prefix, wire.PrefixEnd(prefix), false, func(key, _ []byte) bool {
 			if id, err := ids.ParseEndpoint(key[len(prefix):]); err == nil {
 				*list = append(*list, id.Object())
 			}
-			return true
+			limit--
+			o.isCut = limit < 0
+			return !o.isCut
 		})
 	}
 	if tenant != "" {
-		err = appendIDs(&objects, wire.ClassOwned, wire.OwnedPrefix(tenant, wire.ClassObject))
-		return objects, false, err
+		err = appendIDs(&o.sorted, wire.ClassOwned, wire.OwnedPrefix(tenant, wire.ClassObject))
+		return o, err
 	}
 	// The management tenant owns whatever is not listed for another tenant.
 	var foreign []ids.Object
-	for other := ""; ; {
+	for other := ""; !o.isCut; {
 		from := append([]byte(other), 1)
 		other = ""
 		err = state.Scan(shard, wire.ClassOwned, from, nil, false, func(key, _ []byte) bool {
@@ -41,13 +54,15 @@ func objectsOfTenant(state wire.Reader, shard ids.Shard, tenant string) (objects
 			break
 		}
 	}
-	if err != nil || len(foreign) == 0 {
-		return nil, err == nil, err
+	o.ownsAll = len(foreign) == 0 && !o.isCut
+	if err != nil || o.ownsAll || o.isCut {
+		return o, err
 	}
 	slices.Sort(foreign)
-	err = appendIDs(&objects, wire.ClassContact, nil)
-	return slices.DeleteFunc(objects, func(id ids.Object) bool {
+	err = appendIDs(&o.sorted, wire.ClassContact, nil)
+	o.sorted = slices.DeleteFunc(o.sorted, func(id ids.Object) bool {
 		_, isForeign := slices.BinarySearch(foreign, id)
 		return isForeign
-	}), false, err
+	})
+	return o, err
 }
