@@ -164,24 +164,3 @@ func (s *bucketScan) seek(device ids.Object, early bool) []byte {
 	}
 	return end
 }
-
-// NewestKeys calls visit with the keys of the tenant's measurements, starting with the newest time bucket. It
-// includes devices whose data is being transferred to another tenant. The callback returns the oldest time
-// for which it still wants keys, and can end the scan by returning a time after series.MaxTime.
-func (a *Everyone) NewestKeys(visit func(series.Key) (from int64)) error {
-	first, last, found, err := a.Span(wire.ClassMeasurement, wire.ClassChunk)
-	if err != nil {
-		return err
-	}
-	w := Window{To: series.MaxTime + 1, Reverse: true}
-	for b := int(last); found && b >= int(first) && series.Bucket(b).End() > w.From; b-- {
-		err = (&bucketScan{Everyone: a, bucket: series.Bucket(b), window: &w}).points(noColumns, func(device ids.Object, p *series.Point) bool {
-			w.EndAt(visit(series.Key{Device: device, Time: p.Time, N: p.N}))
-			return w.From < w.To
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}

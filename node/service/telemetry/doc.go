@@ -15,14 +15,15 @@
 // They may still have the keys of measurements that were deleted or moved, or have expired, so the caller must read
 // and check each measurement.
 //
-// [NewestIndex] has the keys of the newest measurements. The list for one tenant in one shard is called a head. The
-// first query, or [NewestIndex.Prepare], fills it with one scan, and the oldest keys are dropped as new ones
-// arrive. [NewestIndex.Keys] returns a snapshot of a head together with a lower limit, the floor. The snapshot has
-// the key of every measurement that is newer than the floor and was committed before the call.
+// [HeadIndex] has the keys of the oldest and of the newest measurements. Each of these two lists, for one tenant in one
+// shard, is called a head. The first query, or [HeadIndex.Prepare], fills it with one scan, and its last keys are
+// dropped as new ones arrive. [HeadIndex.Keys] returns a snapshot of a head together with its end. The snapshot has the
+// key of every measurement that comes before the end and was committed before the call. The index also has the distinct
+// shapes of each shard, so that a filter that matches none of them needs no scan.
 //
-// [ReadAheadIndex] remembers which measurements come next in a list, so that one scan serves many pages. The keys
-// that a scan has found are called a stretch. A stretch never lacks a measurement, but may have keys that do not
-// match its filter.
+// [ReadAheadIndex] remembers which measurements come next in a list, so that one scan serves many pages, or many
+// requests for the same page. The keys that a scan has found are called a stretch. A stretch never lacks a measurement,
+// but may have keys that do not match its filter.
 //
 // # Exporting measurements
 //

@@ -32,8 +32,8 @@ type findArgs struct {
 	Peek     bool       `json:"peek,omitempty"`   // IDs are sufficient, and may include deleted measurements
 }
 
-// usesIndex reports whether the call can be served from the in-memory index of the newest measurements.
-func (a *findArgs) usesIndex() bool { return a.Revert && a.Device == 0 && !a.Count }
+// usesIndex reports whether the call can be served from the in-memory indexes.
+func (a *findArgs) usesIndex() bool { return a.Device == 0 && !a.Count }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
 func (a findArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
@@ -55,8 +55,8 @@ type item struct {
 
 var findMeasurements = owner.New("findMeasurements", owner.Again, (*Service).findMeasurements)
 
-// findMeasurements returns one shard's part of a list of measurements. It uses the index of the newest
-// measurements or keys that were read ahead if possible, and otherwise scans a snapshot of the store.
+// findMeasurements returns one shard's part of a list of measurements. It uses the keys of a head or keys
+// that were read ahead if possible, and otherwise scans a snapshot of the store.
 func (s *Service) findMeasurements(ctx context.Context, at owner.Here, a *findArgs) (part, error) {
 	tenant, found, err := history.TenantOf(s.Env.State, a.In, s.tenant)
 	if err != nil || !found {
@@ -65,7 +65,10 @@ func (s *Service) findMeasurements(ctx context.Context, at owner.Here, a *findAr
 	if a.Device == 0 && len(a.Only) > 0 {
 		return s.findWith(ctx, at, a, tenant, (*finder).lookUpOnly)
 	}
-	if p, complete, err := s.findNewest(ctx, at, a, tenant); complete || err != nil {
+	if !s.mayMatchAnything(a) {
+		return part{}, nil
+	}
+	if p, complete, err := s.findInHead(ctx, at, a, tenant); complete || err != nil {
 		return p, err
 	}
 	if p, complete, err := s.findAhead(ctx, at, a, tenant); complete || err != nil {

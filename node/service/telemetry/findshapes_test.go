@@ -46,6 +46,13 @@ func TestAFilterThatMatchesNothingReadsLittleOfTheHistory(t *testing.T) {
 				t.Errorf("%+v: %d records were read, want at most 1000", f, read)
 			}
 		}
+		m.prepareIndexes()
+		m.disk.read.Store(0)
+		m.expectMatches(api.MeasurementFilter{Series: "none"}, 0)
+		read := m.disk.read.Load()
+		if read > 4 {
+			t.Errorf("%d records were read although the shapes are in memory", read)
+		}
 		m.storeTypes("rare")
 		m.expectMatches(api.MeasurementFilter{Type: "rare"}, 1)
 	})
@@ -54,10 +61,27 @@ func TestAFilterThatMatchesNothingReadsLittleOfTheHistory(t *testing.T) {
 func TestATypeThatIsStoredOnlyInsideItsRowIsFound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newListModel(t, 1, 1)
+		m.prepareIndexes()
 		for i := range history.MaxShapes {
 			m.storeTypes(fmt.Sprint("type", i))
 		}
 		m.storeTypes("inline")
 		m.expectMatches(api.MeasurementFilter{Type: "inline"}, 1)
+	})
+}
+
+func TestTypesAreFoundAmongMoreShapesThanFitInMemory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newListModel(t, 1, 1)
+		m.storeTypes("first")
+		m.prepareIndexes()
+		m.expectMatches(api.MeasurementFilter{Type: "last"}, 0)
+		for i := range 700 {
+			m.storeTypes(fmt.Sprintf("%0100d", i))
+		}
+		m.storeTypes("last")
+		m.expectMatches(api.MeasurementFilter{Type: "first"}, 1)
+		m.expectMatches(api.MeasurementFilter{Type: "last"}, 1)
+		m.expectMatches(api.MeasurementFilter{Type: "none"}, 0)
 	})
 }

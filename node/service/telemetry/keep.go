@@ -49,8 +49,8 @@ func (s *Service) newUpkeep() *upkeep {
 // moved to another tenant. Failures are logged through the logger of Options.Door.
 func (s *Service) Keep(ctx context.Context, _ *slog.Logger) {
 	runners := append(slices.Clone(s.upkeep.runners), s.transfers)
-	if s.newest != nil {
-		index := s.Options.Door.NewRunner("cannot find the newest measurements", s.prepareNewest)
+	if s.heads != nil {
+		index := s.Options.Door.NewRunner("cannot index the oldest and newest measurements", s.prepareHeads)
 		index.Delay = 5 * time.Second // devices need the disk first, and have not arrived yet when a leadership begins
 		runners = append(runners, index)
 	}

@@ -103,11 +103,11 @@ func (s *Service) storedMeasurements(ctx context.Context, f api.MeasurementFilte
 // gatherPage collects the measurements for one page of a list from a range of shards. Normally it just calls
 // Service.gather.
 //
-// For the newest measurements of all devices, and for further pages, it first uses the shards' in-memory indexes
-// to find where the page ends, so that the shards read only the measurements on the page. If deleted measurements
-// leave that page too short, it falls back to the normal way.
+// For a list of all devices, except for the first page of a filtered one, it first uses the shards' in-memory
+// indexes to find where the page ends, so that the shards read only the measurements on the page. If deleted
+// measurements leave that page too short, it falls back to the normal way.
 func (s *Service) gatherPage(ctx context.Context, a findArgs, first, end ids.Shard) (all []listed, total int64, err error) {
-	if a.readsAhead() || a.usesIndex() && !a.isFiltered() {
+	if a.usesStretches() {
 		guess := a
 		guess.Peek = true
 		all, _, err = s.gather(ctx, guess, first, end)

@@ -32,7 +32,7 @@ func (owners) BeginRequest(context.Context, api.IdempotencyKey) (bool, error) { 
 
 func (o owners) Source(tenant string, id ids.Object) (name string, device, found bool, err error) {
 	owner, found := o[id]
-	return "", false, found && owner == tenant, nil
+	return id.String(), false, found && owner == tenant, nil
 }
 
 // countingDisk is records in memory that count how many of them are read.

@@ -21,28 +21,22 @@ const (
 )
 
 // readsAhead reports whether the call continues a list of all devices, so that further pages are likely to follow.
-func (a *findArgs) readsAhead() bool { return a.After != "" && a.Device == 0 && !a.Count }
+func (a *findArgs) readsAhead() bool { return a.After != "" && a.usesIndex() }
+
+// usesStretches reports whether the keys of the page are worth keeping. That excludes the first page of a filtered
+// list, because the search for its keys could read all history.
+func (a *findArgs) usesStretches() bool { return a.readsAhead() || a.usesIndex() && !a.isFiltered() }
 
 func (a *findArgs) isFiltered() bool { return a.Type != "" || a.Fragment != "" || a.Series != "" }
 
 // findAhead serves a page from keys that were read ahead. If complete is false, the caller must scan the store.
 func (s *Service) findAhead(ctx context.Context, at owner.Here, a *findArgs, tenant series.Tenant) (p part, complete bool, err error) {
-	if s.ahead == nil || !a.readsAhead() {
+	if s.ahead == nil || !a.usesStretches() {
 		return p, false, nil
 	}
-	unlimited := *a
-	unlimited.Until = ""
-	f := s.newFinder(ctx, &unlimited, tenant)
-	if !f.behind || f.after.Time < f.window.From || f.after.Time >= f.window.To {
+	q, w := s.aheadQuery(ctx, *a, tenant)
+	if w.From >= w.To {
 		return p, false, nil
-	}
-	w := f.window
-	period := f.after.Time - f.after.Time%aheadPeriod
-	w.From = max(w.From, period)
-	w.To = min(w.To, period+aheadPeriod)
-	q := ReadAheadQuery{
-		ReadAheadList: ReadAheadList{Tenant: tenant, Type: a.Type, Fragment: a.Fragment, Series: a.Series, Reverse: a.Revert},
-		After:         f.after.Key, Before: endOf(w), Need: a.Limit,
 	}
 	keys, err := s.ahead.Next(a.In, q, func(add func(series.Key) int64) error {
 		_, err := s.findWith(ctx, at, a, tenant, func(f *finder) error { return f.scanKeys(w, add) })
@@ -52,7 +46,7 @@ func (s *Service) findAhead(ctx context.Context, at owner.Here, a *findArgs, ten
 		return p, false, err
 	}
 	if a.Peek {
-		f = s.newFinder(ctx, a, tenant)
+		f := s.newFinder(ctx, a, tenant)
 		return f.peek(f.onPage(keys.List)), true, nil
 	}
 	p, err = s.findWith(ctx, at, a, tenant, func(f *finder) (err error) {
@@ -60,6 +54,38 @@ func (s *Service) findAhead(ctx context.Context, at owner.Here, a *findArgs, ten
 		return err
 	})
 	return p, complete, err
+}
+
+// aheadQuery returns the query for the keys of a page, and the time range that a scan for these keys must cover. The
+// range is empty if no keys can be read ahead.
+func (s *Service) aheadQuery(ctx context.Context, a findArgs, tenant series.Tenant) (q ReadAheadQuery, w history.Window) {
+	q.ReadAheadList = ReadAheadList{Tenant: tenant, Type: a.Type, Fragment: a.Fragment, Series: a.Series, Reverse: a.Revert}
+	q.Need = a.Limit
+	q.IsFirstPage = !a.readsAhead()
+	if q.IsFirstPage {
+		w = s.newFinder(ctx, &a, tenant).window
+		q.After = startOf(w)
+		q.Before = endOf(w)
+		return q, w
+	}
+	a.Until = ""
+	f := s.newFinder(ctx, &a, tenant)
+	if !f.behind || f.after.Time < f.window.From || f.after.Time >= f.window.To {
+		return q, w
+	}
+	w = f.window
+	period := f.after.Time - f.after.Time%aheadPeriod
+	w.From = max(w.From, period)
+	w.To = min(w.To, period+aheadPeriod)
+	q.After = f.after.Key
+	q.Before = endOf(w)
+	return q, w
+}
+
+// startOf returns the position that precedes all measurements of a window, in the window's direction.
+func startOf(w history.Window) series.Key {
+	w.Reverse = !w.Reverse
+	return endOf(w)
 }
 
 // endOf returns the position that follows all measurements of a window, in the window's direction.
@@ -70,11 +96,11 @@ func endOf(w history.Window) series.Key {
 	return series.Key{Time: w.To}
 }
 
-// scanKeys is the ReadAheadScan of a window within one time bucket. It includes expired measurements, because the
+// scanKeys is the ReadAheadScan of a window. It includes expired measurements, because the
 // retention rules may change before the keys are used.
 func (f *finder) scanKeys(w history.Window, add func(series.Key) (lastTime int64)) error {
 	var failed error
-	err := f.all.OutlinesIn(series.BucketOf(w.From), &w, func(device ids.Object, p *series.Point) bool {
+	err := f.all.Outlines(&w, func(device ids.Object, p *series.Point) bool {
 		fits := true
 		failed = f.ctx.Err()
 		if failed == nil && f.args.isFiltered() {

@@ -17,6 +17,8 @@ const (
 	firstKeys   = 4096
 	growth      = 4
 	maxListKeys = 1 << 20
+	// firstPageSpare is the number of keys beyond a list's first page that a stretch for this page has.
+	firstPageSpare = 256
 	// A shard keeps at most maxStretches stretches, with as many keys as maxLongLists lists can have.
 	maxStretches = 32
 	maxLongLists = 4
@@ -54,7 +56,8 @@ func (x *ReadAheadIndex) Wrote(batches []wire.ShardBatch) {
 func (s *shard) addBatch(b *wire.Batch) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.stretches = slices.DeleteFunc(s.stretches, func(r *stretch) bool { return r.filled && time.Since(r.used) > maxIdle })
+	idleSince := time.Now().Add(-maxIdle)
+	s.stretches = slices.DeleteFunc(s.stretches, func(r *stretch) bool { return r.filled && r.used.Before(idleSince) })
 	s.followed.Store(len(s.stretches) > 0)
 	_ = b.Each(func(w wire.Write) error { // the batch was written, so it is well formed
 		if w.Kind == wire.Put && (w.Class == wire.ClassMeasurement || w.Class == wire.ClassChunk) {
@@ -123,6 +126,9 @@ func (s *shard) findOrCreate(q ReadAheadQuery, maxKeys int) (*ReadAheadKeys, *st
 		exhausted = r
 	}
 	r := &stretch{ReadAheadQuery: q, capacity: max(firstKeys, q.Need)}
+	if q.IsFirstPage {
+		r.capacity = q.Need + firstPageSpare
+	}
 	if exhausted != nil {
 		r.capacity = max(r.capacity, min(growth*len(exhausted.sorted), maxKeys))
 		s.dropLocked(exhausted)

@@ -23,7 +23,8 @@ type ReadAheadQuery struct {
 	ReadAheadList
 	// After and Before are exclusive. A key with only a Time stands for the beginning of that millisecond.
 	After, Before series.Key
-	Need          int // the number of keys that is enough
+	Need          int  // the number of keys that is enough
+	IsFirstPage   bool // most lists end after their first page, so few keys are read beyond Need
 }
 
 // stretch has the keys of all measurements between After and Before. Before moves closer when there are too many.

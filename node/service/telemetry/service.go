@@ -76,7 +76,7 @@ type Service struct {
 	upkeep    *upkeep
 	ancestry  *ancestry
 	transfers *owner.Runner
-	newest    *NewestIndex    // nil unless Follow was called
+	heads     *HeadIndex      // nil unless Follow was called
 	ahead     *ReadAheadIndex // likewise
 
 	alarmCounts    *listing.Counts[api.AlarmGroups] // by alarmCountsKey

@@ -16,12 +16,14 @@ import (
 // newestShard is one shard of a store, with its index.
 type newestShard struct {
 	storetest.Store
-	*NewestIndex
+	*HeadIndex
 }
+
+var newestHead = HeadOf{Reverse: true}
 
 func newShard() *newestShard {
 	s := new(newestShard)
-	s.NewestIndex = NewNewestIndex(&s.Store, 1)
+	s.HeadIndex = NewHeadIndex(&s.Store, 1)
 	return s
 }
 
@@ -39,16 +41,16 @@ func (s *newestShard) put(tenant series.Tenant, keys ...series.Key) {
 	s.Wrote(batches)
 }
 
-func (s *newestShard) keys(t testing.TB, tenant series.Tenant) *NewestKeys {
+func (s *newestShard) keys(t testing.TB, tenant series.Tenant) *HeadSnapshot {
 	t.Helper()
-	keys, err := s.Keys(t.Context(), 0, tenant)
+	keys, err := s.Keys(t.Context(), 0, HeadOf{tenant, true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return keys
 }
 
-// A head that is filled while commits go on has the newest keys, and its floor is the next one.
+// A head that is filled while commits go on has the newest keys, and its end is the next one.
 func TestFillDuringCommits(t *testing.T) {
 	for seed := range uint64(10) {
 		s, r := newShard(), rand.New(rand.NewPCG(seed, 0))
@@ -66,9 +68,9 @@ func TestFillDuringCommits(t *testing.T) {
 		early := s.keys(t, 0).List
 		copied := slices.Clone(early)
 		writer.Wait()
-		slices.SortFunc(all, compareNewest)
-		if got := s.keys(t, 0); !slices.Equal(got.List, all[:headKeys]) || got.Floor != all[headKeys] || !slices.Equal(early, copied) {
-			t.Fatalf("seed %d: wrong keys, or floor %v instead of %v", seed, got.Floor, all[headKeys])
+		slices.SortFunc(all, newestHead.compare)
+		if got := s.keys(t, 0); !slices.Equal(got.List, all[:headKeys]) || got.End != all[headKeys] || !slices.Equal(early, copied) {
+			t.Fatalf("seed %d: wrong keys, or end %v instead of %v", seed, got.End, all[headKeys])
 		}
 	}
 }
@@ -95,13 +97,13 @@ func TestHeadIsFilledAgain(t *testing.T) {
 	for tenant := range series.Tenant(maxHeads + 1) {
 		s.keys(t, tenant)
 	}
-	if err := s.Prepare(t.Context(), 0, 0); err != nil || len(s.shards[0].heads) != maxHeads || s.shards[0].findLocked(0) != nil {
+	if err := s.Prepare(t.Context(), 0, newestHead); err != nil || len(s.shards[0].heads) != maxHeads || s.shards[0].findLocked(newestHead) != nil {
 		t.Fatalf("%d heads, %v", len(s.shards[0].heads), err)
 	}
 	s.put(0, second)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := s.Keys(ctx, 0, 0); err == nil {
+	if _, err := s.Keys(ctx, 0, newestHead); err == nil {
 		t.Error("a cancelled sweep succeeds")
 	}
 	if got := s.keys(t, 0).List; !slices.Equal(got, []series.Key{second, first}) {
@@ -122,7 +124,7 @@ func BenchmarkWrote(b *testing.B) {
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		if h := s.shards[0].heads[0]; i%len(sends) == 0 { // the times begin again
-			h.sorted, h.noted, h.floor = h.sorted[:0], h.noted[:0], series.Key{}
+			h.sorted, h.noted, h.end = h.sorted[:0], h.noted[:0], series.Key{}
 		}
 		s.Wrote(sends[i%len(sends)])
 	}
