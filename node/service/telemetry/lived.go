@@ -41,7 +41,9 @@ type checkedSource struct {
 // addLifecycleEvents adds the lifecycle events of the requested devices to the list, or those of all of the tenant's
 // devices if none are specified.
 func (f *reportFinder) addLifecycleEvents(s *Service) error {
-	if err := (&lifecycleFinder{reportFinder: f, service: s, sources: s.sourcesIn(f.all.State), checked: map[ids.Object]checkedSource{}}).find(); err != nil {
+	lives := lifecycleFinder{reportFinder: f, service: s, sources: s.sourcesIn(f.all.State), checked: map[ids.Object]checkedSource{}}
+	err := lives.find()
+	if err != nil {
 		return fmt.Errorf("telemetry: cannot read the device lifecycle events of shard %d: %w", f.all.Shard, err)
 	}
 	return nil
