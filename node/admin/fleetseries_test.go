@@ -30,6 +30,8 @@ type thermometers struct{ gaps api.Gaps }
 
 func (thermometers) Maintained(string, ids.Object) (bool, error) { return false, nil }
 
+func (thermometers) ReleaseRequest(context.Context, api.IdempotencyKey) error { return nil }
+
 func (thermometers) BeginRequest(context.Context, api.IdempotencyKey) (bool, error) {
 	return false, nil
 }

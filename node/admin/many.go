@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"time"
@@ -39,7 +40,7 @@ func requestKeyOf(r *http.Request, body []byte) (api.IdempotencyKey, error) {
 }
 
 // changeOnce calls change, unless a request with the same Idempotency-Key has been completed. The function change must
-// be able to continue the work of an interrupted request.
+// be able to continue the work of an interrupted request. A rejected request does not use up its key.
 func (s *site) changeOnce(r *http.Request, body []byte, change func() error) error {
 	key, err := requestKeyOf(r, body)
 	if err != nil {
@@ -54,6 +55,9 @@ func (s *site) changeOnce(r *http.Request, body []byte, change func() error) err
 		return err
 	}
 	err = change()
+	if api.IsClientError(err) {
+		return cmp.Or(keys.ReleaseRequest(r.Context(), key), err)
+	}
 	if err != nil {
 		return err
 	}

@@ -96,6 +96,21 @@ func TestRepeatingARequestForManyMeasurements(t *testing.T) {
 	}
 }
 
+func TestARejectedChangeOfManyItemsDoesNotUseUpItsKey(t *testing.T) {
+	w := newWorld(t)
+	parent, a, b := w.object("parent"), w.object("a"), w.object("b")
+	path := platform.ObjectsPath + "/" + parent + "/childAssets"
+	const key = "Idempotency-Key: children"
+	w.want(404, "POST", path, referencesTo(a, "7"), key)
+	w.want(409, "POST", path, referencesTo(a, parent), key)
+	w.want(201, "POST", path, referencesTo(a), key)
+	w.want(422, "POST", path, referencesTo(b), key)
+	w.want(422, "POST", path, referencesTo(b), key) // the rejection of another body has not released the key
+	if children := w.page(path, platform.ReferencesList).Items; len(children) != 1 {
+		t.Errorf("the parent has %d children, want 1", len(children))
+	}
+}
+
 func TestSearchingForExternalIDsOmitsUnknownAndRepeatedOnes(t *testing.T) {
 	w := newWorld(t)
 	id := w.device("meter-1")

@@ -235,6 +235,9 @@ type RequestKeys interface {
 	BeginRequest(ctx context.Context, key IdempotencyKey) (isCompleted bool, err error)
 	// CompleteRequest notes that a request with the key has made all of its changes.
 	CompleteRequest(ctx context.Context, key IdempotencyKey) error
+	// ReleaseRequest frees the key of a rejected request, so that the corrected request can use it. The key of a completed
+	// request stays bound.
+	ReleaseRequest(ctx context.Context, key IdempotencyKey) error
 }
 
 // NewIdempotencyKey builds an IdempotencyKey by hashing the key that a client sent, and the request body. The

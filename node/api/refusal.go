@@ -75,6 +75,15 @@ func Refused(err error) bool {
 	return errors.As(err, &r)
 }
 
+// IsClientError reports whether err results in an HTTP status of the class 4xx.
+func IsClientError(err error) bool {
+	if err == nil {
+		return false
+	}
+	v, _ := Judge(err)
+	return v.Status < http.StatusInternalServerError
+}
+
 // Verdict describes the HTTP response for one kind of error: the status code, the default message and the
 // Retry-After header. The field name identifies the kind in calls between nodes (docs/formats/calls.md), so
 // its values must never change.

@@ -41,6 +41,10 @@ func (Backend) CompleteRequest(context.Context, api.IdempotencyKey) error {
 	return ErrDenied
 }
 
+func (Backend) ReleaseRequest(context.Context, api.IdempotencyKey) error {
+	return ErrDenied
+}
+
 func (Backend) EnsureGroup(context.Context, string) (none ids.Object, err error) {
 	return none, ErrDenied
 }

@@ -45,6 +45,8 @@ func newFixture(t *testing.T) *fixture {
 
 func (*fixture) Maintained(string, ids.Object) (bool, error) { return false, nil }
 
+func (*fixture) ReleaseRequest(context.Context, api.IdempotencyKey) error { return nil }
+
 func (*fixture) BeginRequest(context.Context, api.IdempotencyKey) (bool, error) { return false, nil }
 
 func (*fixture) Source(string, ids.Object) (name string, device, found bool, err error) {

@@ -29,7 +29,10 @@ func (a requestArgs) Shard(env *endpoint.Env) ids.Shard {
 	return env.Shards.Of(ids.Endpoint(binary.BigEndian.Uint64(a.Key.Name[:])))
 }
 
-var noteRequest = owner.New("noteRequest", owner.Again, (*Fleet).noteRequest)
+var (
+	noteRequest    = owner.New("noteRequest", owner.Again, (*Fleet).noteRequest)
+	releaseRequest = owner.NewVoid("releaseRequest", owner.Again, (*Fleet).releaseRequest)
+)
 
 // BeginRequest implements api.RequestKeys.
 func (f *Fleet) BeginRequest(ctx context.Context, key api.IdempotencyKey) (isCompleted bool, err error) {
@@ -45,6 +48,14 @@ func (f *Fleet) CompleteRequest(ctx context.Context, key api.IdempotencyKey) err
 		return nil
 	}
 	return noteRequest.Do(ctx, f, requestArgs{Key: key, Completed: true})
+}
+
+// ReleaseRequest implements api.RequestKeys.
+func (f *Fleet) ReleaseRequest(ctx context.Context, key api.IdempotencyKey) error {
+	if !f.canRemember(key) {
+		return nil
+	}
+	return releaseRequest.Do(ctx, f, requestArgs{Key: key})
 }
 
 func (f *Fleet) canRemember(key api.IdempotencyKey) bool {
@@ -70,4 +81,20 @@ func (f *Fleet) noteRequest(ctx context.Context, at owner.Here, a *requestArgs) 
 	var b wire.Batch
 	b.Put(wire.ClassOnce, record.Key, record.Value(state))
 	return false, at.Commit(ctx, &b)
+}
+
+// releaseRequest deletes the record of a request that has begun, but is not completed.
+func (f *Fleet) releaseRequest(ctx context.Context, at owner.Here, a *requestArgs) error {
+	ctx, unlock, err := f.lockKey(ctx, a.Key)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	state, found, err := f.used(at.Shard(), a.Key)
+	if err != nil || !found || state == requestCompleted {
+		return err
+	}
+	var b wire.Batch
+	b.Delete(wire.ClassOnce, a.Key.Name[:])
+	return at.Commit(ctx, &b)
 }

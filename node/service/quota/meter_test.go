@@ -34,6 +34,8 @@ type anySource struct{}
 
 func (anySource) Maintained(string, ids.Object) (bool, error) { return false, nil }
 
+func (anySource) ReleaseRequest(context.Context, api.IdempotencyKey) error { return nil }
+
 func (anySource) BeginRequest(context.Context, api.IdempotencyKey) (bool, error) { return false, nil }
 func (anySource) Source(string, ids.Object) (string, bool, bool, error) {
 	return "", false, true, nil

@@ -1,9 +1,11 @@
 package telemetry
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -89,6 +91,7 @@ func (s *Service) createAll(ctx context.Context, all []platform.Measurement, tem
 			return nil, err
 		}
 	}
+	var mayHaveStored atomic.Bool
 	err := owner.ChangeAll(ctx, s.Options.Door, sources, s.Env.Shards.OfObject, func(source ids.Object) error {
 		a := template
 		a.Device = source
@@ -96,11 +99,17 @@ func (s *Service) createAll(ctx context.Context, all []platform.Measurement, tem
 			a.New = append(a.New, platform.AppendMeasurement(nil, m, ""))
 		}
 		made, err := createMeasurements.Call(ctx, s, a)
+		if !api.IsClientError(err) {
+			mayHaveStored.Store(true)
+		}
 		for i, id := range made {
 			bySource[source][i].ID = id
 		}
 		return err
 	})
+	if hasKey && api.IsClientError(err) && !mayHaveStored.Load() {
+		err = cmp.Or(s.Sources.ReleaseRequest(ctx, template.Key), err)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -28,6 +28,8 @@ type owners map[ids.Object]string
 
 func (owners) Maintained(string, ids.Object) (bool, error) { return false, nil }
 
+func (owners) ReleaseRequest(context.Context, api.IdempotencyKey) error { return nil }
+
 func (owners) BeginRequest(context.Context, api.IdempotencyKey) (bool, error) { return false, nil }
 
 func (o owners) Source(tenant string, id ids.Object) (name string, device, found bool, err error) {

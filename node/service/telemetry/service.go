@@ -27,6 +27,8 @@ type Sources interface {
 	Maintained(tenant string, id ids.Object) (bool, error)
 	// BeginRequest binds the key of a request that stores data to its body, as in [api.RequestKeys].
 	BeginRequest(ctx context.Context, key api.IdempotencyKey) (isCompleted bool, err error)
+	// ReleaseRequest frees that key again.
+	ReleaseRequest(ctx context.Context, key api.IdempotencyKey) error
 }
 
 // Files stores the files that are attached to events, in the shard of each event's source.

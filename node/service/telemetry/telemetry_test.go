@@ -23,6 +23,8 @@ type things struct{}
 
 func (things) Maintained(_ string, id ids.Object) (bool, error) { return id == maintained, nil }
 
+func (things) ReleaseRequest(context.Context, api.IdempotencyKey) error { return nil }
+
 func (things) BeginRequest(context.Context, api.IdempotencyKey) (bool, error) { return false, nil }
 
 func (things) Source(tenant string, id ids.Object) (name string, device, found bool, err error) {

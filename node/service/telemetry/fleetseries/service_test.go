@@ -44,6 +44,8 @@ func device(i int) ids.Object { return ids.Object(i)<<62 | ids.Object(i+1) }
 
 func (*fleet) Maintained(string, ids.Object) (bool, error) { return false, nil }
 
+func (*fleet) ReleaseRequest(context.Context, api.IdempotencyKey) error { return nil }
+
 func (*fleet) BeginRequest(context.Context, api.IdempotencyKey) (bool, error) { return false, nil }
 
 func (*fleet) Source(string, ids.Object) (name string, device, found bool, err error) {
