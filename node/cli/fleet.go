@@ -59,6 +59,8 @@ func (p *people) sendFile(method string, f files) error {
 	if isTable {
 		list = parts(text, provision.MaxFile)
 	}
+	// Polling for the progress can exceed the tenant's quota of requests per second.
+	p.api.http.Transport = throttledTransport{p.api.http.Transport}
 	bad := 0
 	for i, part := range list {
 		if len(list) > 1 {
@@ -127,8 +129,9 @@ func (p *people) sendPart(method string, f files, sent part) (bad int, err error
 		return 0, err
 	}
 	accepted := op.ID
+	began := time.Now()
 	for last := ""; err == nil && op.Status != platform.Successful && op.Status != platform.Failed; {
-		time.Sleep(pollFiles)
+		time.Sleep(filePollPause(time.Since(began)))
 		if answer, err = p.api.do(http.MethodGet, platform.OperationsPath+"/"+op.ID.String(), nil); err == nil {
 			op, err = platform.ParseOperation(answer)
 		}
@@ -157,8 +160,11 @@ func (p *people) tellUnknown(text []byte, told string) {
 	_ = p.say("These columns are unknown, and were ignored: %s.", printable(strings.Join(r.Unknown(), ", ")))
 }
 
-// pollFiles is how often it is looked how far a file is.
-const pollFiles = 500 * time.Millisecond
+// filePollPause returns the pause before the next request for the progress of a file. The pause grows with the time that
+// has been waited, so that it prolongs a short import as little as a long one.
+func filePollPause(waited time.Duration) time.Duration {
+	return min(max(waited/24, 15*time.Millisecond), 500*time.Millisecond)
+}
 
 // printFaults prints the outcomes of lines that are not done; before is how many lines of
 // the file came in other parts.
