@@ -8,6 +8,7 @@ import (
 	"dormouse/actors/changelog"
 	"dormouse/actors/dropped"
 	"dormouse/actors/keyring"
+	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
@@ -28,6 +29,8 @@ var (
 type Announce struct {
 	Tenant string           // of another one's device it is ErrTenant
 	Device provision.Device // checked, and with all its keys: that of PSK_GENERATED too
+	// Fragments are stored in the managed object, in addition to those that follow from Device.
+	Fragments platform.Fragments
 	// Serial is that of the record from now on (NewSerial). One that has it already was
 	// written by this very call, made before: nothing is changed.
 	Serial uint64
@@ -159,7 +162,7 @@ func (e *Endpoint) announceAs(now time.Time, ev *Announce, fx *Effects) error {
 	if e.left(ev.Tenant) {
 		settings = New(e.shard, e.id).whole.Settings
 	}
-	settings, err := settings.With(ev.Device.Fragments())
+	settings, err := settings.With(append(ev.Device.Fragments(), ev.Fragments...))
 	if err == nil {
 		err = e.vacate(now, ev.Tenant, fx)
 	}

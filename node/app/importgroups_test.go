@@ -83,3 +83,22 @@ func TestImportAndExportFollowTheCurrentGroups(t *testing.T) {
 	check(t, os.WriteFile(file, []byte(header+"a;;South\nc;;Lab\n"), 0o600))
 	wantText(t, n.runCommand(t, "devices", "import", "--update", file), "also remain in other groups: c.")
 }
+
+func TestARejectedLineCreatesNoGroup(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	config := settings(t.TempDir())
+	config.Shards = 2
+	n := start(t, config, app.Options{})
+	d := &districts{caller: caller{t, n.api}, node: n, run: typed(t, n)}
+	const header, key = "ID;securityMode;lwm2m psk_id;lwm2m psk_key;PATH\n", "5f1d9c27b08e43a6917c2de4f06b38a5"
+	n.upload(t, "POST", "", header+"own;PSK;taken;"+key+";\nforeign;NO_SEC;;;\n")
+	d.post("/tenant/tenants", `{"id":"other","company":"Other"}`)
+	d.command(cli.Done, "devices move foreign other", "")
+
+	op := n.upload(t, "POST", "", header+"own;NO_SEC;;;A/B\nforeign;NO_SEC;;;C/D\nsecond;PSK;taken;"+key+";E/F\nnew;NO_SEC;;;G\n")
+	if !strings.HasPrefix(op.Result, "1 created") {
+		t.Fatal(op.Result, n.outcomes(t, op))
+	}
+	d.awaitTable("?depth=all", "G 1 0 0")
+}

@@ -67,11 +67,11 @@ func (d gatedDevices) Release(ctx context.Context, endpoint string) error {
 	return d.Devices.Release(ctx, endpoint)
 }
 
-func (d gatedDevices) RegisterAs(ctx context.Context, device provision.Device, call nodefleet.Call) (ids.Object, error) {
+func (d gatedDevices) RegisterAs(ctx context.Context, device provision.Device, details provision.Details, call nodefleet.Call) (ids.Object, error) {
 	if err := d.gate.pass(ctx, device.Endpoint); err != nil {
 		return 0, err
 	}
-	return d.Devices.RegisterAs(ctx, device, call)
+	return d.Devices.RegisterAs(ctx, device, details, call)
 }
 
 // followJob makes the work end with an operation of the seller's connector device that acts on an endpoint.

@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"sync"
 	"time"
 
 	"dormouse/actors/connector"
 	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 	"dormouse/node/core/owner"
@@ -19,17 +19,18 @@ import (
 )
 
 const (
-	// keepEvery is how often outcomes are kept: what is done between is done again by
-	// the next leader, without harm.
-	keepEvery = time.Second
+	// linesPerStep is the number of lines that are processed before their outcomes are stored. The next leader repeats
+	// an unfinished step, which does no harm.
+	linesPerStep = 2048
 	// keepRows is at most how much of them one write has, bytes.
 	keepRows = 128 << 10
 )
 
-// slot is a line that is under way; done gets its outcome.
-type slot struct {
-	done chan connector.Outcome
-	read uint64 // of the file, when the line was read
+// pendingLine is a line whose outcome has not been stored yet.
+type pendingLine struct {
+	provision.Line
+	read    uint64 // the position in the file when the line was read
+	outcome connector.Outcome
 }
 
 // bulk works a file off.
@@ -41,26 +42,11 @@ func (w *worker) bulk(ctx context.Context) error {
 	if (j.Kind == connector.Update || j.Kind == connector.Remove) && w.o.Watch != nil {
 		w.watch = w.o.Watch(j.Tenant)
 	}
-	ctx, cancel := context.WithCancel(credentials.WithConsent(ctx, j.Consent))
-	var lines sync.WaitGroup
-	defer func() { cancel(); lines.Wait() }()
-	under := make(chan slot, parallel-1) // and the one whose outcome is awaited
-	end := make(chan error, 1)
-	begun := *j.Job // collect changes the other one
-	go func() {
-		end <- w.begin(ctx, &begun, under, &lines)
-		close(under)
-	}()
-	if err := w.collect(j.Job, under); err != nil {
-		cancel()
-		for range under { // who reads the file may wait for room
-		}
-		return err
-	}
-	switch err := <-end; {
+	ctx = credentials.WithConsent(ctx, j.Consent)
+	wasResumed := j.Done > 0
+	switch err := w.processFile(ctx, j.Job); {
 	case err == io.EOF:
-		w.unknown = w.all
-		w.warnOfLostDevices(ctx, begun.Done > 0)
+		w.warnOfLostDevices(ctx, wasResumed)
 		return w.end("")
 	case ctx.Err() != nil:
 		return ctx.Err()
@@ -71,58 +57,60 @@ func (w *worker) bulk(ctx context.Context) error {
 	}
 }
 
-// begin reads the lines that have no outcome yet, and begins what is to be done with each.
-func (w *worker) begin(ctx context.Context, j *connector.Job, under chan<- slot, lines *sync.WaitGroup) error {
+// processFile processes the lines that have no outcome yet. It returns io.EOF after the last one.
+func (w *worker) processFile(ctx context.Context, j *connector.Job) error {
 	f := &file{state: w.o.Env.State, seal: w.o.Env.Seal, id: w.id, pieces: j.Pieces}
-	from, err := open(j, f, w.devices.Rules())
-	csv, isCSV := from.(*provision.Reader)
-	if isCSV && err == nil {
-		w.unknown = few(csv.Unknown())
-		defer func() { w.all, w.warned = few(csv.Unknown()), csv.Warnings() }()
+	from, readErr := open(j, f, w.devices.Rules())
+	if readErr != nil {
+		return readErr
 	}
-	// Each goroutine serves many lines, because growing a new stack for each line would take much of the time.
-	tasks := make(chan func())
-	defer close(tasks)
-	for err == nil {
-		var line provision.Line
-		if line, err = from.Next(); err != nil || uint64(line.Number) <= j.Done {
-			continue
-		}
-		if line.Number%parallel == 0 && !w.o.Door.YieldToDevices(ctx, owner.ShortYield) {
-			return ctx.Err()
-		}
-		s := slot{make(chan connector.Outcome, 1), f.read}
-		if isCSV {
-			s.read = uint64(csv.Offset())
-		}
-		select {
-		case under <- s: // there is room: at most so many are under way
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-		if len(line.Faults) > 0 {
-			s.done <- atFault(&line)
-			continue
-		}
-		task := func() {
-			if j.Kind == connector.Remove {
-				s.done <- w.remove(ctx, &line)
-			} else {
-				s.done <- w.importLine(ctx, &line, j.Kind == connector.Update)
+	csv, isCSV := from.(*provision.Reader)
+	for readErr == nil {
+		var lines []*pendingLine
+		for readErr == nil && len(lines) < linesPerStep {
+			line := &pendingLine{}
+			line.Line, readErr = from.Next()
+			line.read = f.read
+			if isCSV {
+				line.read = uint64(csv.Offset())
+			}
+			if readErr == nil && uint64(line.Number) > j.Done {
+				lines = append(lines, line)
 			}
 		}
-		select {
-		case tasks <- task:
-		default:
-			lines.Go(func() {
-				task()
-				for next := range tasks {
-					next()
-				}
-			})
+		if isCSV {
+			w.unknown, w.warned = few(csv.Unknown()), csv.Warnings()
+		}
+		err := w.processLines(ctx, j.Kind, lines)
+		if err == nil {
+			err = w.keepOutcomes(j, lines)
+		}
+		if err != nil {
+			return err
 		}
 	}
-	return err
+	return readErr
+}
+
+// processLines gives each line its outcome.
+func (w *worker) processLines(ctx context.Context, kind connector.Kind, lines []*pendingLine) error {
+	shardOf := func(line *pendingLine) ids.Shard {
+		return w.o.Env.Shards.Of(w.o.Env.Key.Endpoint(line.Device.Endpoint))
+	}
+	return owner.ChangeAll(ctx, w.o.Door, lines, shardOf, func(line *pendingLine) error {
+		switch {
+		case len(line.Faults) > 0:
+			line.outcome = atFault(&line.Line)
+		case kind == connector.Remove:
+			line.outcome = w.remove(ctx, &line.Line)
+		default:
+			line.outcome = w.importLine(ctx, &line.Line, kind == connector.Update)
+		}
+		if line.outcome.Line == 0 {
+			return errInterrupted
+		}
+		return nil
+	})
 }
 
 // few are the first of many columns, as an operation may show them.
@@ -152,29 +140,21 @@ func atFault(line *provision.Line) connector.Outcome {
 	return o
 }
 
-// collect keeps the outcomes in the order of the lines.
-func (w *worker) collect(j *connector.Job, under <-chan slot) error {
+// keepOutcomes stores the outcomes in the order of the lines.
+func (w *worker) keepOutcomes(j *connector.Job, lines []*pendingLine) error {
 	var rows []byte
-	kept := time.Now()
-	for s := range under {
-		o := <-s.done
-		if o.Line == 0 {
-			return errInterrupted
-		}
-		rows = j.Add(o, rows)
-		j.Read = s.read
-		if len(rows) < keepRows && time.Since(kept) < keepEvery {
+	for i, line := range lines {
+		rows = j.Add(line.outcome, rows)
+		j.Read = line.read
+		if len(rows) < keepRows && i+1 < len(lines) {
 			continue
 		}
 		if err := w.keep(j, rows); err != nil {
 			return err
 		}
-		rows, kept = rows[:0], time.Now()
+		rows = rows[:0]
 	}
-	if len(rows) == 0 {
-		return nil
-	}
-	return w.keep(j, rows)
+	return nil
 }
 
 // errInterrupted says that a line has no outcome: the work ended before.

@@ -38,8 +38,8 @@ func TestNextLeaderGoesOn(t *testing.T) {
 		w.block = make(chan struct{})
 		stop := w.run(t, first)
 		synctest.Wait()
-		if w.made != parallel-1 {
-			t.Errorf("%d lines are under way, want %d", w.made, parallel-1)
+		if w.made != 255 { // one batch, without the duplicate
+			t.Errorf("%d lines are under way, want 255", w.made)
 		}
 		stop() // the node is gone
 		w.lead()
@@ -56,6 +56,24 @@ func TestNextLeaderGoesOn(t *testing.T) {
 		}
 		if _, found, _ := w.Get(0, wire.ClassPiece, connector.FileKey(id, 0), nil); found {
 			t.Error("the file, which has keys, is still there")
+		}
+	})
+}
+
+func TestAFileOfSeveralStepsHasItsOutcomesInOrder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld()
+		s := w.service()
+		var file, want strings.Builder
+		for i := range 2 * linesPerStep {
+			fmt.Fprintf(&file, "e%d;NO_SEC\n", i)
+			fmt.Fprintf(&want, "%d;e%d;created;;\r\n", i+2, i)
+		}
+		id := w.upload(t, s, "ID;securityMode\n"+file.String())
+		defer w.run(t, s)()
+		synctest.Wait()
+		if w.results(t, s, id) != want.String() || w.made != 2*linesPerStep {
+			t.Errorf("the outcomes are wrong, or %d devices were registered instead of %d", w.made, 2*linesPerStep)
 		}
 	})
 }

@@ -5,7 +5,7 @@
 //	HTTP ── Upload ──▶ begin, piece…, commit ─┐   in the shard of the device
 //	operation ── Submit ──────────────────────┴▶ job ── Run ──▶ lines, many at a time ──▶ Devices, over all nodes
 //	                                              ▲                                            │
-//	                                              └── outcomes, in order, with every second ◀──┘
+//	                                              └── outcomes, in order, after each step ◀────┘
 //
 // The leader of the connector device's shard runs the tenant's jobs one after the other. A new leader continues
 // after the last stored outcome. Every line of a file gets an outcome, and a device that a job has registered is

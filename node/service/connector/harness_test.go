@@ -101,7 +101,7 @@ func (w *world) Current(sealed []byte) bool { return sealed[0] == w.ring }
 
 func (w *world) Rules() provision.Rules { return provision.Rules{} }
 
-func (w *world) RegisterAs(ctx context.Context, d provision.Device, call fleet.Call) (ids.Object, error) {
+func (w *world) RegisterAs(ctx context.Context, d provision.Device, _ provision.Details, call fleet.Call) (ids.Object, error) {
 	w.mu.Lock()
 	block := w.block
 	had, found := w.devices[d.Endpoint]
@@ -184,3 +184,5 @@ func (w *world) Differences(d *provision.Device) ([]string, error) {
 func (w *world) UpdateFrom(context.Context, provision.Device, ids.Object) error {
 	return api.ErrNotFound
 }
+
+func (w *world) ForeseesRejection(*provision.Device) (bool, error) { return false, nil }

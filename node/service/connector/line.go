@@ -97,19 +97,16 @@ func named(subject platform.FieldError) (column, reason string) {
 func (w *worker) register(ctx context.Context, line *provision.Line) connector.Outcome {
 	call := w.callOf(line.Number)
 	err := patiently(ctx, func() error {
-		if err := w.checkDuplicate(ctx, line, call); err != nil {
+		if err := w.rejectBeforeNewGroup(ctx, line, call); err != nil {
 			return err
 		}
 		group, err := w.groups.at(ctx, w.devices, line.Device.Path)
 		if err != nil {
 			return err
 		}
-		id, err := w.devices.RegisterAs(ctx, line.Device, call)
+		id, err := w.devices.RegisterAs(ctx, line.Device, line.Details, call)
 		if err == nil && line.Suspended {
 			err = w.devices.Suspend(ctx, id, true) // it was exported as suspended or replaced
-		}
-		if err == nil {
-			err = w.mergeDetails(ctx, line)
 		}
 		if err != nil || group == 0 {
 			return err
@@ -119,18 +116,17 @@ func (w *worker) register(ctx context.Context, line *provision.Line) connector.O
 	return w.outcome(ctx, line, connector.Created, err)
 }
 
-// checkDuplicate returns api.ErrConflict if a line names a new group and a device that already exists, so that such a
-// line creates no empty group. A device that an earlier attempt of the same call has created is not a duplicate.
-func (w *worker) checkDuplicate(ctx context.Context, line *provision.Line, call fleet.Call) error {
+// rejectBeforeNewGroup registers the device of a line before its group is created, if the registration is expected to
+// fail. A rejected line then leaves no empty group. Other lines begin with the group, so that a rejected group leaves no device.
+func (w *worker) rejectBeforeNewGroup(ctx context.Context, line *provision.Line, call fleet.Call) error {
 	if line.Device.Path == "" || w.groups.known(line.Device.Path) != 0 {
 		return nil
 	}
-	_, err := w.devices.Differences(&provision.Device{Endpoint: line.Device.Endpoint})
-	if err == nil {
-		_, err = w.devices.RegisterAs(ctx, line.Device, call)
-	} else if errors.Is(err, api.ErrNotFound) {
-		return nil
+	isDoomed, err := w.devices.ForeseesRejection(&line.Device)
+	if err != nil || !isDoomed {
+		return err
 	}
+	_, err = w.devices.RegisterAs(ctx, line.Device, line.Details, call)
 	return err
 }
 

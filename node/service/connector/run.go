@@ -133,8 +133,7 @@ type worker struct {
 	id      ids.Operation
 	devices Devices
 	groups  groups
-	unknown []string        // columns of the file, set before its first line is handed over
-	all     []string        // of them, when the last line is read
-	warned  []string        // warnings about its cells, set with all
+	unknown []string        // the unknown columns of the lines that have been read
+	warned  []string        // warnings about their cells
 	watch   *coverage.Watch // nil unless the file updates or removes devices
 }

@@ -20,8 +20,10 @@ import (
 type Devices interface {
 	Rules() provision.Rules
 	ExternalID(ctx context.Context, kind, id string) (platform.ExternalID, error)
-	// RegisterAs registers a device as one call: made again it does no harm.
-	RegisterAs(ctx context.Context, d provision.Device, call fleet.Call) (ids.Object, error)
+	// RegisterAs registers a device with its attributes and its position as one call: made again it does no harm.
+	RegisterAs(ctx context.Context, d provision.Device, details provision.Details, call fleet.Call) (ids.Object, error)
+	// ForeseesRejection reports whether the stored data suggests that RegisterAs would reject a device.
+	ForeseesRejection(d *provision.Device) (bool, error)
 	// Differences and UpdateFrom are for a line whose device is registered already.
 	Differences(line *provision.Device) (columns []string, err error)
 	UpdateFrom(ctx context.Context, line provision.Device, group ids.Object) error
@@ -47,10 +49,9 @@ type Devices interface {
 
 // Bounds.
 const (
-	MaxPending  = 20  // files of a tenant that are received, wait or are worked off (platform 18)
-	parallel    = 256 // lines of a file that are under way at a time
-	maxRunning  = 4   // jobs that a node works off at a time
-	keepJobs    = 50  // of a tenant that have ended, with their results; their operations stay
+	MaxPending  = 20 // files of a tenant that are received, wait or are worked off (platform 18)
+	maxRunning  = 4  // jobs that a node works off at a time
+	keepJobs    = 50 // of a tenant that have ended, with their results; their operations stay
 	receiveFor  = 10 * time.Minute
 	lookEvery   = 10 * time.Second
 	maxFileName = 255 // bytes

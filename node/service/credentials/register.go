@@ -44,21 +44,20 @@ func NewKey() []byte {
 // registration that it changes, 0 for a new one. A name or an identity that somebody has
 // is api.ErrConflict, whose sentence begins with the field.
 func (s *Store) Register(ctx context.Context, at owner.Here, d provision.Device, serial, before uint64) error {
-	return s.register(ctx, at, d, serial, before, false)
+	return s.Announce(ctx, at, endpoint.Announce{Device: d, Serial: serial, Before: before})
 }
 
-// RegisterUnclaimed is Register for a name that no tenant has in any way (endpoint.Announce.Unclaimed).
-func (s *Store) RegisterUnclaimed(ctx context.Context, at owner.Here, d provision.Device, serial uint64) error {
-	return s.register(ctx, at, d, serial, 0, true)
-}
-
-func (s *Store) register(ctx context.Context, at owner.Here, d provision.Device, serial, before uint64, unclaimed bool) error {
+// Announce is Register with all options of the event. It sets the event's Tenant, Consent, Until and Reply itself.
+func (s *Store) Announce(ctx context.Context, at owner.Here, a endpoint.Announce) error {
+	a.Tenant = s.tenant
+	a.Consent = ConsentOf(ctx)
+	d := &a.Device
 	if d.Mode == provision.PSKGenerated && d.PSKKey.IsZero() {
 		d.PSKKey = provision.NewKey(NewKey())
 	}
-	identities := endpoint.Identities(&d)
+	identities := endpoint.Identities(d)
 	err := patiently(ctx, func(again bool) error {
-		if err := s.decidedAlready(&d, identities, serial, before, again); err != nil {
+		if err := s.decidedAlready(d, identities, a.Serial, a.Before, again); err != nil {
 			return err
 		}
 		leave, err := s.enter(d.Endpoint)
@@ -67,13 +66,28 @@ func (s *Store) register(ctx context.Context, at owner.Here, d provision.Device,
 		}
 		defer leave()
 		return s.give(ctx, at, d.Endpoint, identities, func(until time.Time, reply func([]string, error)) endpoint.Event {
-			return &endpoint.Announce{
-				Tenant: s.tenant, Device: d, Serial: serial, Before: before, Unclaimed: unclaimed, Consent: ConsentOf(ctx),
-				Until: until, Reply: reply,
-			}
+			attempt := a
+			attempt.Until = until
+			attempt.Reply = reply
+			return &attempt
 		})
 	})
-	return translateDevice(&d, err)
+	return translateDevice(d, err)
+}
+
+// IsTaken reports whether a device has a configuration already, whether another tenant has credentials for its name,
+// or whether another endpoint has one of its identities.
+func (s *Store) IsTaken(d *provision.Device) (bool, error) {
+	id := s.env.Key.Endpoint(d.Endpoint)
+	_, isConfigured, err := s.provisionOf(s.state, id)
+	if err != nil || isConfigured {
+		return isConfigured, err
+	}
+	held, found, err := s.recordOf(s.state, id)
+	if err != nil {
+		return false, err
+	}
+	return found && held.Tenant != s.tenant || s.findTakenIdentity(d, endpoint.Identities(d)) != nil, nil
 }
 
 // decidedAlready finds in what is committed that a registration must be refused, so that
@@ -86,11 +100,15 @@ func (s *Store) decidedAlready(d *provision.Device, identities []string, serial,
 		return err
 	case found && before == 0 && said.Serial != serial:
 		return endpoint.ErrAnnounced
+	case !again:
+		return nil
 	}
+	return s.findTakenIdentity(d, identities)
+}
+
+// findTakenIdentity returns an error if another endpoint has one of a device's identities.
+func (s *Store) findTakenIdentity(d *provision.Device, identities []string) error {
 	for _, identity := range identities {
-		if !again {
-			break
-		}
 		c, err := s.claim(s.env.Key.Identity([]byte(identity)))
 		if err != nil || !c.Confirmed() || c.IsZero() || c.Endpoint == d.Endpoint {
 			continue // whoever reserves sees to it
@@ -157,6 +175,9 @@ func (s *Store) drop(ctx context.Context, at owner.Here, name string, event func
 
 // translateDevice turns the errors of a registration into those of the API.
 func translateDevice(d *provision.Device, err error) error {
+	if err == nil {
+		return nil
+	}
 	reject := func(reason string) any {
 		if of, ok := errors.AsType[*identityFault](err); ok {
 			return rejectIdentity(d, of.identity, reason)

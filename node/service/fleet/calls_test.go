@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/keyring"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/binaries"
@@ -93,16 +94,17 @@ func TestArgumentsAreGolden(t *testing.T) {
 		`{"object":7,"upload":8,"number":1,"bytes":"AP8="}`: partArgs{7, 8, 1, []byte{0, 255}},
 		`{"object":7,"fresh":true,"head":{"upload":8,"part":131072,"length":5,"tenant":"t"},"change":{"name":"n"}}`: uploadArgs{
 			7, true, binaries.Head{Upload: 8, Part: 131072, Length: 5, Tenant: "t"}, platform.ObjectChange{Name: pointerTo("n")}, nil},
-		`{"endpoint":"e","record":"AQ==","keys":"Ag==","call":18446744073709551615}`: registerArgs{"e", []byte{1}, []byte{2}, 1<<64 - 1, false, false, false, keyring.Consent{}},
-		`{"endpoint":"e","record":"AQ==","keys":"Ag==","call":1,"hasUsedKey":true}`:  registerArgs{"e", []byte{1}, []byte{2}, 1, false, false, true, keyring.Consent{}},
+		`{"endpoint":"e","record":"AQ==","keys":"Ag==","call":18446744073709551615}`: registerArgs{"e", []byte{1}, []byte{2}, 1<<64 - 1, false, false, false, keyring.Consent{}, provision.Details{}},
+		`{"endpoint":"e","record":"AQ==","keys":"Ag==","call":1,"hasUsedKey":true}`:  registerArgs{"e", []byte{1}, []byte{2}, 1, false, false, true, keyring.Consent{}, provision.Details{}},
 		`{"id":7,"change":"e30=","call":1,"hasUsedKey":true}`:                        changeRegistrationArgs{7, []byte("{}"), 1, true, keyring.Consent{}},
 		`{"id":7,"change":"e30=","call":1}`:                                          changeRegistrationArgs{7, []byte("{}"), 1, false, keyring.Consent{}},
 		`{"id":7,"change":"e30=","call":1,"reinstate":true}`:                         changeRegistrationArgs{7, []byte("{}"), 1, false, keyring.Consent{Reinstate: true}},
 		`{"id":7,"change":"e30=","call":1,"keepBootstrapKey":true}`:                  changeRegistrationArgs{7, []byte("{}"), 1, false, keyring.Consent{KeepBootstrapKey: true}},
 		`{"id":7,"before":5,"most":50}`:                                              messagesArgs{7, 5, 50},
 		`{"id":7,"on":true}`:                                                         recordArgs{7, true},
-		`{"endpoint":"e","record":"AQ==","keys":"Ag==","call":1,"watch":true}`:       registerArgs{"e", []byte{1}, []byte{2}, 1, true, false, false, keyring.Consent{}},
-		`{"endpoint":"e","record":"AQ==","keys":"Ag==","call":1,"unclaimed":true}`:   registerArgs{"e", []byte{1}, []byte{2}, 1, false, true, false, keyring.Consent{}},
+		`{"endpoint":"e","record":"AQ==","keys":"Ag==","call":1,"watch":true}`:       registerArgs{"e", []byte{1}, []byte{2}, 1, true, false, false, keyring.Consent{}, provision.Details{}},
+		`{"endpoint":"e","record":"AQ==","keys":"Ag==","call":1,"unclaimed":true}`:   registerArgs{"e", []byte{1}, []byte{2}, 1, false, true, false, keyring.Consent{}, provision.Details{}},
+		`{"hasDetails":true}`:                                                        registerResult{true},
 		`{"id":7,"suspended":true}`:                                                  suspendArgs{7, true},
 		`{"id":7,"tenant":"t1"}`:                                                     moveArgs{7, "t1"},
 		`{"object":0,"shard":3,"after":"YwE=","skipRegistrations":true}`:             Migration{In: 3, After: []byte("c\x01"), SkipRegistrations: true},

@@ -77,19 +77,23 @@ func (f *Fleet) mergeDetails(ctx context.Context, at owner.Here, a *mergeDetails
 	}
 	defer unlock()
 	change, err := f.compareDetails(a.ID, a.Details)
-	switch {
-	case err != nil:
-		return err
-	case len(change.Faults) > 0:
-		return api.Refuse(api.ErrUnprocessable, "%s.", change.Faults[0])
-	case len(change.Fragments) == 0:
-		return nil
-	}
-	update, err := f.validateAttributes(platform.ObjectChange{Fragments: change.Fragments}, nil)
 	if err != nil {
 		return err
 	}
-	return f.setFragments(ctx, at, a.ID.Endpoint(), update)
+	fragments, err := f.fragmentsFor(change)
+	if err != nil || len(fragments) == 0 {
+		return err
+	}
+	return f.setFragments(ctx, at, a.ID.Endpoint(), platform.ObjectChange{Fragments: fragments})
+}
+
+// fragmentsFor returns the validated fragments that a change of the attributes and the position stores.
+func (v view) fragmentsFor(change provision.DetailsChange) (platform.Fragments, error) {
+	if len(change.Faults) > 0 {
+		return nil, api.Refuse(api.ErrUnprocessable, "%s.", change.Faults[0])
+	}
+	update, err := v.validateAttributes(platform.ObjectChange{Fragments: change.Fragments}, nil)
+	return update.Fragments, err
 }
 
 // foundAttributes returns the attributes of a device for a search result, or nil unless the search requests them.

@@ -162,15 +162,16 @@ func (f *Fleet) readReferences(id ids.Object) (refs references, err error) {
 
 // readFormerReferences returns the relations and external IDs that a device left behind in its previous
 // tenant, after that tenant gave up the endpoint name. They must be deleted when this tenant adds a device
-// with the same name. The result is empty if no other tenant has given up the name.
-func (f *Fleet) readFormerReferences(id ids.Endpoint) (references, error) {
+// with the same name. The result is empty if no other tenant has given up the name. isKnown reports whether any tenant has the device.
+func (f *Fleet) readFormerReferences(id ids.Endpoint) (former references, isKnown bool, err error) {
 	here := f.everybodys()
 	here.state = f.env.State // this node leads the shard
 	r, found, err := here.records(id)
 	if err != nil || !found || !r.Record.Released || r.Record.Tenant == f.whose.tenant {
-		return references{}, err
+		return references{}, found, err
 	}
-	return f.In(r.Record.Tenant).readReferences(id.Object())
+	former, err = f.In(r.Record.Tenant).readReferences(id.Object())
+	return former, true, err
 }
 
 // OwnedSince returns the time at which the tenant's device with the given ID was created. The time is zero if

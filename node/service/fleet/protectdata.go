@@ -16,7 +16,7 @@ import (
 // Retention knows what changes of groups do to stored data. Package node/service/retention documents the methods.
 type Retention interface {
 	Review(ctx context.Context, tenant string, plan api.ConfigPlan) ([]api.ConfigEffect, error)
-	BeginRegrouping(tenant string) (end func(), err error)
+	BeginRegrouping(tenant string) (end func(), hasGroupRules bool, err error)
 }
 
 // ProtectData sets the review that keeps every change of a group's members from expiring data without a confirmation. Call it
@@ -41,11 +41,14 @@ func (f *Fleet) protectData(ctx context.Context, r platform.Relation, links []ap
 	if r != platform.ChildAssets || f.retention == nil {
 		return runToEnd(ctx, change)
 	}
-	end, err := f.retention.BeginRegrouping(access.Named(f.whose.tenant))
+	end, hasGroupRules, err := f.retention.BeginRegrouping(access.Named(f.whose.tenant))
 	if err != nil {
 		return err
 	}
 	defer end()
+	if !hasGroupRules {
+		return runToEnd(ctx, change)
+	}
 	loss, err := f.unconfirmedLoss(ctx, links...)
 	if err != nil {
 		return err

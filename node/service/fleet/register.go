@@ -31,7 +31,7 @@ func (f *Fleet) Register(ctx context.Context, d provision.Device, once api.Idemp
 	if !once.IsZero() {
 		call = callOf(once)
 	}
-	return f.registerAs(ctx, d, call, true)
+	return f.registerAs(ctx, d, provision.Details{}, call, true)
 }
 
 // callOf names what is done under a key. It is less than any NewCall: serials grow.
@@ -40,21 +40,24 @@ func callOf(once api.IdempotencyKey) Call {
 	return Call(mix>>4 | 1)
 }
 
-// RegisterAs is Register as one call.
-func (f *Fleet) RegisterAs(ctx context.Context, d provision.Device, call Call) (ids.Object, error) {
-	return f.registerAs(ctx, d, call, false)
+// RegisterAs is Register as one call, and also stores the device's attributes and position.
+func (f *Fleet) RegisterAs(ctx context.Context, d provision.Device, details provision.Details, call Call) (ids.Object, error) {
+	return f.registerAs(ctx, d, details, call, false)
 }
 
-func (f *Fleet) registerAs(ctx context.Context, d provision.Device, call Call, watch bool) (ids.Object, error) {
+func (f *Fleet) registerAs(ctx context.Context, d provision.Device, details provision.Details, call Call, watch bool) (ids.Object, error) {
 	f.prepareKeyPair(&d)
 	err := f.checkUsedKey(&d)
 	if err != nil {
 		return 0, err
 	}
-	err = registerDevice.Do(ctx, f, registerArgs{
+	result, err := registerDevice.Call(ctx, f, registerArgs{
 		Endpoint: d.Endpoint, Record: d.AppendRecord(nil), Keys: d.AppendKeys(nil), Call: call, Watch: watch, HasUsedKey: d.HasUsedKey,
-		Consent: credentials.ConsentOf(ctx),
+		Details: details, Consent: credentials.ConsentOf(ctx),
 	})
+	if err == nil && !result.HasDetails && !details.IsEmpty() {
+		err = f.MergeDetails(ctx, d.Endpoint, details)
+	}
 	return f.env.Key.Endpoint(d.Endpoint).Object(), credentials.AskForConsent(err)
 }
 
@@ -70,6 +73,14 @@ type registerArgs struct {
 	Unclaimed  bool `json:"unclaimed,omitempty"`  // see RegisterUnclaimed
 	HasUsedKey bool `json:"hasUsedKey,omitempty"` // requires format level 8
 	keyring.Consent
+
+	Details provision.Details `json:"details,omitzero"`
+}
+
+type registerResult struct {
+	// HasDetails is true if the details were stored with the configuration. It is false for a device that existed before,
+	// whose details must be merged, and in the response of release 0.6.0.
+	HasDetails bool `json:"hasDetails,omitempty"`
 }
 
 func (a registerArgs) Shard(env *endpoint.Env) ids.Shard {
@@ -77,33 +88,56 @@ func (a registerArgs) Shard(env *endpoint.Env) ids.Shard {
 }
 
 // The endpoint knows the call.
-var registerDevice = owner.NewVoid("registerDevice", owner.Again, (*Fleet).registerDevice)
+var registerDevice = owner.New("registerDevice", owner.Again, (*Fleet).registerDevice)
 
-func (f *Fleet) registerDevice(ctx context.Context, at owner.Here, a *registerArgs) error {
+func (f *Fleet) registerDevice(ctx context.Context, at owner.Here, a *registerArgs) (result registerResult, err error) {
 	d, err := provision.ParseRecord(a.Record)
 	if err == nil {
 		err = d.SetKeys(a.Keys)
 	}
 	if err != nil {
-		return fmt.Errorf("fleet: cannot read a device configuration: %w", err)
+		return result, fmt.Errorf("fleet: cannot read a device configuration: %w", err)
 	}
 	d.HasUsedKey = a.HasUsedKey
 	ctx = credentials.WithConsent(ctx, a.Consent)
 	id := f.env.Key.Endpoint(a.Endpoint)
-	former, err := f.readFormerReferences(id)
-	if err == nil && a.Unclaimed {
-		err = f.credentials.In(f.whose.tenant).RegisterUnclaimed(ctx, at, d, uint64(a.Call))
-	} else if err == nil {
-		err = f.credentials.In(f.whose.tenant).Register(ctx, at, d, uint64(a.Call), 0)
-	}
+	former, isKnown, err := f.readFormerReferences(id)
 	if err != nil {
-		return err
+		return result, err
+	}
+	announce := endpoint.Announce{Device: d, Serial: uint64(a.Call), Unclaimed: a.Unclaimed}
+	if !isKnown && !a.Details.IsEmpty() {
+		announce.Fragments, err = f.fragmentsFor(provision.Details{}.Difference(a.Details))
+		if err != nil {
+			return result, err
+		}
+		result.HasDetails = true
+	}
+	err = f.credentials.In(f.whose.tenant).Announce(ctx, at, announce)
+	if err != nil {
+		return result, err
 	}
 	if a.Watch {
 		f.startFirstRecording(at, id)
 	}
 	f.removeReferences(ctx, former)
-	return nil
+	return result, nil
+}
+
+// ForeseesRejection reports whether the stored data suggests that adding a device would be rejected, because its name
+// or one of its identities is taken, or because the tenant has no room. Only the attempt itself is certain.
+func (f *Fleet) ForeseesRejection(d *provision.Device) (bool, error) {
+	r, isKnown, err := f.everybodys().records(f.env.Key.Endpoint(d.Endpoint))
+	isOwn := isKnown && f.whose.has(r.Record.Tenant)
+	switch {
+	case err != nil:
+		return false, err
+	case isKnown && !isOwn && !r.Record.Released:
+		return true, nil
+	case !isOwn && f.env.Quota != nil && !f.env.Quota(f.whose.tenant, false):
+		return true, nil
+	}
+	return f.credentials.In(f.whose.tenant).IsTaken(d)
 }
 
 // provisioned is what an operator said of a device, as it is stored, and the device.

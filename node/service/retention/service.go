@@ -213,13 +213,13 @@ func (s *Service) beginEdit(tenant string) (end func()) {
 }
 
 // BeginRegrouping begins the review and the change of a group's members. If the tenant has rules for groups, this node makes no
-// other such change, and edits no rule, until end is called.
-func (s *Service) BeginRegrouping(tenant string) (end func(), err error) {
+// other such change, and edits no rule, until end is called. Without such rules, the change needs no review.
+func (s *Service) BeginRegrouping(tenant string) (end func(), hasGroupRules bool, err error) {
 	p, err := s.policyOf(tenant)
 	if err != nil || !p.hasGroupRules() {
-		return func() {}, err
+		return func() {}, false, err
 	}
-	return s.lock(tenant), nil
+	return s.lock(tenant), true, nil
 }
 
 func (s *Service) confirmEdit(ctx context.Context, by *access.Principal, c change) error {
