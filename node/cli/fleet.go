@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/csv"
 	"errors"
@@ -60,7 +61,7 @@ func (p *people) sendFile(method string, f files) error {
 		list = parts(text, provision.MaxFile)
 	}
 	// Polling for the progress can exceed the tenant's quota of requests per second.
-	p.api.http.Transport = throttledTransport{p.api.http.Transport}
+	p.api.http.Transport = throttledTransport{cmp.Or(p.api.http.Transport, http.DefaultTransport)}
 	bad := 0
 	for i, part := range list {
 		if len(list) > 1 {
