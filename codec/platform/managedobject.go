@@ -36,18 +36,27 @@ func AppendManagedObject(dst []byte, m *ManagedObject, base string) []byte {
 	return appendManagedObject(dst, m, base+ObjectsPath+"/"+m.ID.String(), base)
 }
 
+// sizeWithoutFragments is the usual size in bytes of the fields that every managed object is shown with.
+const sizeWithoutFragments = 1400
+
 func appendManagedObject(dst []byte, m *ManagedObject, self, base string) []byte {
-	o := newObject(dst)
-	o.text("id", m.ID.String())
+	size := sizeWithoutFragments
+	for _, f := range m.Fragments {
+		size += len(`"":,`) + len(f.Name) + len(f.Raw)
+	}
+	id := m.ID.String()
+	o := newObject(slices.Grow(dst, size))
+	o.text("id", id)
 	o.text("self", self)
 	o.optional("type", m.Type)
 	o.optional("name", m.Name)
 	o.optional("owner", m.Owner)
 	o.time("creationTime", m.Created)
 	o.time("lastUpdated", m.Updated)
+	quoted := appendText(make([]byte, 0, 128), base+ObjectsPath+"/"+id+"/")
 	for r := range relations { // a client expects to find them all
 		o.name(r.String())
-		o.buf = appendReferences(o.buf, m, r, base)
+		o.buf = appendReferences(o.buf, m, r, base, quoted[:len(quoted)-1])
 	}
 	o.fragments(m.Fragments)
 	return o.close()

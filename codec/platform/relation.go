@@ -56,10 +56,14 @@ func RelationAddress(o ids.Object, r Relation) string {
 }
 
 // appendReferences appends {"self","references":[{"managedObject":{"id","name","self"},"self"},…]}.
-func appendReferences(dst []byte, of *ManagedObject, r Relation, base string) []byte {
-	self, list := base+RelationAddress(of.ID, r), of.References[r]
+// selfPrefix is the JSON string of the relation's address, up to the relation's name.
+func appendReferences(dst []byte, of *ManagedObject, r Relation, base string, selfPrefix []byte) []byte {
+	list := of.References[r]
 	o := newObject(dst)
-	o.text("self", self)
+	o.name("self")
+	o.buf = append(o.buf, selfPrefix...)
+	o.buf = append(o.buf, r.String()...)
+	o.buf = append(o.buf, '"')
 	if of.ChildCounts != nil && !r.Parents() {
 		o.integer("count", of.ChildCounts[r])
 	}
@@ -69,7 +73,7 @@ func appendReferences(dst []byte, of *ManagedObject, r Relation, base string) []
 		m.text("id", ref.ID.String())
 		m.optional("name", ref.Name)
 		m.text("self", base+ObjectsPath+"/"+ref.ID.String())
-		o.buf = appendReference(o.buf, self, ref.ID, m.close())
+		o.buf = appendReference(o.buf, base+RelationAddress(of.ID, r), ref.ID, m.close())
 	})
 	return o.close()
 }

@@ -8,12 +8,11 @@ import (
 	"dormouse/codec/series"
 )
 
-// timeForm is how instants are written: UTC, with milliseconds.
-const timeForm = "2006-01-02T15:04:05.000Z07:00"
-
 // AppendTime appends an instant as 2026-01-31T12:00:00.000Z.
 func AppendTime(dst []byte, t time.Time) []byte {
-	return t.UTC().AppendFormat(dst, timeForm)
+	dst = t.UTC().AppendFormat(dst, time.RFC3339) // package time formats this layout several times faster than others
+	ms := t.Nanosecond() / int(time.Millisecond)
+	return append(dst[:len(dst)-len("Z")], '.', byte('0'+ms/100), byte('0'+ms/10%10), byte('0'+ms%10), 'Z')
 }
 
 // ParseTime reads an instant as the platform and its clients write it, in queries,

@@ -107,3 +107,15 @@ func FuzzParseTime(f *testing.F) {
 		}
 	})
 }
+
+func TestAppendTimeWritesUTCWithMilliseconds(t *testing.T) {
+	for _, year := range []int{-1, 1, 1969, 2026, 10000} {
+		for _, ns := range []int{0, 999_999, 7_000_000, 120_000_000, 999_999_999} {
+			at := time.Date(year, 1, 1, 0, 30, 59, ns, time.FixedZone("", 3600))
+			got := string(AppendTime([]byte("at "), at))
+			if want := at.UTC().Format("at 2006-01-02T15:04:05.000Z07:00"); got != want {
+				t.Errorf("got %s, want %s", got, want)
+			}
+		}
+	}
+}

@@ -15,8 +15,9 @@ const (
 	firstRun    = 32
 	longestRun  = 512
 	maxRunBytes = 256 << 10
-	// recordsPerLookup is the number of records that a scan reads in the time of one lookup.
-	recordsPerLookup = 8
+	// recordsPerLookup is the number of records that a scan reads in the time of one lookup, and recordsPerScan the number
+	// that it reads in the time that it takes to begin another scan.
+	recordsPerLookup, recordsPerScan = 8, 20
 	// firstLookups is the number of lookups before the first run, and pauseLookups the number after a run that was
 	// not worth reading.
 	firstLookups, pauseLookups = 4, 128
@@ -72,7 +73,7 @@ func (r *run) find(key []byte) (at int, found bool) {
 
 // Get implements endpoint.State.
 func (n *nearby) Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error) {
-	r := n.runFor(shard, class, key, key)
+	r := n.runFor(shard, class, key, key, recordsPerLookup)
 	if r == nil {
 		return n.State.Get(shard, class, key, dst)
 	}
@@ -87,7 +88,7 @@ func (n *nearby) Get(shard ids.Shard, class wire.Class, key, dst []byte) (value 
 func (n *nearby) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, visit func(key, value []byte) bool) error {
 	var r *run
 	if !reverse && to != nil {
-		r = n.runFor(shard, class, from, to)
+		r = n.runFor(shard, class, from, to, recordsPerScan)
 	}
 	if r == nil {
 		return n.State.Scan(shard, class, from, to, reverse, visit)
@@ -101,15 +102,16 @@ func (n *nearby) Scan(shard ids.Shard, class wire.Class, from, to []byte, revers
 	return nil
 }
 
-// runFor returns a run that covers the given keys, or nil if the caller must read the store.
-func (n *nearby) runFor(shard ids.Shard, class wire.Class, from, last []byte) *run {
+// runFor returns a run that covers the given keys, or nil if the caller must read the store. The argument cost is
+// the time that this would take, in scanned records.
+func (n *nearby) runFor(shard ids.Shard, class wire.Class, from, last []byte, cost int) *run {
 	i := slices.IndexFunc(n.classes, func(c nearbyClass) bool { return c.class == class })
 	if i < 0 || shard != n.shard {
 		return nil
 	}
 	c := &n.classes[i]
 	if !c.run.covers(from, last) {
-		n.advance(c, from)
+		n.advance(c, from, cost)
 	}
 	if !c.run.covers(from, last) {
 		return nil
@@ -119,11 +121,11 @@ func (n *nearby) runFor(shard ids.Shard, class wire.Class, from, last []byte) *r
 }
 
 // advance replaces the run of a class with one that begins at the key from, unless reading ahead does not pay.
-func (n *nearby) advance(c *nearbyClass, from []byte) {
+func (n *nearby) advance(c *nearbyClass, from []byte, cost int) {
 	size := firstRun
 	if c.run != nil {
 		size = min(max(2*len(c.run.records), firstRun), longestRun)
-		if c.hits <= max(1, len(c.run.records)/recordsPerLookup) {
+		if c.hits <= max(1, len(c.run.records)/cost) {
 			c.lookupsLeft = pauseLookups
 		}
 	}

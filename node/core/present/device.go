@@ -74,20 +74,27 @@ type RequiredAvailability struct {
 	ResponseInterval int64 `json:"responseInterval"`
 }
 
+// These are the JSON values of the fragment c8y_SupportedOperations.
+var (
+	usualOperations        = string(raw(platform.SupportedOperations()))
+	operationsWithSoftware = string(raw(append(platform.SupportedOperations(), platform.SoftwareOperations()...)))
+	endDeviceOperations    = string(raw(slices.DeleteFunc(platform.SupportedOperations(), func(name string) bool { return name == platform.FirmwareFragment })))
+)
+
 // ownFragments returns the fragments of the device's managed object that the server generates, as
 // opposed to those that API clients store.
 func (d *Device) ownFragments() platform.Fragments {
 	status, connection := d.Status()
-	supported := platform.SupportedOperations()
+	supported := usualOperations
 	if d.Contact.Gateway != 0 {
-		supported = slices.DeleteFunc(supported, func(name string) bool { return name == platform.FirmwareFragment })
+		supported = endDeviceOperations
 	} else if d.Record.TakesSoftware() {
-		supported = append(supported, platform.SoftwareOperations()...)
+		supported = operationsWithSoftware
 	}
 	own := platform.Fragments{
 		{Name: "c8y_IsDevice", Raw: json.RawMessage("{}")},
 		{Name: "lwm2mEndpoint", Raw: raw(d.Record.Name)},
-		{Name: "c8y_SupportedOperations", Raw: raw(supported)},
+		{Name: "c8y_SupportedOperations", Raw: json.RawMessage(supported)},
 		{Name: "c8y_Availability", Raw: raw(Availability{status, Stamp(d.Contact.LastContact)})},
 		{Name: "c8y_RequiredAvailability", Raw: raw(RequiredAvailability{d.Record.RequiredMinutes()})},
 		{Name: "c8y_Connection", Raw: json.RawMessage(`{"status":"` + connection + `"}`)},
@@ -231,7 +238,7 @@ func (d *Device) Registration() json.RawMessage {
 		}
 		v.Additional[p.Name] = p.Value
 	}
-	return raw(v)
+	return raw(&v)
 }
 
 // Stamp formats a time as Cumulocity IoT does, in UTC with milliseconds. It returns "" for the zero
@@ -240,7 +247,7 @@ func Stamp(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
-	return string(platform.AppendTime(nil, t))
+	return string(platform.AppendTime(make([]byte, 0, 32), t))
 }
 
 // raw returns the JSON encoding of v. It is only for values whose encoding cannot fail, and panics

@@ -54,18 +54,19 @@ func (f *Fleet) ordered(ctx context.Context, w walk) (api.List[platform.ManagedO
 func (w *walk) rank(ctx context.Context, after *Rank) (best []Rank, passed int64, err error) {
 	r := ranks{query: w.what.Query, most: int(w.page.Skip) + w.page.Size}
 	err = w.turns(ctx, Select{Best: r.most, After: after}, 0, func(q *Select) {
-		q.Worst = r.worst()
-	}, func(found Selected) bool {
-		for _, rank := range found.Best {
-			r.add(rank)
+		if len(best) == r.most && r.most > 0 {
+			worst := best[r.most-1]
+			q.Worst = &worst
 		}
+	}, func(found Selected) bool {
+		best = r.merge(best, found.Best)
 		passed += found.Passed
 		if w.page.Total {
 			w.list.Total += found.Matched
 		}
 		return true
 	})
-	return r.sorted(), passed, err
+	return best, passed, err
 }
 
 // show reads the objects of a page. If they pass Page.MaxBytes it reads fewer, and the list gets

@@ -61,6 +61,20 @@ func (r *ranks) sorted() []Rank {
 	return r.kept
 }
 
+// merge returns the best ranks of two sorted lists, in order. It reuses the memory of the first list, which should be the
+// longer one.
+func (r *ranks) merge(sorted, added []Rank) []Rank {
+	end := len(sorted)
+	sorted = append(sorted, added...)
+	for i := len(added) - 1; i >= 0; i-- {
+		at, _ := slices.BinarySearchFunc(sorted[:end], added[i], r.compare)
+		copy(sorted[at+i+1:], sorted[at:end])
+		sorted[at+i] = added[i]
+		end = at
+	}
+	return sorted[:min(len(sorted), r.most)]
+}
+
 // The heap.Interface.
 
 func (r *ranks) Len() int           { return len(r.kept) }
