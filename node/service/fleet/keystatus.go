@@ -14,6 +14,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/service/credentials"
 	"dormouse/node/service/groups"
+	"dormouse/node/service/searchindex"
 )
 
 // keyQuery makes a search read the keys of the matching devices. Unlike the roster, these records are never stale.
@@ -105,7 +106,7 @@ func (f *Fleet) findKeyOf(name string, q *keyQuery) (keyResult, error) {
 	if !isOwn || !keys.HasKey {
 		return keyResult{}, api.Refuse(api.ErrNotFound, "endpointId %q has no pre-shared key.", name)
 	}
-	collector := q.newCollector(f.env)
+	collector := q.newCollector(f.lastBackupBegan())
 	collector.take(keyHolder{id, name}, keys, c.Changed)
 	if isConfigured && q.Terms == "" {
 		collector.Status.CountBootstrap(&configuration.Device, configuration.Gate)
@@ -117,14 +118,23 @@ type keyCollector struct {
 	keyResult
 	terms search.Search
 	limit int
-	env   *endpoint.Env
 
-	counted map[ids.Object]bool
+	backupBegan time.Time
+	counted     map[ids.Object]bool
+	inputs      searchindex.Inputs // the kinds of records that were read
 }
 
-func (q *keyQuery) newCollector(env *endpoint.Env) *keyCollector {
+// lastBackupBegan returns when the last successful backup began, or the zero time.
+func (v view) lastBackupBegan() time.Time {
+	if v.env.LastBackupBegan == nil {
+		return time.Time{}
+	}
+	return v.env.LastBackupBegan()
+}
+
+func (q *keyQuery) newCollector(backupBegan time.Time) *keyCollector {
 	terms, _ := search.Parse(q.Terms) // findKeys has written them
-	return &keyCollector{terms: terms, limit: q.Limit, env: env, counted: map[ids.Object]bool{}}
+	return &keyCollector{terms: terms, limit: q.Limit, backupBegan: backupBegan, counted: map[ids.Object]bool{}, inputs: searchindex.KeyRecords}
 }
 
 func (k *keyCollector) take(device keyHolder, keys endpoint.KeyStatus, changed time.Time) {
@@ -133,7 +143,7 @@ func (k *keyCollector) take(device keyHolder, keys endpoint.KeyStatus, changed t
 	case k.limit == 0:
 		k.Status.Count(keys.Ring)
 		k.counted[device.ID] = true
-		if k.env.AwaitsBackup(&keys.Ring) {
+		if keys.Ring.AwaitsBackup(func() time.Time { return k.backupBegan }) {
 			k.Status.AwaitingBackup++
 		}
 	default:
@@ -162,18 +172,27 @@ func (l *searcher) collectKeys(shard ids.Shard) error {
 	if q.IsForPlain {
 		return l.collectPlainBootstraps(shard)
 	}
-	collector := q.newCollector(l.env)
-	err := l.scanKeyRecords(shard, wire.ClassCredentials, collector, l.collectServerKey)
-	if err == nil {
-		err = l.scanKeyRecords(shard, wire.ClassProvision, collector, l.collectConfiguration)
-	}
+	collector := q.newCollector(l.lastBackupBegan())
+	err := l.scanKeys(shard, collector)
 	result.add(collector.keyResult)
 	result.keepFirst(q.Limit)
 	return err
 }
 
+// scanKeys passes the selected devices of a shard to a collector.
+func (l *searcher) scanKeys(shard ids.Shard, k *keyCollector) error {
+	err := l.scanKeyRecords(shard, wire.ClassCredentials, k, l.collectServerKey)
+	if err != nil {
+		return err
+	}
+	return l.scanKeyRecords(shard, wire.ClassProvision, k, l.collectConfiguration)
+}
+
 // scanKeyRecords visits the records of a class whose devices may belong to the page.
 func (l *searcher) scanKeyRecords(shard ids.Shard, class wire.Class, k *keyCollector, visit func(*keyCollector, ids.Endpoint, []byte) error) error {
+	if l.needsInventory() && len(l.matched)*recordsPerLookup <= l.tables[shard].Len() {
+		return l.lookUpKeyRecords(shard, class, k, visit)
+	}
 	after := l.args.Keys.After
 	var failed error
 	err := l.state.Scan(shard, class, wire.EndpointKey(after.Endpoint()), nil, false, func(key, record []byte) bool {
@@ -189,6 +208,31 @@ func (l *searcher) scanKeyRecords(shard ids.Shard, class wire.Class, k *keyColle
 	return errors.Join(err, failed)
 }
 
+// recordsPerLookup is about how many records a scan reads and parses in the time that it takes to look up a single one.
+const recordsPerLookup = 4
+
+// lookUpKeyRecords is like scanKeyRecords, but reads only the records of the matched devices.
+func (l *searcher) lookUpKeyRecords(shard ids.Shard, class wire.Class, k *keyCollector, visit func(*keyCollector, ids.Endpoint, []byte) error) error {
+	for _, id := range l.matched {
+		if id <= l.args.Keys.After || k.isFullBefore(id) {
+			continue
+		}
+		record, found, err := l.get(shard, class, wire.EndpointKey(id.Endpoint()))
+		if found {
+			err = visit(k, id.Endpoint(), record)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// needsInventory reports whether the search can match only devices that are in the inventory.
+func (l *searcher) needsInventory() bool {
+	return l.scope != nil || slices.ContainsFunc(l.search.Words, func(w search.Word) bool { return !w.Key.IsName() })
+}
+
 func (l *searcher) isMatched(id ids.Endpoint) bool {
 	_, isMatched := slices.BinarySearch(l.matched, id.Object())
 	return isMatched
@@ -197,7 +241,14 @@ func (l *searcher) isMatched(id ids.Endpoint) bool {
 // collectServerKey takes a device if its credentials hold a pre-shared key.
 func (l *searcher) collectServerKey(k *keyCollector, id ids.Endpoint, record []byte) error {
 	c, err := endpoint.ParseCredentials(record)
-	if c.Tenant == l.whose.tenant && c.HasPreSharedKey() && (l.isMatched(id) || l.readsAllKeys() || l.matchesUnlisted(id, c.Endpoint)) {
+	if err != nil || c.Tenant != l.whose.tenant || !c.HasPreSharedKey() {
+		return err
+	}
+	isSelected := l.isMatched(id) || l.readsAllKeys()
+	if !isSelected {
+		isSelected, err = l.matchesUnlisted(k, id, c.Endpoint)
+	}
+	if isSelected {
 		k.take(keyHolder{id.Object(), c.Endpoint}, endpoint.KeyStatusOf(c, nil), c.Changed)
 	}
 	return err
@@ -221,6 +272,7 @@ func (l *searcher) collectConfiguration(k *keyCollector, id ids.Endpoint, record
 }
 
 func (l *searcher) collectBootstrapKey(k *keyCollector, id ids.Endpoint, p *endpoint.Provision) error {
+	k.inputs |= searchindex.ObjectRecords
 	_, isOwn, err := l.records(id)
 	if !isOwn {
 		return err
@@ -231,11 +283,11 @@ func (l *searcher) collectBootstrapKey(k *keyCollector, id ids.Endpoint, p *endp
 }
 
 // matchesUnlisted reports whether a search for text matches an endpoint that has a key, but is not in the inventory yet.
-func (l *searcher) matchesUnlisted(id ids.Endpoint, name string) bool {
-	needsMore := slices.ContainsFunc(l.search.Words, func(w search.Word) bool { return !w.Key.IsName() })
-	if needsMore || l.scope != nil || !l.search.Match(&search.Device{Name: name, Endpoint: name}, nil, l.now) {
-		return false
+func (l *searcher) matchesUnlisted(k *keyCollector, id ids.Endpoint, name string) (bool, error) {
+	if l.needsInventory() || !l.search.Match(&search.Device{Name: name, Endpoint: name}, nil, l.now) {
+		return false, nil
 	}
+	k.inputs |= searchindex.ObjectRecords
 	_, isListed, err := l.state.Get(l.env.Shards.Of(id), wire.ClassRegistration, wire.EndpointKey(id), nil)
-	return err == nil && !isListed
+	return err == nil && !isListed, err
 }

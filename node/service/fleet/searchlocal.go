@@ -144,11 +144,12 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 	waitCtx, cancel := context.WithTimeout(ctx, a.Wait)
 	defer cancel()
 	onlyTexts := l.needsOnlyTexts() && a.Traffic == nil && a.Keys == nil
+	needsNoStatus := onlyTexts || l.countsKeys() && !l.needsInventory() && !l.needs.HasStatus() && columns == 0
 	loadTable := func(ctx context.Context, shard ids.Shard) (*searchindex.Table, error) {
 		if l.readsAllKeys() {
 			return &searchindex.Table{}, nil
 		}
-		if onlyTexts {
+		if needsNoStatus {
 			return f.roster.Texts(ctx, shard, columns&searchindex.Groups != 0)
 		}
 		if a.MaxAge != nil {
@@ -156,7 +157,7 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 		}
 		return f.roster.Seen(ctx, shard, columns)
 	}
-	f.roster.Ahead(context.WithoutCancel(ctx), !onlyTexts, loadTable)
+	f.roster.Ahead(context.WithoutCancel(ctx), !needsNoStatus, loadTable)
 	ready := f.awaitBarriers(ctx, a.Shards)
 	for i, shard := range a.Shards {
 		if !ready[i] {
@@ -192,6 +193,10 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 			continue
 		}
 		l.tables[shard] = t
+	}
+	if l.countsKeys() {
+		err = l.countKeys(ctx, cursors)
+		return result, err
 	}
 	if onlyTexts {
 		l.scanInParallel()

@@ -105,10 +105,16 @@ type turn struct {
 
 func (v view) turn(ctx context.Context, q Select) (Selected, error) {
 	t := &turn{view: v, q: q, now: time.Now(), ranks: ranks{query: q.What.Query, most: q.Best},
-		climb:  groups.Climb{Graph: groups.Graph{State: listing.Request(v.whole), Shards: v.env.Shards}, Through: down},
-		counts: q.What.IDs == nil && q.What.All() && !q.What.OnlyRoots && q.Parent == nil && q.Best == 0 && v.scope == nil && v.counts()}
+		climb: groups.Climb{Graph: groups.Graph{State: listing.Request(v.whole), Shards: v.env.Shards}, Through: down}}
+	t.counts = t.isUnfiltered() && v.counts()
 	t.hasRoster = v.roster != nil && v.state == v.env.State
 	t.files = q.What.IDs == nil && slices.Contains(q.What.Query.Plan().Has, platform.IsBinary)
+	if t.mayOnlyCount() {
+		isDone, err := t.countShard(ctx)
+		if isDone || err != nil {
+			return t.Selected, err
+		}
+	}
 	if err := t.loadTableIfUseful(ctx); err != nil {
 		return Selected{}, err
 	}
@@ -122,6 +128,12 @@ func (v view) turn(ctx context.Context, q Select) (Selected, error) {
 	})
 	t.Best = t.ranks.sorted()
 	return t.Selected, err
+}
+
+// isUnfiltered reports whether the turn lists all of the tenant's objects in the order of their IDs.
+func (t *turn) isUnfiltered() bool {
+	q := &t.q
+	return q.What.IDs == nil && q.What.All() && !q.What.OnlyRoots && q.Parent == nil && q.Best == 0 && t.scope == nil
 }
 
 func (t *turn) spent() bool {

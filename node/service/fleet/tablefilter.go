@@ -7,6 +7,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/filter"
 	"dormouse/node/core/owner"
+	"dormouse/node/service/credentials"
 	"dormouse/node/service/searchindex"
 )
 
@@ -18,6 +19,8 @@ import (
 func (f *Fleet) Follow(name func(ids.Node) string) *searchindex.Roster {
 	f.roster = searchindex.New(searchindex.Options{State: f.env.State, Shards: f.env.Shards, Leads: f.leads, Pace: f.evaluateCheckIns, Yield: f.door.YieldToDevices,
 		ObjectName: f.objectName})
+	f.objectCounts = searchindex.NewMemo[objectCountQuery, int64](f.roster)
+	f.keyCounts = searchindex.NewMemo[keyCountQuery, credentials.RotationStatus](f.roster)
 	f.nodeName = name
 	f.door.Handle(owner.KindLook, f.serveSearch)
 	return f.roster

@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/core/listing"
 	"dormouse/node/core/scope"
+	"dormouse/node/service/credentials"
 	"dormouse/node/service/groups"
 	"dormouse/node/service/searchindex"
 )
@@ -22,6 +23,10 @@ type view struct {
 
 	outages *outages            // shared by all views
 	roster  *searchindex.Roster // of what is here, shared too; nil: there is none
+
+	// These are shared too, and are set together with roster.
+	objectCounts *searchindex.Memo[objectCountQuery, int64]
+	keyCounts    *searchindex.Memo[keyCountQuery, credentials.RotationStatus]
 
 	// skipsAlarms: objects are read without their counts of alarms, which take reading them all.
 	skipsAlarms bool

@@ -67,6 +67,8 @@ type slot struct {
 	values     valueColumns
 	linkWrites atomic.Int64 // number of relation writes observed since startup
 
+	keyWrites, objectWrites atomic.Int64 // see Memo
+
 	loaded   atomic.Bool // the table is in memory or is being loaded
 	counted  atomic.Bool // the table has statuses
 	hasTable atomic.Bool // the table is loaded or saved
@@ -104,6 +106,7 @@ func (r *Roster) Wrote(batches []wire.ShardBatch) {
 // reloaded. It also counts the batch's writes to relations, such as group memberships.
 func (s *slot) note(b *wire.Batch) {
 	_ = b.Each(func(w wire.Write) error { // a committed batch is well-formed
+		s.outdateMemos(w.Class)
 		switch w.Class {
 		case wire.ClassRelation:
 			s.linkWrites.Add(1)
@@ -270,6 +273,8 @@ func (r *Roster) forget(s *slot) {
 	s.objectNames.drop()
 	if s.followed.Swap(false) {
 		r.kept.Add(-1)
+		s.keyWrites.Add(1) // from now on, writes go unnoticed
+		s.objectWrites.Add(1)
 	}
 	s.takeChanges()
 }

@@ -45,6 +45,9 @@ type row struct {
 	hasAttributes bool // the own card ends with the device's attributes
 }
 
+// Len returns the number of devices in the table.
+func (t *Table) Len() int { return len(t.rows) }
+
 // find returns the index of the device's row. If found is false, the index is where the row would be
 // inserted.
 func (t *Table) find(id ids.Endpoint) (at int, found bool) {

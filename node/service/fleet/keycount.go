@@ -1,0 +1,65 @@
+package fleet
+
+import (
+	"context"
+	"crypto/sha256"
+	"maps"
+	"runtime"
+	"slices"
+	"sync"
+
+	"dormouse/codec/ids"
+	"dormouse/internal/util/parallel"
+	"dormouse/node/service/credentials"
+	"dormouse/node/service/searchindex"
+)
+
+// keyCountQuery has everything besides the stored records that a shard's count of keys depends on.
+type keyCountQuery struct {
+	tenant, words, terms string
+	isScoped             bool
+	backupBegan          int64             // Unix nanoseconds
+	matched              [sha256.Size]byte // the digest of searcher.matched
+}
+
+// countsKeys reports whether the search has a keyQuery that counts devices instead of listing them.
+func (l *searcher) countsKeys() bool {
+	q := l.args.Keys
+	return q != nil && q.Limit == 0 && q.After == 0 && !q.IsForPlain
+}
+
+// countKeys runs such a query. It reads only the shards whose keys or matching devices have changed since the same query
+// last counted them.
+func (l *searcher) countKeys(ctx context.Context, cursors map[ids.Shard][]searchindex.ValueCursor) error {
+	backupBegan := l.lastBackupBegan()
+	shards := slices.Collect(maps.Keys(l.tables))
+	var mu sync.Mutex // guards the searcher's changing fields
+	return parallel.UntilError(ctx, min(runtime.GOMAXPROCS(0), maxScanners), shards, func(ctx context.Context, shard ids.Shard) error {
+		mu.Lock()
+		l.matched = make([]ids.Object, 0, l.tables[shard].Len())
+		l.scanTable(l.tables[shard], nil, cursors[shard])
+		part := *l
+		mu.Unlock()
+		query := keyCountQuery{
+			tenant: l.whose.tenant, words: l.args.Words, terms: l.args.Keys.Terms, isScoped: l.scope != nil,
+			backupBegan: backupBegan.UnixNano(), matched: digestOfIDs(part.matched),
+		}
+		status, err := l.keyCounts.Get(ctx, shard, query, func() (credentials.RotationStatus, searchindex.Inputs, error) {
+			collector := l.args.Keys.newCollector(backupBegan)
+			err := part.scanKeys(shard, collector)
+			return collector.Status, collector.inputs, err
+		})
+		mu.Lock()
+		defer mu.Unlock()
+		l.result.Keys.Status.Add(status)
+		return err
+	})
+}
+
+func digestOfIDs(list []ids.Object) [sha256.Size]byte {
+	encoded := make([]byte, 0, 8*len(list))
+	for _, id := range list {
+		encoded = id.Append(encoded)
+	}
+	return sha256.Sum256(encoded)
+}
