@@ -14,7 +14,12 @@ func (s *site) doctorRoutes() []route {
 		return nil
 	}
 	diagnose := func(_ http.ResponseWriter, r *http.Request) (answer, error) {
-		d, err := s.Doctor.Diagnose(r.Context())
+		q := parseQuery(r.URL.RawQuery)
+		cachedScans := q.bool("cachedScans")
+		if q.err != nil {
+			return answer{}, q.err
+		}
+		d, err := s.Doctor.Diagnose(r.Context(), cachedScans)
 		return jsonAnswer(mediaNodes, d, err)
 	}
 	const example = `{"sealKeyCopies":["73221374"]}`
@@ -32,9 +37,13 @@ func (s *site) doctorRoutes() []route {
 				"is known to exist only in a data directory",
 			body: backupReceiptSchema, optionalBody: true, example: example, audit: "backup.saved"},
 		{id: "diagnoseCluster", method: "GET", path: api.DoctorPath, serve: operate(diagnose), purpose: access.ForRescue, scope: denied,
-			summary: "Diagnose the cluster: list its problems with their remedies, and the checks that passed", answer: diagnosisSchema},
+			summary: "Diagnose the cluster: list its problems with their remedies, and the checks that passed", answer: diagnosisSchema,
+			parameters: []parameter{cachedScansParameter}},
 	})
 }
+
+var cachedScansParameter = parameter{name: "cachedScans", schema: tree{"type": "boolean"},
+	description: "Allows the findings about the devices of a large fleet to be up to 30 seconds old, which makes frequent requests cheaper."}
 
 var backupReceiptSchema = schemaOf[api.BackupReceipt]("BackupReceipt", notes{
 	"sealKeyCopies": "The fingerprints of the seal keys of which the client has a copy outside the data directories. The node remembers them.",

@@ -50,7 +50,7 @@ func (calm) Format(context.Context) (api.Format, error)        { return api.Form
 func (calm) Finalize(context.Context) (api.Format, error)      { return api.Format{Level: 1}, nil }
 
 func (calm) NoteBackup(context.Context, api.BackupReceipt) error { return nil }
-func (calm) Diagnose(context.Context) (api.Diagnosis, error) {
+func (calm) Diagnose(context.Context, bool) (api.Diagnosis, error) {
 	return doctor.Diagnose(doctor.Facts{Nodes: []doctor.Node{{Node: self, Report: new(doctor.Report)}}}), nil
 }
 

@@ -23,7 +23,8 @@ type BackupReceipt struct {
 type Doctor interface {
 	// Diagnose queries all nodes and returns the problems found. It returns within seconds, even if
 	// some nodes do not respond.
-	Diagnose(ctx context.Context) (Diagnosis, error)
+	// With cachedScans, the findings about the devices of a large fleet may be up to 30 seconds old.
+	Diagnose(ctx context.Context, cachedScans bool) (Diagnosis, error)
 	// NoteBackup records that a complete backup has just been saved. It fails if a seal key of the backup is not known
 	// to exist outside the data directories. The receipt names the keys of which the caller has a copy.
 	NoteBackup(ctx context.Context, receipt BackupReceipt) error

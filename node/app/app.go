@@ -180,6 +180,7 @@ type App struct {
 	announcements route.Announcements
 	addressGuard  route.AddressGuard
 	sharedSockets route.AddressSharing
+	deviceScans   doctor.ScanCache
 	weakKeys      pki.WeakKeys
 	tenantReader  *route.TenantReader
 	egress        route.Egress

@@ -31,7 +31,7 @@ func (e examiner) NoteBackup(ctx context.Context, receipt api.BackupReceipt) err
 
 // Diagnose collects facts from all nodes and returns the cluster's health report. The nodes are queried
 // concurrently, so any number of unresponsive nodes delay the result by at most two timeouts (doctor.StatusTimeout).
-func (e examiner) Diagnose(ctx context.Context) (api.Diagnosis, error) {
+func (e examiner) Diagnose(ctx context.Context, cachedScans bool) (api.Diagnosis, error) {
 	cluster := e.a.cluster()
 	nodes, err := cluster.Nodes(ctx)
 	if err != nil {
@@ -42,7 +42,7 @@ func (e examiner) Diagnose(ctx context.Context) (api.Diagnosis, error) {
 	for i, n := range nodes {
 		asking.Go(func() {
 			asked := time.Now()
-			answer := e.a.processes.Ask(ctx, n, doctor.NodeRequest{Report: true})
+			answer := e.a.processes.Ask(ctx, n, doctor.NodeRequest{Report: true, CachedScans: cachedScans})
 			facts.Nodes[i] = doctor.Node{Node: n, Status: answer.NodeStatus, Report: answer.Report, SealKeys: answer.SealKeys, Asked: asked, Answered: time.Now()}
 		})
 	}
@@ -80,7 +80,7 @@ func (e examiner) readSubscriptions(ctx context.Context) (all []doctor.Subscript
 // report returns this node's contribution to the cluster's health report: its version, settings,
 // certificates, Raft votes and firmware download addresses, and the count of devices whose observations have
 // stopped sending notifications.
-func (a *App) report() *doctor.Report {
+func (a *App) report(cachedScans bool) *doctor.Report {
 	build := release.Current()
 	r := &doctor.Report{
 		Received: time.Now(),
@@ -116,12 +116,12 @@ func (a *App) report() *doctor.Report {
 	}
 	r.WeakKeys = a.weakKeys.List()
 	a.certificateSources().AddToReport(r)
-	devices := doctor.DeviceScan{Env: a.env, Leads: a.shell.Leads}
-	r.Observations = devices.QuietObservations()
+	devices := a.deviceScans.Findings(doctor.DeviceScan{Env: a.env, Leads: a.shell.Leads}, cachedScans)
+	r.Observations = devices.Observations
 	r.StrayRecords = a.counts.strayHistory.Recent(a.totalStrayRecords())
 	r.SharedSockets = a.sharedSockets.Devices(time.Now())
-	r.PlainBootstraps = devices.RepeatedPlainBootstraps()
-	r.FirmwareObstacles = devices.FirmwareObstacles()
+	r.PlainBootstraps = devices.PlainBootstraps
+	r.FirmwareObstacles = devices.FirmwareObstacles
 	r.Downloads = a.downloads.prober.Probe()
 	r.Sent = time.Now()
 	return r

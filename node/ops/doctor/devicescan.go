@@ -1,10 +1,14 @@
 package doctor
 
 import (
+	"fmt"
+	"slices"
+
 	"dormouse/actors/client"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/core/listing"
 )
 
 // DeviceScan reads the stored records of the devices in the shards that one node leads, to find the problems that the
@@ -12,6 +16,36 @@ import (
 type DeviceScan struct {
 	Env   *endpoint.Env
 	Leads func(ids.Shard) bool // reports whether this node leads a shard
+
+	records *int64 // counts the scanned records, unless it is nil
+}
+
+// DeviceFindings are the results of all scans of a [DeviceScan].
+type DeviceFindings struct {
+	Observations      Observations
+	PlainBootstraps   PlainBootstraps
+	FirmwareObstacles FirmwareObstacles
+}
+
+// ScanCache keeps the latest findings about a large fleet for up to 30 seconds. The zero value is ready to use.
+type ScanCache struct {
+	kept listing.Counts[DeviceFindings] // by the shards that were scanned
+}
+
+// Findings runs all scans. If mayReuse is true, it returns the cached findings about the same shards instead, if there
+// are any. The caller must not modify the result.
+func (c *ScanCache) Findings(s DeviceScan, mayReuse bool) DeviceFindings {
+	led := slices.DeleteFunc(slices.Clone(s.Env.Shards.All()), func(shard ids.Shard) bool { return !s.Leads(shard) })
+	key := fmt.Sprint(led)
+	found, isKept := c.kept.Get(key)
+	if isKept && mayReuse {
+		return found
+	}
+	s.records = new(int64)
+	found = DeviceFindings{s.QuietObservations(), s.RepeatedPlainBootstraps(), s.FirmwareObstacles()}
+	c.kept.Forget(key)
+	c.kept.Put(key, found, *s.records)
+	return found
 }
 
 // scanLedShards passes up to limit records of a class to visit, from the shards that this node leads. It stops early if
@@ -24,6 +58,9 @@ func (s DeviceScan) scanLedShards(class wire.Class, limit int, visit func(key, r
 		}
 		err := s.Env.State.Scan(shard, class, nil, nil, false, func(key, record []byte) bool {
 			limit--
+			if s.records != nil {
+				*s.records++
+			}
 			more = visit(key, record) && limit > 0
 			return more
 		})

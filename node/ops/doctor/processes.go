@@ -34,6 +34,8 @@ type NodeRequest struct {
 	Stop    bool `json:"stop,omitempty"`
 	Report  bool `json:"report,omitempty"`
 
+	CachedScans bool `json:"cachedScans,omitempty"` // the report may come from a ScanCache
+
 	Progress *peers.ProgressRequest `json:"progress,omitempty"`
 
 	// The response to one of these has no status.
@@ -80,7 +82,7 @@ type LocalNode struct {
 	// Serves reports whether the node has started. Progress and Report are called only then.
 	Serves   func() bool
 	Progress func(peers.ProgressRequest) health.RedundancyReport
-	Report   func() *Report
+	Report   func(cachedScans bool) *Report
 }
 
 // Statuses returns the status of every node, without details.
@@ -239,7 +241,7 @@ func (p *Processes) answer(r NodeRequest) NodeAnswer {
 	}
 	switch {
 	case r.Report && p.Local.Serves():
-		answer.Report = p.Local.Report()
+		answer.Report = p.Local.Report(r.CachedScans)
 	case r.Report:
 		answer.Missing = "The node is starting."
 	}

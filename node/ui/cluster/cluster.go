@@ -57,7 +57,7 @@ func showCluster(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	p := newClusterPage(c, v.Clock)
-	if err := v.Get(api.DoctorPath, nil, &p.Diagnosis); err != nil {
+	if err := v.Get(api.DoctorPath, url.Values{"cachedScans": {"true"}}, &p.Diagnosis); err != nil {
 		return web.View{}, err
 	}
 	if err := v.Get(health.ProgressPath, nil, &p.Progress); err != nil {
