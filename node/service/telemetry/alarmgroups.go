@@ -42,8 +42,15 @@ func (s *Service) AlarmGroupsIn(ctx context.Context, groups []ids.Object) (api.A
 	if kept, found := s.alarmCounts.Get(key); found {
 		return kept, nil
 	}
+	candidates, err := s.candidatesOf(ctx, groups)
+	if err != nil {
+		return api.AlarmGroups{}, err
+	}
 	parts, err := owner.AskLeaders(s.Options.Door, func(shard ids.Shard) (shardAlarms, error) {
-		return groupAlarms.Call(ctx, s, groupAlarmsArgs{shardArgs{shard}, groups})
+		if candidates != nil && candidates[shard] == nil {
+			return shardAlarms{}, nil
+		}
+		return groupAlarms.Call(ctx, s, groupAlarmsArgs{shardArgs: shardArgs{shard}, Groups: groups, Candidates: candidates[shard]})
 	})
 	if err != nil {
 		return api.AlarmGroups{}, err
@@ -98,6 +105,8 @@ func (s *Service) forgetAlarmCounts(tenant string) {
 type groupAlarmsArgs struct {
 	shardArgs
 	Groups []ids.Object `json:"groups,omitempty"` // see groupMembers; empty means no restriction
+
+	Candidates []ids.Object `json:"candidates,omitempty"` // see reportArgs
 }
 
 // shardAlarms is the summary of one shard's open alarms.
@@ -115,8 +124,15 @@ func (s *Service) groupAlarms(ctx context.Context, _ owner.Here, args *groupAlar
 	tally := newAlarmTally(maxAlarmGroups)
 	everyone := history.Everyone{State: s.Env.State, Shard: args.In, Tenant: tenant}
 	members := newGroupMembers(s.Env.State, args.In, args.Groups)
+	var sources []ids.Object
+	if len(args.Candidates) > 0 {
+		sources, err = withoutLeaving(&everyone, args.Candidates)
+		if err != nil || len(sources) == 0 {
+			return shardAlarms{}, err
+		}
+	}
 	skipped := int64(0)
-	err = everyone.Alarms(func(a *series.Alarm) bool {
+	err = eachOpenAlarm(&everyone, sources, func(a *series.Alarm) bool {
 		if !members.contains(a.First.Device) {
 			skipped++
 			return ctx.Err() == nil

@@ -44,7 +44,8 @@ func TestArgumentsAreGolden(t *testing.T) {
 		},
 
 		`{"shard":0,"from":0,"to":0,"limit":1,"groups":[7,9]}`: reportArgs{Limit: 1, Groups: []ids.Object{7, 9}},
-		`{"shard":3,"groups":[7]}`:                             groupAlarmsArgs{shardArgs{3}, []ids.Object{7}},
+		`{"shard":3,"groups":[7]}`:                             groupAlarmsArgs{shardArgs{3}, []ids.Object{7}, nil},
+		`{"shard":3,"groups":[7],"candidates":[8]}`:            groupAlarmsArgs{shardArgs{3}, []ids.Object{7}, []ids.Object{8}},
 		`{"at":"a","id":"b","stored":null,"source":"n"}`:       report{At: "a", ID: "b", Source: "n"},
 		`{"total":0,"groups":null,"skipped":2}`:                shardAlarms{Skipped: 2},
 

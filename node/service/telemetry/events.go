@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -44,12 +43,7 @@ func (s *Service) list(ctx context.Context, f *api.ReportFilter, p api.Page, a r
 	if err := listing.ReadAll(ctx, view.State, f.Sources, view.checkSource); err != nil {
 		return nil, 0, err
 	}
-	in := map[ids.Shard][]ids.Object{}
-	for _, source := range f.Sources {
-		shard := s.Env.Shards.OfObject(source)
-		in[shard] = append(in[shard], source)
-	}
-	all, total, err = s.gatherReports(ctx, a, in)
+	all, total, err = s.gatherReports(ctx, a, s.byShard(f.Sources))
 	return all[min(skip, len(all)):], total, err
 }
 

@@ -1,13 +1,17 @@
 package telemetry
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/node/core/listing"
 	"dormouse/node/service/groups"
 )
 
@@ -82,3 +86,75 @@ func (m *groupMembers) failure() error {
 
 // selectsNothing reports whether a restriction to device groups is present, but has no groups.
 func selectsNothing(groups []ids.Object) bool { return groups != nil && len(groups) == 0 }
+
+// maxCandidates is the number of members up to which the alarms of groups are looked up source by source. For larger
+// groups, the shards scan all alarms.
+const maxCandidates = 5000
+
+// candidatesOf returns, for each shard, the sorted sources that may belong to the groups. They come from the groups' lists
+// of children, which never miss a member but may name a former one, so groupMembers must still decide. The result is nil
+// if there are no groups, or too many members.
+func (s *Service) candidatesOf(ctx context.Context, groupIDs []ids.Object) (map[ids.Shard][]ids.Object, error) {
+	if len(groupIDs) == 0 || len(groupIDs) > maxCandidates {
+		return nil, nil
+	}
+	state := listing.Request(s.State)
+	children := make([]*listing.Stream[ids.Object], len(groupIDs))
+	for i, group := range groupIDs {
+		children[i] = &listing.Stream[ids.Object]{
+			State: state, Shard: s.Env.Shards.OfObject(group), Class: wire.ClassRelation, Prefix: groups.Prefix(group, platform.ChildAssets),
+		}
+	}
+	err := listing.Preload(ctx, state, children)
+	if err != nil {
+		return nil, err
+	}
+	next := listing.Concat(children)
+	for all := slices.Clone(groupIDs); len(all) <= maxCandidates; {
+		child, found, err := next()
+		if err != nil {
+			return nil, fmt.Errorf("telemetry: cannot read the members of groups: %w", err)
+		}
+		if !found {
+			slices.Sort(all)
+			return s.byShard(slices.Compact(all)), nil
+		}
+		all = append(all, child)
+	}
+	return nil, nil
+}
+
+func (s *Service) byShard(sources []ids.Object) map[ids.Shard][]ids.Object {
+	in := map[ids.Shard][]ids.Object{}
+	for _, source := range sources {
+		shard := s.Env.Shards.OfObject(source)
+		in[shard] = append(in[shard], source)
+	}
+	return in
+}
+
+// withoutLeaving returns the candidates whose data is not being transferred to another tenant.
+func withoutLeaving(all *history.Everyone, candidates []ids.Object) ([]ids.Object, error) {
+	leaving, err := all.LeavingDevices()
+	return slices.DeleteFunc(slices.Clone(candidates), func(id ids.Object) bool { return leaving[id] }), err
+}
+
+// eachOpenAlarm visits the open alarms of some sources, or of all sources if the list is empty, until visit returns false.
+func eachOpenAlarm(all *history.Everyone, sources []ids.Object, visit func(*series.Alarm) bool) error {
+	if len(sources) == 0 {
+		return all.Alarms(visit)
+	}
+	for _, source := range sources {
+		p := history.Place{State: all.State, Shard: all.Shard, Tenant: all.Tenant, Device: source}
+		alarms, err := p.Alarms()
+		if err != nil {
+			return err
+		}
+		for _, a := range alarms {
+			if !visit(a) {
+				return nil
+			}
+		}
+	}
+	return nil
+}

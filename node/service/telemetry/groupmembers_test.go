@@ -16,10 +16,14 @@ import (
 	"dormouse/node/service/telemetry/telemetrytest"
 )
 
-// addToGroup stores the member's side of a group membership.
+// addToGroup stores both sides of a group membership.
 func addToGroup(t *testing.T, n *telemetrytest.Node, member, group ids.Object) {
-	link := groups.Link{Object: member, Relation: platform.AssetParents, Other: group}
-	err := n.Do(n.Env.Shards.OfObject(member), func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) {
+	storeLink(t, n, groups.Link{Object: group, Relation: platform.ChildAssets, Other: member})
+	storeLink(t, n, groups.Link{Object: member, Relation: platform.AssetParents, Other: group})
+}
+
+func storeLink(t *testing.T, n *telemetrytest.Node, link groups.Link) {
+	err := n.Do(n.Env.Shards.OfObject(link.Object), func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) {
 		fx.Batch.Put(wire.ClassRelation, link.Key(), groups.Stamp(1).Append(nil))
 	}, nil)
 	if err != nil {
@@ -103,5 +107,45 @@ func TestManyAlarmsAreSelectedByGroup(t *testing.T) {
 	list, err := n.Alarms(t.Context(), inGroups([]ids.Object{group}), api.Page{Size: 1, Total: true})
 	if err != nil || list.Total != 200 {
 		t.Errorf("%d alarms, want 200: %v", list.Total, err)
+	}
+}
+
+func TestTheAlarmsOfASmallGroupAreListedWithoutReadingOthers(t *testing.T) {
+	n, group, disk := newNode(), spread(7), new(countingDisk)
+	n.Disk = disk
+	for i := range ids.Object(2000) {
+		source := i%4<<62 | i<<8 | 1
+		raiseLeak(t, n, source)
+		if i < 10 {
+			addToGroup(t, n, source, group)
+		} else if i == 10 { // only the group's side still names this former member
+			storeLink(t, n, groups.Link{Object: group, Relation: platform.ChildAssets, Other: source})
+		}
+	}
+	disk.read.Store(0)
+	list := must[api.List[platform.Alarm]](t)(n.Alarms(t.Context(), inGroups([]ids.Object{group}), api.Page{Size: 20, Total: true}))
+	summary := must[api.AlarmGroups](t)(n.AlarmGroupsIn(t.Context(), []ids.Object{group}))
+	if len(list.Items) != 10 || list.Total != 10 || summary.Total != 10 {
+		t.Errorf("%d alarms of %d are listed and %d are summarized, want 10", len(list.Items), list.Total, summary.Total)
+	}
+	if read := disk.read.Load(); read > 200 {
+		t.Errorf("10 alarms took %d reads, want at most 200", read)
+	}
+}
+
+func TestTheAlarmsOfALargeGroupAreListed(t *testing.T) {
+	n, group := newNode(), spread(7)
+	for i := range ids.Object(6000) {
+		source := i<<8 | 1
+		if i%1000 != 0 {
+			addToGroup(t, n, source, group)
+		}
+		if i%500 == 0 {
+			raiseLeak(t, n, source)
+		}
+	}
+	list, err := n.Alarms(t.Context(), inGroups([]ids.Object{group}), api.Page{Size: 20})
+	if err != nil || len(list.Items) != 6 {
+		t.Errorf("%d alarms, want 6: %v", len(list.Items), err)
 	}
 }

@@ -25,11 +25,19 @@ type placedReport struct {
 // does is asked again, for more items up to the end of the page so far. A page
 // therefore reads about as many records as it returns.
 func (s *Service) gatherReports(ctx context.Context, a reportArgs, sources map[ids.Shard][]ids.Object) (all []report, total int64, err error) {
+	var candidates map[ids.Shard][]ids.Object
+	if a.Alarms && len(sources) == 0 {
+		candidates, err = s.candidatesOf(ctx, a.Groups)
+	}
+	if err != nil {
+		return nil, 0, err
+	}
 	next := map[ids.Shard]reportArgs{}
 	for shard := range ids.Shard(s.Env.Shards) {
-		if len(sources) == 0 || sources[shard] != nil {
+		if len(sources)+len(candidates) == 0 || sources[shard] != nil || candidates[shard] != nil {
 			a.In = shard
 			a.Devices = sources[shard]
+			a.Candidates = candidates[shard]
 			next[shard] = a
 		}
 	}

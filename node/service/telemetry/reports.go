@@ -37,6 +37,9 @@ type reportArgs struct {
 	Inline     int               `json:"inline,omitempty"` // for items above this size, return only the size; 0 returns all items in full
 	Only       []string          `json:"only,omitempty"`   // if set, return only the items with these IDs
 	Groups     []ids.Object      `json:"groups,omitempty"` // see groupMembers; empty means no restriction
+
+	// Candidates, if set, include all of the shard's sources that belong to Groups. See Service.candidatesOf.
+	Candidates []ids.Object `json:"candidates,omitempty"`
 }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
@@ -71,6 +74,13 @@ func (s *Service) findReports(ctx context.Context, _ owner.Here, a *reportArgs) 
 		args: a, ctx: ctx, only: setOf(a.Only), kept: s.kept(), list: ordered[report]{limit: a.Limit, revert: a.Revert},
 		all: history.Everyone{State: s.local(), Shard: a.In, Tenant: tenant}, members: newGroupMembers(s.local(), a.In, a.Groups),
 	}
+	f.sources = a.Devices
+	if len(a.Candidates) > 0 && found {
+		f.sources, err = withoutLeaving(&f.all, a.Candidates)
+		if err != nil || len(f.sources) == 0 {
+			return reports{}, err
+		}
+	}
 	if a.After != "" {
 		f.after.Key, f.behind = series.ParseID(a.After)
 		f.after.tie = a.Tie
@@ -104,6 +114,7 @@ type reportFinder struct {
 	seen   int
 
 	members *groupMembers
+	sources []ids.Object // the only sources that can match; empty means any
 }
 
 // onlyOpen reports whether a status filter matches only open alarms, that is, whether it is not empty
@@ -120,21 +131,8 @@ func (f *reportFinder) addOpen() error {
 		}
 		return f.ctx.Err() == nil
 	}
-	if len(f.args.Devices) == 0 {
-		scanErr := f.all.Alarms(visit)
-		return cmp.Or(scanErr, f.ctx.Err())
-	}
-	for _, device := range f.args.Devices {
-		p := history.Place{State: f.all.State, Shard: f.all.Shard, Tenant: f.all.Tenant, Device: device}
-		alarms, err := p.Alarms()
-		if err != nil {
-			return err
-		}
-		for _, a := range alarms {
-			visit(a)
-		}
-	}
-	return f.ctx.Err()
+	err := eachOpenAlarm(&f.all, f.sources, visit)
+	return cmp.Or(err, f.ctx.Err())
 }
 
 // run adds the matching events, or the matching cleared alarms, to the list by scanning the time
@@ -179,12 +177,12 @@ func (f *reportFinder) bucket(b series.Bucket, from, to int64) error {
 		f.seen++
 		return f.seen%1024 != 0 || f.ctx.Err() == nil
 	}
-	if len(f.args.Devices) == 0 {
+	if len(f.sources) == 0 {
 		if err := f.all.ReportsIn(b, &window, visit); err != nil {
 			return err
 		}
 	}
-	for _, device := range f.args.Devices {
+	for _, device := range f.sources {
 		p := history.Place{State: f.all.State, Shard: f.all.Shard, Tenant: f.all.Tenant, Device: device}
 		for r, err := range p.Reports(max(from, b.Start()), min(to, b.End()), f.args.Revert) {
 			if err != nil {
