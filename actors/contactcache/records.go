@@ -21,29 +21,54 @@ const (
 // fixed-size slots, and each slot size has its own gap-free list of slots. Emptied pages can therefore be
 // reused for larger slots when the records of many devices grow.
 type records struct {
-	pool   *Pool
-	places map[ids.Endpoint]place
-	lists  [maxSteps + 1]list // indexed by slot size in steps
-	pages  int
-	lost   bool // a record was evicted or did not fit, so the map is incomplete
+	pool  *Pool
+	index index
+	lists [maxSteps + 1]list // indexed by slot size in steps
+	pages int
+	lost  bool // a record was evicted or did not fit, so the map is incomplete
 }
 
-func newRecords(pool *Pool) records { return records{pool: pool, places: map[ids.Endpoint]place{}} }
+func newRecords(pool *Pool) records { return records{pool: pool} }
 
 type list struct {
 	pages []uint32
 	count uint32
 }
 
-type place struct{ steps, index uint32 }
+// place locates a slot by its size in steps (8 bits) and its number in the list of that size (24 bits). No slot has the
+// place zero.
+type place uint32
+
+// maxSlots is the most slots of one size that a place can number.
+const maxSlots = 1 << 24
+
+func placeOf(steps, number uint32) place { return place(steps*maxSlots + number) }
+
+func (p place) steps() uint32 { return uint32(p) / maxSlots }
+
+func (p place) number() uint32 { return uint32(p) % maxSlots }
 
 func slotsInPage(steps uint32) uint32 { return pageSize / (steps * step) }
 
 func (r *records) slot(p place) []byte {
-	n := slotsInPage(p.steps)
-	size := p.steps * step
-	page := r.pool.memory[int(r.lists[p.steps].pages[p.index/n])*pageSize:]
-	return page[p.index%n*size:][:size]
+	n := slotsInPage(p.steps())
+	size := p.steps() * step
+	page := r.pool.memory[int(r.lists[p.steps()].pages[p.number()/n])*pageSize:]
+	return page[p.number()%n*size:][:size]
+}
+
+// position returns where the index has the entry of an endpoint.
+func (r *records) position(id ids.Endpoint) (position uint32, found bool) {
+	return r.index.find(hashOf(id), func(p place) bool { return owner(r.slot(p)) == id })
+}
+
+// find returns the place of an endpoint's record, or zero if there is none.
+func (r *records) find(id ids.Endpoint) (p place, found bool) {
+	position, found := r.position(id)
+	if !found {
+		return 0, false
+	}
+	return r.index.entries[position].place, true
 }
 
 func owner(slot []byte) ids.Endpoint { return ids.Endpoint(binary.LittleEndian.Uint64(slot)) }
@@ -55,7 +80,7 @@ func (r *records) get(id ids.Endpoint) ([]byte, bool) {
 
 // view is like get, but returns the slot's own memory, which is valid until the next put or remove.
 func (r *records) view(id ids.Endpoint) ([]byte, bool) {
-	p, found := r.places[id]
+	p, found := r.find(id)
 	if !found {
 		return nil, false
 	}
@@ -64,14 +89,14 @@ func (r *records) view(id ids.Endpoint) ([]byte, bool) {
 }
 
 func (r *records) template(id ids.Endpoint) uint64 {
-	if p, found := r.places[id]; found {
+	if p, found := r.find(id); found {
 		return binary.LittleEndian.Uint64(r.slot(p)[10:])
 	}
 	return 0
 }
 
 func (r *records) setTemplate(id ids.Endpoint, template uint64) {
-	if p, found := r.places[id]; found {
+	if p, found := r.find(id); found {
 		binary.LittleEndian.PutUint64(r.slot(p)[10:], template)
 	}
 }
@@ -84,19 +109,19 @@ func (r *records) put(id ids.Endpoint, contact []byte) {
 		r.evict()
 	}
 	steps := uint32((slotHeader + len(contact) + step - 1) / step)
-	p, found := r.places[id]
-	if p.steps != steps {
+	p, found := r.find(id)
+	if p.steps() != steps {
 		defer r.setTemplate(id, r.template(id))
 		if found {
 			r.remove(id)
 		}
-		if steps > maxSteps || !r.makeRoom(steps) {
+		if steps > maxSteps || r.lists[steps].count == maxSlots || !r.makeRoom(steps) {
 			r.lost = true
 			return
 		}
-		p = place{steps, r.lists[steps].count}
+		p = placeOf(steps, r.lists[steps].count)
 		r.lists[steps].count++
-		r.places[id] = p
+		r.index.add(entry{hashOf(id), p})
 	}
 	slot := r.slot(p)
 	binary.LittleEndian.PutUint64(slot, uint64(id))
@@ -126,32 +151,34 @@ func (r *records) makeRoom(steps uint32) bool {
 // evict removes a random record. Evicting the oldest record would be the worst choice, because its
 // device is the next to wake.
 func (r *records) evict() {
-	if len(r.places) == 0 {
+	if r.index.count == 0 {
 		return
 	}
-	p := place{index: rand.Uint32N(uint32(len(r.places)))}
-	for p.index >= r.lists[p.steps].count {
-		p.index -= r.lists[p.steps].count
-		p.steps++
+	steps, number := uint32(0), rand.Uint32N(uint32(r.index.count))
+	for number >= r.lists[steps].count {
+		number -= r.lists[steps].count
+		steps++
 	}
-	r.remove(owner(r.slot(p)))
+	r.remove(owner(r.slot(placeOf(steps, number))))
 	r.lost = true
 }
 
 // remove deletes the record of an endpoint, if present, and fills the gap with the last record of the
 // same list. A page that becomes empty is returned to the pool.
 func (r *records) remove(id ids.Endpoint) {
-	p, found := r.places[id]
+	position, found := r.position(id)
 	if !found {
 		return
 	}
-	l := &r.lists[p.steps]
+	p := r.index.entries[position].place
+	l := &r.lists[p.steps()]
 	l.count--
-	last := r.slot(place{p.steps, l.count})
+	last := r.slot(placeOf(p.steps(), l.count))
+	lastPosition, _ := r.position(owner(last))
 	copy(r.slot(p), last)
-	r.places[owner(last)] = p
-	delete(r.places, id)
-	if l.count%slotsInPage(p.steps) == 0 {
+	r.index.entries[lastPosition].place = p
+	r.index.remove(position)
+	if l.count%slotsInPage(p.steps()) == 0 {
 		r.pool.give(l.pages[len(l.pages)-1])
 		l.pages = l.pages[:len(l.pages)-1]
 		r.pages--
