@@ -34,7 +34,7 @@ type cell struct {
 
 	hadOtherEvents bool // than datagrams; see recycling.go
 
-	sibling      *cell // the next one with the same handle
+	nextInBucket *cell // see places
 	ages         *ages // the list that it is in
 	older, newer *cell // by last event
 	last         int64 // of the loop's clock

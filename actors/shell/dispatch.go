@@ -126,7 +126,7 @@ func (l *loop) toHandle(m *message) {
 		return
 	}
 	binary.BigEndian.PutUint64(l.token[:], m.to.value)
-	for c := s.cells.first(handle); c != nil; c = c.sibling {
+	for c := s.cells.first(handle); c != nil; c = c.sibling() {
 		if c.state == nil || l.owns(c) {
 			l.toCell(c, m)
 			return

@@ -91,7 +91,7 @@ func (l *loop) open(id ids.Shard) error {
 	case l.shards[id] != nil:
 		return nil
 	}
-	s := &shard{cells: make(places), posts: make(posts), parked: map[parkingKey][]message{}, hints: hints{limit: l.hintsOfShard()}}
+	s := &shard{posts: make(posts), parked: map[parkingKey][]message{}, hints: hints{limit: l.hintsOfShard()}}
 	err, gap := error(ErrPanic), time.Duration(0)
 	l.guard(0, func() {
 		if s.Shard, err = endpoint.NewShard(l.options.Env, id); err != nil {

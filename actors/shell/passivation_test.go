@@ -22,7 +22,7 @@ func TestIdleCellsArePassivated(t *testing.T) {
 		r.awake(0)
 		for _, l := range r.shell.loops {
 			for _, s := range l.led {
-				if n := len(s.cells); n != 0 {
+				if n := s.cells.count; n != 0 {
 					t.Errorf("%d cells are left", n)
 				}
 			}

@@ -6,7 +6,7 @@ import "dormouse/actors/endpoint"
 // searches the linked list that starts at c, and returns nil if no device accepts the response.
 func (l *loop) senderOf(c *cell, m *message) *cell {
 	d, isDatagram := m.event.(*endpoint.Datagram)
-	for ; c != nil && isDatagram; c = c.sibling {
+	for ; c != nil && isDatagram; c = c.sibling() {
 		wants := false
 		if c.state != nil {
 			l.guard(c.id, func() { wants = c.state.WantsStrays(d.Path) })

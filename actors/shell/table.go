@@ -1,56 +1,101 @@
 package shell
 
 import (
+	"slices"
 	"time"
 
 	"dormouse/codec/ids"
 )
 
-// places are the cells of a shard by handle. Two endpoints seldom share a handle
-// (2^-32 a pair).
-type places map[uint32]*cell
+// places is a hash table of a shard's cells, by handle. Two endpoints seldom share a handle (2^-32 a pair).
+//
+// Unlike a Go map, it shrinks after a storm has woken many devices. Each message of a sleeping device searches it, adds
+// a cell and removes the cell, which is cheap only while the table is small enough for the processor's cache.
+type places struct {
+	buckets []*cell // a power of two, or none; the cells of a bucket are linked by nextInBucket
+	count   int
+}
 
-// first is the first cell with the handle; the others follow as siblings.
-func (p places) first(handle uint32) *cell { return p[handle] }
+const leastBuckets = 64
 
-func (p places) find(id ids.Endpoint) *cell {
-	c := p[id.Handle()]
-	for c != nil && c.id != id {
-		c = c.sibling
+func (p *places) bucket(handle uint32) **cell { return &p.buckets[int(handle)&(len(p.buckets)-1)] }
+
+// first returns the first cell with the handle, or nil. The others follow as its siblings.
+func (p *places) first(handle uint32) *cell {
+	if p.count == 0 {
+		return nil
+	}
+	return firstWithHandle(*p.bucket(handle), handle)
+}
+
+// sibling returns the next cell with the same handle, or nil.
+func (c *cell) sibling() *cell { return firstWithHandle(c.nextInBucket, c.id.Handle()) }
+
+func firstWithHandle(c *cell, handle uint32) *cell {
+	for c != nil && c.id.Handle() != handle {
+		c = c.nextInBucket
 	}
 	return c
 }
 
-func (p places) add(c *cell) {
-	handle := c.id.Handle()
-	c.sibling = p[handle]
-	p[handle] = c
-}
-
-func (p places) remove(c *cell) {
-	handle := c.id.Handle()
-	first := p[handle]
-	switch {
-	case first == c && c.sibling == nil:
-		delete(p, handle)
-	case first == c:
-		p[handle] = c.sibling
-	default:
-		for first.sibling != c {
-			first = first.sibling
-		}
-		first.sibling = c.sibling
+func (p *places) find(id ids.Endpoint) *cell {
+	c := p.first(id.Handle())
+	for c != nil && c.id != id {
+		c = c.sibling()
 	}
-	c.sibling = nil
+	return c
 }
 
-// each visits all cells. f may remove the one that it is given.
-func (p places) each(f func(c *cell)) {
-	for _, first := range p {
-		for c := first; c != nil; {
-			next := c.sibling
+func (p *places) add(c *cell) {
+	if 2*p.count >= len(p.buckets) {
+		p.resize(max(2*len(p.buckets), leastBuckets))
+	}
+	p.link(c)
+	p.count++
+}
+
+func (p *places) link(c *cell) {
+	bucket := p.bucket(c.id.Handle())
+	c.nextInBucket = *bucket
+	*bucket = c
+}
+
+func (p *places) remove(c *cell) {
+	link := p.bucket(c.id.Handle())
+	for *link != c {
+		link = &(*link).nextInBucket
+	}
+	*link = c.nextInBucket
+	c.nextInBucket = nil
+	p.count--
+	if len(p.buckets) > leastBuckets && 16*p.count < len(p.buckets) {
+		p.resize(len(p.buckets) / 2)
+	}
+}
+
+func (p *places) resize(buckets int) {
+	cells := p.all()
+	p.buckets = make([]*cell, buckets)
+	for _, c := range slices.Backward(cells) { // siblings keep their order
+		p.link(c)
+	}
+}
+
+func (p *places) all() []*cell {
+	cells := make([]*cell, 0, p.count)
+	for _, first := range p.buckets {
+		for c := first; c != nil; c = c.nextInBucket {
+			cells = append(cells, c)
+		}
+	}
+	return cells
+}
+
+// each visits all cells. f may remove cells, which are then not visited any more.
+func (p *places) each(f func(c *cell)) {
+	for _, c := range p.all() {
+		if p.find(c.id) == c {
 			f(c)
-			c = next
 		}
 	}
 }

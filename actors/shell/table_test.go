@@ -71,7 +71,7 @@ func checkDue(t *testing.T, w *wakes, cells []*cell, now int64) {
 
 func TestPlacesAndAges(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	cells := make(places)
+	var cells places
 	var ages ages
 	here := make(map[ids.Endpoint]*cell)
 	for range 5000 {
