@@ -113,8 +113,10 @@ func (r *Registration) parseObjects(f *wire.Fields) {
 	for range n {
 		r.Objects.Formats = append(r.Objects.Formats, lwm2m.Format(f.Uint16()))
 	}
+	objects := make([]link.Object, 0, 32) // on the stack, so that a usual list is allocated only once
 	for f.Len() > 0 {
 		p := f.Path()
-		r.Objects.Objects = append(r.Objects.Objects, link.Object{Path: p, Version: lwm2m.Version{Major: f.Byte(), Minor: f.Byte()}})
+		objects = append(objects, link.Object{Path: p, Version: lwm2m.Version{Major: f.Byte(), Minor: f.Byte()}})
 	}
+	r.Objects.Objects = append(r.Objects.Objects, objects...)
 }
