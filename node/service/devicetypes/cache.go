@@ -6,16 +6,17 @@ import (
 	"sync"
 	"time"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/model"
+	"dormouse/codec/wire"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
 )
 
-// changeCheckInterval is how long [Service.Set] returns cached device types without checking the store for changes. A
-// change made through another node thus takes effect at most this long after it has been replicated to this
-// node.
-const changeCheckInterval = 20 * time.Millisecond
+// changeCheckInterval is how long [Service.Set] returns cached device types without checking the store, unless it is
+// told of a change. It limits the delay of a change that does not pass [Service.NoteWritten].
+const changeCheckInterval = time.Second
 
 // view caches the device type sets that have been built since the definitions last changed, keyed by
 // the tenant name as stored in records.
@@ -41,11 +42,11 @@ var builtIn = devicetype.NewSet(nil, nil)
 // Set returns the device types that are in effect for a tenant. The tenant name is in its stored form (see
 // access.Stored).
 //
-// The result is cached. At most once per changeCheckInterval, Set reads one small record from the local store to detect
-// changes, and it reloads the definitions only after a change. If a read fails, it logs the error and returns
-// the last known set.
+// The result is cached. After a write to the system group, and once per changeCheckInterval, Set reads one small record
+// from the local store to detect changes, and it reloads the definitions only after a change. If a read fails, it logs
+// the error and returns the last known set.
 func (s *Service) Set(tenant string) *devicetype.Set {
-	if left := s.until.Load() - time.Now().UnixNano(); left > 0 && left <= int64(changeCheckInterval) {
+	if s.isViewCurrent(time.Now()) {
 		if set := s.view.Load().set(tenant); set != nil {
 			return set
 		}
@@ -64,7 +65,7 @@ func (s *Service) Set(tenant string) *devicetype.Set {
 // change. The first read after the node's start counts as a change. The result is the zero time if nothing
 // has been defined.
 func (s *Service) LastChange(now time.Time) time.Time {
-	if now.UnixNano() >= s.until.Load() {
+	if !s.isViewCurrent(now) {
 		s.Set("") // checks whether the definitions have changed
 	}
 	if v := s.view.Load(); v != nil {
@@ -73,18 +74,28 @@ func (s *Service) LastChange(now time.Time) time.Time {
 	return time.Time{}
 }
 
-// invalidateCache makes the next call of [Service.Set] check the store instead of trusting its cache, so that a
-// device type change made through this node is visible immediately.
-func (s *Service) invalidateCache() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.until.Store(0)
+// isViewCurrent reports whether the cached sets may be used without checking the store.
+func (s *Service) isViewCurrent(now time.Time) bool {
+	left := s.until.Load() - now.UnixNano()
+	return left > 0 && left <= int64(changeCheckInterval) && s.checked.Load() == s.invalidations.Load()
 }
+
+// NoteWritten tells the service about batches that this node has stored, so that a device type change made through any
+// node takes effect as soon as it is replicated. It never blocks.
+func (s *Service) NoteWritten(batches []wire.ShardBatch) {
+	if slices.ContainsFunc(batches, func(b wire.ShardBatch) bool { return b.Shard == ids.System }) {
+		s.invalidateCache()
+	}
+}
+
+// invalidateCache makes the next call of [Service.Set] check the store instead of trusting its cache.
+func (s *Service) invalidateCache() { s.invalidations.Add(1) }
 
 // refreshSet checks the store for changed definitions, and returns the tenant's set of device types. If it
 // returns an error, the returned set may be outdated. s.mu must be held.
 func (s *Service) refreshSet(tenant string) (*devicetype.Set, error) {
 	name := access.Named(tenant)
+	invalidations := s.invalidations.Load() // before the read, which may miss a later change
 	mark, err := s.group.DefinitionsMark()
 	if err != nil {
 		return s.held(name).inForce(), err
@@ -97,6 +108,7 @@ func (s *Service) refreshSet(tenant string) (*devicetype.Set, error) {
 		}
 		s.view.Store(v)
 	}
+	s.checked.Store(invalidations)
 	s.until.Store(time.Now().Add(changeCheckInterval).UnixNano())
 	if set := v.set(tenant); set != nil {
 		return set, nil

@@ -38,6 +38,9 @@ type Service struct {
 	view  atomic.Pointer[view]
 	until atomic.Int64 // Unix time in nanoseconds until which view is used without checking for changes
 
+	invalidations atomic.Uint64 // counts the calls of invalidateCache
+	checked       atomic.Uint64 // the value of invalidations when view was last checked
+
 	mu       sync.Mutex // guards the fields below, and is held while the store is read
 	tenants  map[string]*uploads
 	shared   *devicetype.Set     // the set for all tenants that have no uploads
