@@ -75,7 +75,7 @@ type Options struct {
 
 	Idle time.Duration // a cell without events leaves the memory after it; 0 is 10 s
 
-	// OwnsProcess lets the node change what concerns the whole process: huge pages and timer slack.
+	// OwnsProcess lets the node change what concerns the whole process: huge pages, the garbage collector and timer slack.
 	OwnsProcess bool
 
 	// Store, where set, may change what the store is opened with.

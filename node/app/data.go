@@ -42,6 +42,7 @@ func (a *App) openStore(o Options) error {
 	a.memory = memory
 	if o.OwnsProcess {
 		config.UseHugePages()
+		config.LimitHeadroom()
 		config.RelaxTimers()
 	}
 	options := store.Options{
