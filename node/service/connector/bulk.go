@@ -19,9 +19,13 @@ import (
 )
 
 const (
-	// linesPerStep is the number of lines that are processed before their outcomes are stored. The next leader repeats
-	// an unfinished step, which does no harm.
-	linesPerStep = 2048
+	// The outcomes are stored after each step, which should take stepTime, so that the progress is current. The next
+	// leader repeats an unfinished step, which does no harm.
+	stepTime = time.Second
+	// The number of lines in a step follows from the duration of the previous step.
+	minStepLines   = 16
+	firstStepLines = 256
+	maxStepLines   = 2048
 	// keepRows is at most how much of them one write has, bytes.
 	keepRows = 128 << 10
 )
@@ -65,9 +69,10 @@ func (w *worker) processFile(ctx context.Context, j *connector.Job) error {
 		return readErr
 	}
 	csv, isCSV := from.(*provision.Reader)
-	for readErr == nil {
+	for size := firstStepLines; readErr == nil; {
+		began := time.Now()
 		var lines []*pendingLine
-		for readErr == nil && len(lines) < linesPerStep {
+		for readErr == nil && len(lines) < size {
 			line := &pendingLine{}
 			line.Line, readErr = from.Next()
 			line.read = f.read
@@ -88,8 +93,15 @@ func (w *worker) processFile(ctx context.Context, j *connector.Job) error {
 		if err != nil {
 			return err
 		}
+		size = nextStepLines(size, time.Since(began))
 	}
 	return readErr
+}
+
+// nextStepLines returns the number of lines that will take stepTime, given the size and the duration of the last step.
+func nextStepLines(lines int, took time.Duration) int {
+	fitting := time.Duration(lines) * stepTime / max(took, time.Millisecond)
+	return min(max(int(fitting), minStepLines), maxStepLines)
 }
 
 // processLines gives each line its outcome.

@@ -65,15 +65,15 @@ func TestAFileOfSeveralStepsHasItsOutcomesInOrder(t *testing.T) {
 		w := newWorld()
 		s := w.service()
 		var file, want strings.Builder
-		for i := range 2 * linesPerStep {
+		for i := range 2 * maxStepLines {
 			fmt.Fprintf(&file, "e%d;NO_SEC\n", i)
 			fmt.Fprintf(&want, "%d;e%d;created;;\r\n", i+2, i)
 		}
 		id := w.upload(t, s, "ID;securityMode\n"+file.String())
 		defer w.run(t, s)()
 		synctest.Wait()
-		if w.results(t, s, id) != want.String() || w.made != 2*linesPerStep {
-			t.Errorf("the outcomes are wrong, or %d devices were registered instead of %d", w.made, 2*linesPerStep)
+		if w.results(t, s, id) != want.String() || w.made != 2*maxStepLines {
+			t.Errorf("the outcomes are wrong, or %d devices were registered instead of %d", w.made, 2*maxStepLines)
 		}
 	})
 }
