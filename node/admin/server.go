@@ -51,9 +51,13 @@ func (s *Server) listen(o Options, handler http.Handler) (*Server, error) {
 		ErrorLog:  slog.NewLogLogger(o.Logger.Handler(), slog.LevelWarn),
 		ConnState: s.fresh.state, TLSConfig: o.TLS,
 	}
-	var err error
-	if s.listener, err = net.Listen("tcp", o.Address); err != nil {
-		return nil, fmt.Errorf("cannot listen for HTTP connections: %w", err)
+	s.listener = o.Listener
+	if s.listener == nil {
+		var err error
+		s.listener, err = net.Listen("tcp", o.Address)
+		if err != nil {
+			return nil, fmt.Errorf("cannot listen for HTTP connections: %w", err)
+		}
 	}
 	go s.serve()
 	return s, nil

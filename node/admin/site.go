@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/netip"
 	"slices"
@@ -20,6 +21,8 @@ import (
 type Options struct {
 	// Address is host:port of the listener. Port 0 is any.
 	Address string
+	// Listener, if it is set, takes the place of a listener on Address.
+	Listener net.Listener
 	// TLS, where set, is what the listener speaks.
 	TLS *tls.Config
 	// AnyHost answers to every name of a host. Else only those of this machine are

@@ -78,6 +78,11 @@ type Options struct {
 	// OwnsProcess lets the node change what concerns the whole process: huge pages, the garbage collector and timer slack.
 	OwnsProcess bool
 
+	// APIListener, if it is set, takes the place of a socket on the HTTP address of the configuration.
+	APIListener net.Listener
+	// HoldsDevices makes Start leave the datagrams of devices unread in their sockets, until ServeDevices is called.
+	HoldsDevices bool
+
 	// Store, where set, may change what the store is opened with.
 	Store func(*store.Options)
 
@@ -199,6 +204,9 @@ type App struct {
 	certificateWatch   *pki.Watch
 	trust              *pki.Service
 
+	apiListener  net.Listener // see Options
+	holdsDevices bool         // likewise
+
 	announce func(user, password string)
 	governs  chan struct{} // this node leads the system group since just now
 	hasAdmin chan struct{} // closed when somebody can log in
@@ -235,7 +243,7 @@ func New(c config.Config, o Options) (a *App, err error) {
 		config: c, logger: o.Logger, version: o.Version, level: o.Level, wrapJobDevices: o.wrapJobDevices, metrics: metrics.New(),
 		again:    reloading{read: o.Settings, inForce: c},
 		announce: o.Announce, governs: make(chan struct{}, 1), hasAdmin: make(chan struct{}),
-		starts: o.Context, refused: refusals.New(o.Logger),
+		starts: o.Context, refused: refusals.New(o.Logger), apiListener: o.APIListener, holdsDevices: o.HoldsDevices,
 		failed: make(chan error, 1), leading: make(chan error, ids.MaxShards), cancel: func() {},
 	}
 	a.logger = a.vitals.Watch(o.Logger)
@@ -409,6 +417,17 @@ func (a *App) serve() error {
 			a.sweeping.Go(func() { s.Run(ctx) })
 		}
 	}
+	if !a.holdsDevices {
+		err := a.ServeDevices()
+		if err != nil {
+			return err
+		}
+	}
+	return a.serveHTTP(ctx)
+}
+
+// ServeDevices begins to read the messages of devices. Start calls it, unless Options.HoldsDevices is set.
+func (a *App) ServeDevices() error {
 	if a.sockets != nil {
 		if err := a.sockets.Serve(a.dispatcher.Receiver()); err != nil {
 			return err
@@ -416,7 +435,7 @@ func (a *App) serve() error {
 	}
 	a.tcp.Load().Serve()
 	a.tellListeners()
-	return a.serveHTTP(ctx)
+	return nil
 }
 
 // ClusterAddress is what other nodes join, not valid where the node is alone.

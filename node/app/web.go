@@ -38,6 +38,7 @@ func (a *App) serveHTTP(ctx context.Context) error {
 	o := a.apiOptions()
 	o.Pages, o.Address, o.TLS = a.pages(ctx), a.config.HTTP, a.speaks()
 	o.AnyHost, o.Proxied = a.anyHost(), a.config.HTTPInsecure && a.config.HTTPLocal()
+	o.Listener = a.apiListener
 	server, err := admin.Start(o)
 	if err != nil {
 		return err

@@ -73,8 +73,11 @@ func (inv *invocation) noDeviceError(text string) error {
 		return fmt.Errorf("no device has the endpoint name or ID %s; it is the display name of %s, so specify the endpoint "+
 			"name instead", shown(text), strings.Join(endpoints, ", "))
 	}
-	return fmt.Errorf("no device has the endpoint name or ID %s; to see all devices, run: dormouse devices list", shown(text))
+	return fmt.Errorf("%w %s; to see all devices, run: dormouse devices list", errNoDevice, shown(text))
 }
+
+// errNoDevice begins the error for a name that matches no device in any way.
+var errNoDevice = errors.New("no device has the endpoint name or ID")
 
 func (inv *invocation) fetchObject(id ids.Object) (d platform.ManagedObjectJSON, err error) {
 	err = inv.ask(http.MethodGet, platform.ObjectsPath+"/"+id.String()+"?withChildren=false", nil, &d)

@@ -17,14 +17,23 @@ import (
 	"dormouse/node/cli/devicecheck"
 )
 
-// deviceTest holds the flags of `dormouse test-device`.
+// deviceTest holds the flags and the report of `dormouse test-device`.
 type deviceTest struct {
 	options             devicecheck.Options
 	list, verbose, json bool
 	firmware            string // the name of the firmware file
+	wait                time.Duration
+	server              testServer
+	files               reportFiles
+
+	report devicecheck.Report
 }
 
-func init() { register(declareTestDevice) }
+// defaultServeWait is how long a temporary server waits for the device without --wait.
+const defaultServeWait = 5 * time.Minute
+
+// The command opens the API itself, because with --serve it must ignore the node that the environment names.
+func init() { registerOffline(declareTestDevice) }
 
 func declareTestDevice(inv *invocation) command {
 	t := new(deviceTest)
@@ -32,15 +41,19 @@ func declareTestDevice(inv *invocation) command {
 		Use: "test-device [DEVICE]", Short: "run the OMA conformance test cases against a device", Topic: cmdtree.Devices,
 		Long: `DEVICE is the endpoint name or the ID of a registered device. For each failed test case, the command prints the expected result,
 the actual result, and the bytes of the exchanged messages. The tests do not change the device unless you allow that with
---write, --reboot, --firmware, --firmware-uri or --bootstrap. See docs/troubleshooting.md for details.
+--write, --reboot, --firmware, --firmware-uri or --bootstrap. See docs/testing-devices.md for details.
+
+With --serve, the command needs no running node. It starts a temporary server that accepts only the endpoint name DEVICE, waits for
+the device to register, and runs the test cases. The server keeps its data in memory, and opens only the UDP port for the device.
 
   dormouse test-device meter-1
   dormouse test-device meter-1 --write --reboot > report.txt
+  dormouse test-device meter-1 --serve --psk meter-1 --write --junit report.xml < key.hex
 
-The exit status is 0 if no test case failed, 1 if a test case failed or the node cannot be reached, 2 if the command line is invalid,
-3 if the device does not respond, and 130 if you pressed Ctrl-C.`,
+The exit status is 0 if at least one test case passed and none failed, 1 if a test case failed, all were skipped or the node cannot be
+reached, 2 if the command line is invalid, 3 if the device does not register or respond, and 130 after Ctrl-C or SIGTERM.`,
 		Run: func() error { return t.run(inv) },
-		Flags: func(f *flagSet) {
+		Flags: inv.withLoginFlags(func(f *flagSet) {
 			o := &t.options
 			f.BoolVar(&o.Write, "write", false, "also run the test cases that write and observe resources; these test cases undo their "+
 				"changes afterwards")
@@ -60,7 +73,11 @@ The exit status is 0 if no test case failed, 1 if a test case failed or the node
 					"late; increase the value for slow networks")
 			f.BoolVar(&t.verbose, "verbose", false, "print the messages of all test cases, not only of the failed ones")
 			f.BoolVar(&t.json, "json", false, "print the report as JSON")
-		},
+			t.files.flags(f)
+			f.Var(human.DurationFlag(&t.wait, 0), "wait", "wait up to this `DURATION` for the device to register before the test begins. "+
+				"The default is 5m with --serve; otherwise the device must already be registered")
+			t.server.flags(f)
+		}),
 	}
 }
 
@@ -79,12 +96,14 @@ func (t *deviceTest) addCases(list string) error {
 // cases.
 func (t *deviceTest) run(inv *invocation) error {
 	o := &t.options
-	o.Package = t.firmware // enables the firmware cases; runCases replaces it with the uploaded file's ID
+	o.Package = t.firmware // enables the firmware cases; test replaces it with the uploaded file's ID
 	switch _, err := o.Select(); {
 	case t.list && o.Cases != nil:
 		return wrong("--list cannot be combined with --case, because it always prints all test cases")
 	case t.list:
-		inv.warnUnused("with --list", "write", "reboot", "firmware", "firmware-uri", "bootstrap", "firmware-version", "timeout", "tolerance", "verbose", "json")
+		inv.warnUnused("with --list", "write", "reboot", "firmware", "firmware-uri", "bootstrap", "firmware-version", "timeout", "tolerance", "verbose", "json",
+			"junit", "pcap", "wait", "serve")
+		inv.warnUnused("with --list", serveFlags...)
 		for _, c := range devicecheck.Cases {
 			fmt.Fprintf(inv.Out, "%4d  LwM2M %v  %-14s  %s\n", c.ID, c.Since, c.Effect, c.Title)
 		}
@@ -100,24 +119,85 @@ func (t *deviceTest) run(inv *invocation) error {
 	case o.Tolerance < time.Second || o.Tolerance > time.Minute || o.Tolerance%time.Second != 0:
 		return wrong("--tolerance must be a whole number of seconds, from 1s to 1m")
 	}
-	device, err := inv.findDevice(inv.arguments[0])
+	err := t.server.checkFlags(inv, o.Bootstrap)
 	if err != nil {
 		return err
 	}
-	if d, err := inv.fetchObject(device.id); err == nil && d.EndDevice != nil {
-		return fmt.Errorf("%s is an end device behind a gateway, and the test cases apply only to LwM2M clients: test its "+
-			"gateway %s instead", shown(d.Endpoint), shown(strings.TrimSuffix(d.Endpoint, "/"+d.EndDevice.DeviceID)))
+	switch {
+	case t.server.on && !inv.flags.Changed("wait"):
+		t.wait = defaultServeWait
+	case t.server.on && t.wait == 0:
+		return wrong("--wait must be greater than 0 with --serve, because the device has yet to register")
 	}
-	return t.runCases(newTestedDevice(inv, device))
+	err = t.files.create(t.firmware, t.server.caFile, t.server.certificateFile, t.server.keyFile)
+	if err != nil {
+		return err
+	}
+	return t.runAndReport(inv)
 }
 
-// runCases runs the conformance test cases while the device's messages are being recorded, and prints
-// the report.
-func (t *deviceTest) runCases(d *testedDevice) error {
+// runAndReport runs the test, and writes its report however the test ends.
+func (t *deviceTest) runAndReport(inv *invocation) error {
+	t.report = devicecheck.NewReport()
+	t.report.Endpoint = inv.arguments[0]
+	err := t.server.readPresharedKey(inv) // before signals are caught, so that Ctrl-C ends the prompt
 	// Catch SIGPIPE too, so that closing a pager does not end a case before it has undone its changes.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the process
+	if err == nil {
+		err = t.connectAndTest(ctx, inv)
+	}
+	isInterrupted := ctx.Err() != nil
+	if isInterrupted {
+		t.report.Aborted = "the test was interrupted"
+	} else if err != nil {
+		t.report.Aborted = err.Error()
+	}
+	err = errors.Join(err, t.files.write(inv, &t.report), t.print(inv))
+	switch {
+	case isInterrupted:
+		return ending(Interrupted)
+	case errors.Is(err, devicecheck.ErrAbsent):
+		_ = inv.say("dormouse test-device: %v", err)
+		return ending(Waits)
+	case err == nil && !t.report.Clean():
+		return ending(Failed)
+	}
+	return err
+}
+
+// connectAndTest tests the device through the node that the user has named, or through a temporary server.
+func (t *deviceTest) connectAndTest(ctx context.Context, inv *invocation) error {
+	if !t.server.on {
+		err := inv.openAPI()
+		if err != nil {
+			return err
+		}
+		return t.test(ctx, inv)
+	}
+	stop, err := t.server.start(inv)
+	if err != nil {
+		return err
+	}
+	err = t.test(ctx, inv)
+	return errors.Join(err, stop())
+}
+
+// test waits for the device, and runs the test cases while the device's messages are being recorded.
+func (t *deviceTest) test(ctx context.Context, inv *invocation) (err error) {
+	wait := newRegistrationWait(inv, t.wait, t.server.on)
+	device, err := wait.findDevice(ctx)
+	if err != nil {
+		return err
+	}
+	t.report.Endpoint = device.endpoint
+	object, err := inv.fetchObject(device.id)
+	if err == nil && object.EndDevice != nil {
+		return fmt.Errorf("%s is an end device behind a gateway, and the test cases apply only to LwM2M clients: test its "+
+			"gateway %s instead", shown(object.Endpoint), shown(strings.TrimSuffix(object.Endpoint, "/"+object.EndDevice.DeviceID)))
+	}
+	d := newTestedDevice(inv, device)
 	if t.firmware != "" {
 		file, err := d.upload(t.firmware)
 		if err != nil {
@@ -130,36 +210,38 @@ func (t *deviceTest) runCases(d *testedDevice) error {
 	if err != nil {
 		return err
 	}
+	defer func() { err = errors.Join(err, endRecording()) }()
+	err = wait.awaitRegistration(ctx, d)
+	captureErr := t.files.fetchCapture(d) // secures the Register, and reveals a missing permission before the test
+	if err != nil || captureErr != nil {
+		return errors.Join(err, captureErr)
+	}
+	err = t.runCases(ctx, d)
+	return errors.Join(err, t.files.fetchCapture(d))
+}
+
+// runCases runs the test cases against a device that has registered.
+func (t *deviceTest) runCases(ctx context.Context, d *testedDevice) (err error) {
 	if absent := d.fetchAbsence(d.target); absent != "" {
 		_ = d.say("%s %s.", shown(d.endpoint), absent)
 	}
-	if !t.json {
-		t.options.Progress = func(r devicecheck.Result) { fmt.Fprintln(d.Out, r.Line()) }
+	t.options.Progress = func(r devicecheck.Result) {
+		if !t.json {
+			fmt.Fprintln(d.Out, r.Line())
+		}
+		t.files.keepUp(d, len(r.Exchanges))
 	}
-	report, err := devicecheck.Run(ctx, d, t.options)
-	report.Endpoint = d.endpoint
-	if err != nil {
-		report.Aborted = err.Error()
-	}
-	err = errors.Join(err, endRecording(), t.print(d.invocation, &report))
-	switch {
-	case ctx.Err() != nil:
-		return ending(Interrupted)
-	case errors.Is(err, devicecheck.ErrAbsent):
-		_ = d.say("dormouse test-device: %v", err)
-		return ending(Waits)
-	case err == nil && !report.Clean():
-		return ending(Failed)
-	}
+	t.report, err = devicecheck.Run(ctx, d, t.options)
+	t.report.Endpoint = d.endpoint
 	return err
 }
 
-func (t *deviceTest) print(inv *invocation, report *devicecheck.Report) (err error) {
+func (t *deviceTest) print(inv *invocation) (err error) {
 	switch {
 	case t.json:
-		return json.NewEncoder(inv.Out).Encode(report)
-	case len(report.Results) > 0:
-		_, err = fmt.Fprint(inv.Out, report.Details(t.verbose))
+		return json.NewEncoder(inv.Out).Encode(&t.report)
+	case len(t.report.Results) > 0:
+		_, err = fmt.Fprint(inv.Out, t.report.Details(t.verbose))
 	}
 	return err
 }

@@ -91,9 +91,9 @@ func (o *Options) Select() ([]Case, error) {
 var ErrAbsent = errors.New("the device does not respond")
 
 // Run runs the selected test cases against the device and returns the report. If it also returns an
-// error, the report contains the cases that ran up to that point.
+// error, the report contains the cases that ran up to that point. A run that skips every case ends with ErrNothingRan.
 func Run(ctx context.Context, s Server, o Options) (Report, error) {
-	report := Report{Started: time.Now().UTC().Truncate(time.Second), Results: []Result{}}
+	report := NewReport()
 	cases, err := o.Select()
 	if err != nil {
 		return report, err
@@ -108,7 +108,9 @@ func Run(ctx context.Context, s Server, o Options) (Report, error) {
 	report.Firmware = d.text("/3/0/3")
 	outcomes := map[int]Outcome{}
 	for _, c := range cases {
+		began := time.Now()
 		result, err := d.runCase(ctx, c, outcomes)
+		result.Duration = time.Since(began)
 		outcomes[c.ID] = result.Outcome
 		report.Results = append(report.Results, result)
 		if o.Progress != nil {
@@ -117,6 +119,9 @@ func Run(ctx context.Context, s Server, o Options) (Report, error) {
 		if err != nil {
 			return report, err
 		}
+	}
+	if len(report.With(Skipped)) == len(cases) {
+		return report, ErrNothingRan
 	}
 	return report, nil
 }

@@ -1,6 +1,7 @@
 package devicecheck
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,6 +21,11 @@ type Report struct {
 	Started      time.Time `json:"started"`
 	Aborted      string    `json:"aborted,omitempty"` // why the run ended early
 	Results      []Result  `json:"results"`
+}
+
+// NewReport returns the empty report of a run that begins now.
+func NewReport() Report {
+	return Report{Started: time.Now().UTC().Truncate(time.Second), Results: []Result{}}
 }
 
 // Outcome states whether a test case passed, failed or was skipped.
@@ -44,6 +50,7 @@ type Result struct {
 	Got       string            `json:"got,omitempty"`
 	NotUndone []string          `json:"notUndone,omitempty"` // the previous state, for each change that could not be undone
 	Exchanges []trace.Explained `json:"exchanges,omitempty"`
+	Duration  time.Duration     `json:"-"`
 }
 
 // With returns the IDs of the test cases that had the outcome o.
@@ -60,6 +67,9 @@ func (r *Report) With(o Outcome) (cases []int) {
 func (r *Report) Clean() bool {
 	return !slices.ContainsFunc(r.Results, func(r Result) bool { return r.Outcome == Failed || len(r.NotUndone) > 0 })
 }
+
+// ErrNothingRan is the error of a run that has skipped all of its test cases, and so says nothing about the device.
+var ErrNothingRan = errors.New("no test case could be executed, because all of them were skipped")
 
 // Line formats the result as one line of text with the outcome, the case's ID and title, and the reason
 // for a skip.

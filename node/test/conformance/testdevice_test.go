@@ -64,9 +64,55 @@ func TestTestDeviceCommand(t *testing.T) {
 	expect(c.name+" --case 755 --firmware "+image, cli.Failed, "no such file")
 	check(t, os.WriteFile(image, make([]byte, 3000), 0o600))
 	expect(c.name+" --case 755 --firmware "+image, cli.Done, "2 passed, 0 failed, 0 skipped")
+	expect(c.name+" --case 108", cli.Failed, "0 passed, 0 failed, 1 skipped", "no test case could be executed")
+	expect("nobody --wait 300ms", cli.Waits, "the server has no such device after")
+	expect(c.name+" --psk id", cli.Usage, "--psk requires --serve")
+	expect(c.name+" --serve --psk=", cli.Usage, "--psk must not be empty")
+	expect(c.name+" --serve --psk id", cli.Usage, "does not contain the key")
+	expect(c.name+" --serve --psk id --ca ca.pem", cli.Usage, "cannot be combined with --ca")
+	expect(c.name+" --serve --bootstrap", cli.Usage, "not a bootstrap server")
+	expect(c.name+" --serve --user ann", cli.Usage, "a server of its own")
+	expect(c.name+" --serve --wait 0s", cli.Usage, "greater than 0")
+	expect(c.name+" --firmware "+image+" --junit "+image, cli.Usage, "is given twice")
+	expect(c.name+" --junit "+filepath.Join(image, "report.xml"), cli.Failed, "cannot write the output file")
 	c.switchOff()
 	expect(c.name+" --timeout 100ms", cli.Waits, "does not respond within 100ms")
 	check(t, c.logHas(`"recording":false`))
+}
+
+// startsDevice starts a device when the command first prints something.
+type startsDevice struct {
+	text  strings.Builder
+	start func()
+}
+
+func (w *startsDevice) Write(b []byte) (int, error) {
+	if w.text.Len() == 0 {
+		w.start()
+	}
+	return w.text.Write(b)
+}
+
+func TestTestDeviceWaitsForTheRegistration(t *testing.T) {
+	t.Parallel()
+	c := manufactured(t, common, common.coap(), v11)
+	environment := map[string]string{cli.APIVariable: "http://" + common.app.HTTP().String(), cli.PasswordVariable: apptest.AdminPassword}
+	out := &startsDevice{start: func() {
+		c.begin()
+		c.pass(time.Second)
+	}}
+	system := cli.System{In: strings.NewReader(""), Out: out, Err: out, Getenv: func(name string) string { return environment[name] }}
+	capture := filepath.Join(t.TempDir(), "capture.pcapng")
+	status := cli.Run("test-device", []string{c.name, "--wait", "5m", "--case", "652", "--pcap", capture}, system)
+	printed := out.text.String()
+	if status != cli.Done || !strings.HasPrefix(printed, "Waiting up to 5m") || !strings.Contains(printed, "1 passed") {
+		t.Errorf("status %d\n%s", status, printed)
+	}
+	packets, err := os.ReadFile(capture)
+	check(t, err)
+	if !strings.Contains(string(packets), "Operation ") {
+		t.Errorf("the capture lacks the requests of the test: %q", packets)
+	}
 }
 
 // Cases 302 and 303 of test-device look for these.
