@@ -27,7 +27,7 @@ func TestEachClassIsLoggedOrNot(t *testing.T) {
 		wire.ClassTimeline: no, wire.ClassOperationIndex: no, wire.ClassJournal: no,
 		// Work whose steps and results are logged as other kinds.
 		wire.ClassBootstrap: no, wire.ClassJob: no, wire.ClassBulk: no, wire.ClassFirmware: no, wire.ClassCampaigns: no, wire.ClassDecoding: no, wire.ClassDesired: no, wire.ClassRuleState: no,
-		wire.ClassFields: no, wire.ClassPayload: no, wire.ClassGateway: no,
+		wire.ClassFields: no, wire.ClassPayload: no, wire.ClassGateway: no, wire.ClassWake: no,
 		// Files and external IDs.
 		wire.ClassBinary: no, wire.ClassFile: no, wire.ClassBytes: no, wire.ClassImage: no, wire.ClassExternal: no,
 		// The system group.

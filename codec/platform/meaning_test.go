@@ -68,7 +68,7 @@ func TestMeanings(t *testing.T) {
 func TestOperationWithoutCommand(t *testing.T) {
 	at := time.UnixMilli(1_793_534_400_250).UTC()
 	o := Operation{ID: 5, Device: 7, Status: Pending, Created: at, Updated: at, Fragments: fragments(t, `{"c8y_Restart":{}}`),
-		Waiting: &Waiting{WaitsForAgent, "Nobody has taken it.", at, 2}}
+		Waiting: &Waiting{WaitsForAgent, "Nobody has taken it.", at, 2, nil}}
 	const form = `{"id":"5","self":"/devicecontrol/operations/5","deviceId":"7","status":"PENDING","creationTime":"2026-11-01T12:00:00.250Z","lastUpdated":"2026-11-01T12:00:00.250Z",` +
 		`"dormouse_Waiting":{"reason":"AGENT","text":"Nobody has taken it.","until":"2026-11-01T12:00:00.250Z","position":2},"c8y_Restart":{}}`
 	if got := string(AppendOperation(nil, &o, "")); got != form {

@@ -18,7 +18,7 @@ type NewOperation struct {
 }
 
 // annotations are the fragments that say something of an operation and ask for nothing.
-var annotations = []string{"description", "deliveryType", "externalSource", "profileId", "profileName", "bulkOperationId", SoftwareFragment, ExpiresAtFragment}
+var annotations = []string{"description", "deliveryType", "externalSource", "profileId", "profileName", "bulkOperationId", SoftwareFragment, ExpiresAtFragment, WakeFragment}
 
 // ParseNewOperation reads the body of a POST. Members that are the server's
 // are passed over, other fragments kept.

@@ -81,7 +81,8 @@ type NewOperationJSON struct {
 	Firmware    *FirmwareUpdate `json:"c8y_Firmware,omitempty"`
 	Retry       bool            `json:"retry,omitempty"` // the operation may run twice rather than end with an unknown result
 	ExpiresAt   time.Time       `json:"dormouse_ExpiresAt,omitzero"`
-	Members     Members         `json:"-"` // other fragments, such as c8y_Restart
+	Wake        bool            `json:"dormouse_Wake,omitempty"` // call the tenant's webhook if the device is asleep
+	Members     Members         `json:"-"`                       // other fragments, such as c8y_Restart
 }
 
 // UnmarshalJSON implements json.Unmarshaler.

@@ -12,6 +12,8 @@ type Waiting struct {
 	Until  time.Time     `json:"until,omitzero"` // when the wait will probably end; zero if unknown
 
 	Position int `json:"position,omitempty"` // the 1-based position in the device's queue; 0 if not applicable
+
+	Wake *Wake `json:"wake,omitempty"` // nil unless the operation has asked to wake its device
 }
 
 // WaitingReason is a machine-readable code for why an operation is still pending.
@@ -35,7 +37,7 @@ const (
 	WaitsForBackup WaitingReason = "BACKUP"
 )
 
-// append appends w to dst as a JSON object with the fields "reason", "text", "until" and "position".
+// append appends w to dst as a JSON object with the fields "reason", "text", "until", "position" and "wake".
 func (w *Waiting) append(dst []byte) []byte {
 	o := newObject(dst)
 	o.text("reason", string(w.Reason))
@@ -43,6 +45,9 @@ func (w *Waiting) append(dst []byte) []byte {
 	o.time("until", w.Until)
 	if w.Position > 0 {
 		o.integer("position", int64(w.Position))
+	}
+	if w.Wake != nil {
+		o.raw("wake", Encode(w.Wake))
 	}
 	return o.close()
 }
@@ -57,6 +62,9 @@ func parseWaiting(raw json.RawMessage) (*Waiting, error) {
 		return nil, err
 	}
 	r := reader{fragments: f}
-	w := &Waiting{WaitingReason(r.text("reason")), r.text("text"), r.time("until"), int(r.int("position"))}
+	w := &Waiting{WaitingReason(r.text("reason")), r.text("text"), r.time("until"), int(r.int("position")), nil}
+	if wake := f.Get("wake"); wake != nil && r.err == nil {
+		return w, json.Unmarshal(wake, &w.Wake)
+	}
 	return w, r.err
 }

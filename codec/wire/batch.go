@@ -74,6 +74,9 @@ const (
 	// ClassDeletion outlives a device, so that its replaced keys are recognized.
 	ClassDeletion Class = 0x80 // tenant 0 endpoint(8) -> fingerprints of the keys of a deleted device
 
+	// ClassWake holds the requests to wake devices, their outcomes, and the counts of calls.
+	ClassWake Class = 0x98 // kind(1) … -> see internal/domain/waking
+
 	// In ids.System alone: who may do what (node/api/access).
 	ClassTenant Class = 'T' // tenant -> tenant
 	ClassUser   Class = 'U' // tenant 0 name -> user
@@ -96,6 +99,7 @@ const (
 var StateClasses = []Class{
 	ClassSecure, ClassBulk, ClassCID, ClassDefinition, ClassExternal, ClassBinary, ClassFirmware, ClassFile, ClassImage, ClassAudit, ClassToken, ClassLock, ClassMeasurement, ClassName, ClassChange, ClassReader, ClassDecoding, ClassRelation, ClassShape, ClassTenant, ClassUser, ClassReport, ClassChunk, ClassDeadLetter, ClassSideSessions, ClassAlarm, ClassTimeline, ClassOperationIndex, ClassHandshakes, ClassGateway, ClassSecret, ClassResumption, ClassAddress, ClassBootstrap, ClassRegistration, ClassByDevice, ClassEvent, ClassBytes, ClassContact, ClassClaim, ClassJob, ClassCredentials,
 	ClassObject, ClassOperation, ClassProvision, ClassActive, ClassMeta, ClassTimer, ClassPiece, ClassValue, ClassOwned, ClassOnce, ClassRealtime, ClassDesired, ClassFields, ClassPayload, ClassRuleState, ClassCampaigns, ClassJournal, ClassDeletion,
+	ClassWake,
 }
 
 // Kind of one write.

@@ -50,6 +50,7 @@ import (
 	"dormouse/node/service/searchindex"
 	"dormouse/node/service/settings"
 	"dormouse/node/service/telemetry"
+	"dormouse/node/service/wakeup"
 	"dormouse/node/transport/coaptcp"
 	"dormouse/node/transport/dtls"
 	"dormouse/node/transport/ingress"
@@ -193,6 +194,7 @@ type App struct {
 	admin         *admin.Server // nil: no HTTP listener
 
 	subscriptions *subscriptions.Service
+	waking        *wakeup.Service
 
 	consumptionExports consumption.Exports
 

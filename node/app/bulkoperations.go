@@ -17,7 +17,7 @@ import (
 // background work and stored records are declared in the first entry.
 func (a *App) newBulkOperations() (s *campaigns.Service, bulk, entry serviceEntry) {
 	s = campaigns.New(campaigns.Options{
-		Door: a.door, State: a.allShards(), Logger: a.logger,
+		Door: a.door, State: a.allShards(), Logger: a.logger, WakeCosts: a.waking,
 		Fleet: func(tenant string) campaigns.Fleet { return a.jobFleet(tenant) },
 		Campaigns: campaigns.CampaignOptions{
 			Fleet:    func(tenant string) campaigns.CampaignFleet { return a.jobFleet(tenant) },

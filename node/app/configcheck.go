@@ -16,6 +16,7 @@ import (
 	"dormouse/node/service/coverage"
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/groups"
+	"dormouse/node/service/wakeup"
 )
 
 // newConfigurationCheck connects the route that checks changes of a configuration to the services that store it.
@@ -49,6 +50,7 @@ func (a *App) newConfigurationCheck(scheduled *mail.Reports, bulk *campaigns.Ser
 		"subscriptions":   {Room: roomFor("subscription"), Save: admin.CheckItemAs(a.subscriptions.CheckSave), Remove: a.subscriptions.CheckRemoval},
 		"reports":         {Room: roomFor("report"), Save: admin.CheckItemAs(scheduled.CheckSave)},
 		"retention":       {Room: roomFor("retention rule")},
+		"waking":          {Room: roomFor(wakeup.KindName), Save: admin.CheckItemAs(a.waking.CheckSave)},
 	}
 	checker := api.ConfigChecker{Kinds: kinds}
 	return serviceEntry{Name: "check of configuration files", Routes: admin.ConfigurationCheckRoutes(checker)}

@@ -215,6 +215,7 @@ var withoutRow = map[string]string{
 	"class `":      "the loss of a resumable session costs its device only a full handshake",
 	"class \x7f":   "the loss of the journal only makes the next backup read everything",
 	"class \u0080": "fingerprints of the keys of deleted devices",
+	"class \u0098": "a request to wake a device ends with its operation, and is never repeated; see TestWakingThroughAFailoverAndARestore",
 	"class T, class U, class K, class L, class D": "tenants, logins and definitions",
 }
 

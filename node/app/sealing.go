@@ -52,6 +52,7 @@ func (a *App) resealAll(ctx context.Context) (count int, first error) {
 	add(a.decoders.Reseal(ctx, tenants))
 	add(a.access.Reseal(ctx, tenants))
 	add(a.subscriptions.Reseal(ctx))
+	add(a.waking.Reseal(ctx, tenants))
 	add(a.access.System().Reseal(ctx))
 	add(a.serverCertificates.Reseal(ctx))
 	add(a.authorities().Reseal(ctx, tenants))

@@ -71,6 +71,7 @@ var (
 func (a *App) listServices() serviceList {
 	hub := a.newStreamHub()
 	sweeper := route.NewSweeper(a.door, a.shell)
+	waking := a.newWaking()
 	bulkService, bulkOperations, campaigns := a.newBulkOperations()
 	ruleService, alarmRules := a.newAlarmRules()
 	reportService, scheduledReports := a.newReports()
@@ -129,6 +130,7 @@ func (a *App) listServices() serviceList {
 		{Name: "map", Routes: admin.MapRoutes(func(tenant string) geo.Source { return a.fleet.In(access.Stored(tenant)) })},
 		{Name: "device groups", Routes: admin.DeviceGroupRoutes(func(tenant string) groups.TableStore { return a.fleet.In(access.Stored(tenant)) })},
 		bulkOperations, campaigns,
+		waking,
 		a.desiredStateEntry(),
 		{Name: "replacement of devices", Routes: admin.ReplacementRoutes(func(tenant string) admin.DeviceReplacer { return a.fleet.In(access.Stored(tenant)) })},
 		a.newObserveNow(),

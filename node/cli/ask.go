@@ -26,6 +26,7 @@ type askCommand struct {
 	timeout      time.Duration // 0 if --timeout was not given
 	text         string        // the commands of the operation
 	expires      expiryFlag
+	wake         bool
 	fragments    platform.Fragments // further fields of the operation
 	requestSlots chan struct{}      // a semaphore that limits concurrent requests
 	signalled    context.Context    // cancelled by Ctrl-C
@@ -47,7 +48,7 @@ COMMAND is a device command such as read or write; docs/commands.md lists all de
 To send several commands as one operation, put each command in quotes. The response to each command is printed.
 If you pass a dash (-) instead of a command, the commands are read from standard input, one per line.
 
-If the device is asleep, dormouse ask returns immediately, unless you specify --timeout. In both cases the operation stays queued
+If the device is asleep, dormouse ask returns immediately, unless you specify --timeout or --wake. In any case the operation stays queued
 for the device, and you can view its result later with dormouse operations show.
 
 The exit status is 0 if the device responded successfully to all commands, 1 if a command failed, 2 if the command line is invalid,
@@ -60,6 +61,7 @@ The exit status is 0 if the device responded successfully to all commands, 1 if 
 			f.BoolVar(&a.noWait, "no-wait", false, "print the ID of the operation, and exit without waiting for the response")
 			f.BoolVar(&a.json, "json", false, "print each operation as a line of JSON")
 			a.expires.declare(f, "from now")
+			f.BoolVar(&a.wake, "wake", false, wakeFlagHelp)
 			a.yesFlag(f)
 		},
 	}
@@ -86,6 +88,9 @@ func (a *askCommand) run() error {
 	if a.noWait && a.timeout > 0 {
 		return wrong("--no-wait cannot be combined with --timeout")
 	}
+	if a.wake && a.group != "" { // a bulk operation says how many calls it may cause
+		return wrong("--wake cannot be combined with --group; use dormouse bulk run --group GROUP --wake")
+	}
 	var err error
 	if a.text, err = a.operationText(words); err != nil {
 		return err
@@ -94,6 +99,7 @@ func (a *askCommand) run() error {
 	if err != nil {
 		return err
 	}
+	a.fragments = a.fragments.WithWake(a.wake)
 	a.warnOfHazards(a.text, a.group != "")
 	ctx, stop := untilSignal()
 	defer stop()

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -42,7 +43,7 @@ func (a *askCommand) createOperation(ctx context.Context, q *deviceOperation) {
 }
 
 // awaitOperation polls the operation in q until it has ended or ctx is done. Without --timeout, it also
-// returns as soon as it finds that the device is currently unreachable.
+// returns as soon as it finds that the device is currently unreachable and is not being woken.
 func (a *askCommand) awaitOperation(ctx context.Context, q *deviceOperation) {
 	if a.noWait {
 		return
@@ -51,8 +52,18 @@ func (a *askCommand) awaitOperation(ctx context.Context, q *deviceOperation) {
 		return a.api.do(http.MethodGet, platform.OperationsPath+"/"+q.op.ID.String(), nil)
 	}
 	announced := false
+	var wakeState platform.WakeState
 	for pause := minPollInterval; q.err == nil && !hasEnded(q.op.Status); pause = min(2*pause, maxPollInterval) {
-		if q.op.Status == platform.Pending && !announced {
+		if wake := q.op.Wake(); wake != nil {
+			if wake.IsUnsuccessful() && a.timeout == 0 {
+				q.absent = cmp.Or(a.fetchAbsence(q.target), "has not responded yet")
+				return
+			}
+			if wake.State != wakeState && wake.State != platform.WakeRequested && wake.State != platform.WakeCalling {
+				_ = a.say("%s", describeWake(&q.op))
+			}
+			wakeState = wake.State
+		} else if q.op.Status == platform.Pending && !announced {
 			q.absent = a.fetchAbsence(q.target)
 			if q.absent != "" && a.timeout == 0 {
 				return
@@ -177,6 +188,9 @@ func (a *askCommand) printOutcome(q *deviceOperation) error {
 		status = Interrupted
 	default:
 		_ = a.say("%s did not respond before the timeout.", shown(q.endpoint))
+	}
+	if sentence := describeWake(&q.op); sentence != "" {
+		_ = a.say("%s", sentence)
 	}
 	if q.op.Status == platform.Executing {
 		_ = a.say("Operation %s is in progress. To see its result later, run: dormouse operations show %[1]s", id)

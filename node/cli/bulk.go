@@ -28,6 +28,7 @@ type bulkCommand struct {
 	wait    time.Duration
 	json    bool
 	expires expiryFlag
+	wake    bool
 }
 
 func init() { register(declareBulk) }
@@ -80,6 +81,7 @@ func (b *bulkCommand) startFlags(f *flagSet) {
 	}))
 	f.StringVar(&b.group, "group", "", "select the devices"+groupFlagHelp)
 	f.StringArrayVar(&b.devices, "device", nil, "select this `DEVICE`, by endpoint name or ID; may be repeated")
+	f.BoolVar(&b.wake, "wake", false, wakeFlagHelp)
 	b.scheduleFlags(f)
 }
 
@@ -159,6 +161,7 @@ func (b *bulkCommand) start(prototype platform.NewOperationJSON) error {
 		return err
 	}
 	b.body.DeviceIDs = devices
+	prototype.Wake = b.wake
 	return b.createWith(platform.Encode(prototype))
 }
 

@@ -200,6 +200,9 @@ func (o *operationsCommand) show() error {
 	_ = out.row("operation:", op.ID.String())
 	_ = out.row("device:", device)
 	_ = out.row("status:", strings.ToLower(string(op.Status)))
+	if sentence := describeWake(&op.Operation); sentence != "" {
+		_ = out.row("waking:", sentence)
+	}
 	_ = out.row("created:", op.Created.UTC().Format(time.RFC3339))
 	_ = out.row("by:", orNone(shown(op.Creator)))
 	_ = out.row("changed:", op.Updated.UTC().Format(time.RFC3339))

@@ -246,6 +246,9 @@ func (s System) printAdjustments(done backup.Restored, when string) {
 	if done.ReportsPaused > 0 {
 		fmt.Fprintf(s.Out, ".\nReports: %d paused; you can continue each with dormouse reports resume", done.ReportsPaused)
 	}
+	if done.WakingPaused > 0 {
+		fmt.Fprintf(s.Out, ".\nWaking devices: paused in %s; you can continue it with dormouse waking resume", human.Count(int64(done.WakingPaused), "tenant"))
+	}
 	if done.PlainBootstrapsClosed > 0 {
 		fmt.Fprintf(s.Out, ".\nUnencrypted bootstrap: closed for %s whose key may have come into use%s; for devices that are not "+
 			"in service yet, open it with dormouse credentials allow-bootstrap --unused", human.Count(int64(done.PlainBootstrapsClosed), "device"), when)

@@ -35,6 +35,8 @@ type Request struct {
 	IdempotencyKey string
 	// ExpiresAt, if set, is the time after which the server sends nothing of the operation. Nodes before 0.6.0 ignore it.
 	ExpiresAt time.Time
+	// Wake makes the server call the tenant's webhook if the device is asleep. Nodes before 0.7.0 ignore it.
+	Wake bool
 }
 
 // members returns the JSON fields of the requested operation, except for the device ID.
@@ -51,6 +53,9 @@ func (r *Request) members() map[string]any {
 	}
 	if !r.ExpiresAt.IsZero() {
 		members[platform.ExpiresAtFragment] = r.ExpiresAt
+	}
+	if r.Wake {
+		members[platform.WakeFragment] = true
 	}
 	maps.Copy(members, r.Fragments)
 	return members

@@ -82,6 +82,7 @@ var helpTopics = map[string]string{
 	"reports":                   "mail#scheduled-reports",
 	"settings":                  "devices#default-settings-of-a-tenant",
 	"settings/retention":        "data#retention",
+	"settings/waking":           "waking",
 	"tenants":                   "logins#tenants",
 	"types":                     "device-types",
 	"types/after":               "commands#requests-after-a-device-registers",

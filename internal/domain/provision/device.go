@@ -51,6 +51,7 @@ type Device struct {
 	AutoAvailabilityInterval Optional[bool]
 	DisableBuiltInActions    Optional[bool]
 	LogLevel                 LogLevel
+	WakeNumber               string // whom the webhook for waking calls
 
 	// Of the modes X509, RPK and EST. Certificates and public keys are DER.
 	Certificate           []byte

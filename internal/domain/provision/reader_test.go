@@ -247,7 +247,7 @@ func TestTemplates(t *testing.T) {
 	}
 	full := parseTemplate(t, "full")
 	for i := range devices.columns {
-		if c := &devices.columns[i]; c.Need < NeedX509 && !c.has(&full) {
+		if c := &devices.columns[i]; needsExample(&c.Field) && !c.has(&full) {
 			t.Errorf("full does not have %s", c.Column)
 		}
 	}

@@ -192,6 +192,10 @@ var devices = newTable(
 		Description: "If true, the previous key remains valid after a change of x509ClientCertificate or rawPublicKey, " +
 			"until the device first uses the new key."},
 		boolean(func(d *Device) *Optional[bool] { return &d.KeepFormerKey })},
+
+	column[Device]{Field{Column: "wakeNumber", Name: "wakeNumber", Kind: KindText, Max: maxWakeNumber, tag: 44,
+		Description: "Number that the tenant's webhook calls to wake the device, such as +491701234567. It can be a telephone number, an IMSI or an ICCID."},
+		wakeNumber()},
 )
 
 // Tags of the fields of a Device that have no column of their own.

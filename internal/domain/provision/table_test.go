@@ -62,7 +62,7 @@ func TestTable(t *testing.T) {
 				columns[lower] = true
 			}
 		}
-		if (f.Example == "") != (f.Need >= NeedX509) { // the example of templates has a pre-shared key
+		if (f.Example != "") != needsExample(&f) { // the example of templates has a pre-shared key
 			t.Errorf("%s: example %q", f.Column, f.Example)
 		}
 	}
@@ -73,7 +73,7 @@ func TestTable(t *testing.T) {
 
 // TestSpecification has the columns as platform.md, section 3, spells them.
 func TestSpecification(t *testing.T) {
-	const columns = `endpoint id|securityMode|bootstrapSecurityMode|lwm2m psk_id|lwm2m psk_key|bootstrap psk_id|bootstrap psk_key|lwm2m server uri|generateBootstrapServerConfig|bootstrapShortServerId|registrationLifetime|defaultMinimumPeriod|defaultMaximumPeriod|type|serverPublicKey|lwm2mShortServerId|securityInstanceOffset|bindingMode|awakeTimeRegistrationParameter|notificationIfDisabled|disableTimeout|lwm2mRequestTimeout|binaryDeliveryEncoding|enableResourceLevelTimestamp|serializationFormat|c8y_GenericUI_retainOldValuesIfError|fwUpdateDeliveryMethod|fwUpdateSupportedDeviceProtocol|fwUpdateResetMechanism|fwResetStateMachineOnStart|fwUpdateURL|disableFirmwareStateMachine|availabilityRequiredInterval|autoManageAvailabilityRequiredInterval|disableInternalObjectInstanceActions|logLevel|x509ClientCertificate|x509ClientPrivateKey|x509CertificateUsage|NAME|PATH|rawPublicKey|bootstrapRawPublicKey|keepFormerKey`
+	const columns = `endpoint id|securityMode|bootstrapSecurityMode|lwm2m psk_id|lwm2m psk_key|bootstrap psk_id|bootstrap psk_key|lwm2m server uri|generateBootstrapServerConfig|bootstrapShortServerId|registrationLifetime|defaultMinimumPeriod|defaultMaximumPeriod|type|serverPublicKey|lwm2mShortServerId|securityInstanceOffset|bindingMode|awakeTimeRegistrationParameter|notificationIfDisabled|disableTimeout|lwm2mRequestTimeout|binaryDeliveryEncoding|enableResourceLevelTimestamp|serializationFormat|c8y_GenericUI_retainOldValuesIfError|fwUpdateDeliveryMethod|fwUpdateSupportedDeviceProtocol|fwUpdateResetMechanism|fwResetStateMachineOnStart|fwUpdateURL|disableFirmwareStateMachine|availabilityRequiredInterval|autoManageAvailabilityRequiredInterval|disableInternalObjectInstanceActions|logLevel|x509ClientCertificate|x509ClientPrivateKey|x509CertificateUsage|NAME|PATH|rawPublicKey|bootstrapRawPublicKey|keepFormerKey|wakeNumber`
 	want := strings.Split(columns, "|")
 	var got []string
 	for _, f := range Fields() {

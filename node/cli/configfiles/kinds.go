@@ -16,6 +16,7 @@ import (
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/dataout/subscriptions"
+	"dormouse/node/service/wakeup"
 )
 
 // kind describes one kind of item. Its lists of fields are separated by spaces. Each function may be nil.
@@ -109,6 +110,12 @@ var kinds = []*kind{
 		name: "post-operations", noun: "post-operations", single: true, path: platform.PostOperationsPath,
 		fields: "commands", texts: "commands",
 		load: loadCommands, hide: hideInCommands, prepare: prepareCommands, save: saveCommands, remove: saveEmpty,
+	},
+	{
+		name: "waking", noun: "webhook for waking", single: true, path: wakeup.Path,
+		fields: "url method headers contentType body secrets ca allowUnencrypted perDevice perDay paused",
+		status: "state pauseReason secretNames callsToday", texts: "body",
+		load: loadWaking, fromAPI: wakingFromAPI, prepare: prepareWaking, save: saveWaking, remove: removeWaking,
 	},
 	{ // before the rules, so that the alarms of new rules are forwarded
 		name: "subscriptions", noun: "subscription", path: subscriptions.Path, list: "subscriptions", selector: "filter",

@@ -1,6 +1,7 @@
 package configfiles
 
 import (
+	"cmp"
 	"encoding/json"
 	"reflect"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/dataout/subscriptions"
+	"dormouse/node/service/wakeup"
 )
 
 func TestTheTableKnowsEveryField(t *testing.T) {
@@ -27,8 +29,9 @@ func TestTheTableKnowsEveryField(t *testing.T) {
 		"rules":         jsonFields[alarmrules.Rule](),
 		"reports":       append(jsonFields[mail.Report](), jsonFields[mail.ReportChange]()...),
 		"retention":     jsonFields[platform.RetentionRule](),
+		"waking":        append(jsonFields[wakeup.Settings](), jsonFields[wakeup.Change]()...),
 	} {
-		k := kindOf(name + "/a.yaml")
+		k := cmp.Or(kindOf(name+"/a.yaml"), kindOf(name+".yaml"))
 		for _, field := range fields {
 			if !slices.Contains(strings.Fields(k.fields+" "+k.status), field) {
 				t.Errorf("%s: add %q to the fields or the status of the kind", name, field)

@@ -39,6 +39,8 @@ var adjustments = []adjustment{
 	{wire.ClassBulk, (*restore).adjustBulkOperation},
 	{wire.ClassDefinition, (*restore).pauseSubscription},
 	{wire.ClassDefinition, (*restore).pauseReport},
+	{wire.ClassDefinition, (*restore).pauseWaking},
+	{wire.ClassWake, (*restore).endWakeRequest},
 	{wire.ClassRealtime, (*restore).adjustRealtimeSession},
 	{wire.ClassFirmware, (*restore).adjustFirmwareJob},
 	drop(wire.ClassSideSessions), // download sessions, whose sequence numbers have been used since the backup

@@ -53,7 +53,11 @@ func (s *Service) Create(ctx context.Context, r platform.BulkRequest, by string,
 	if err := s.store.CheckIDs(ctx, r.Selection.Devices); err != nil {
 		return b, err
 	}
-	r.Prototype, err = s.store.CheckOperation(ctx, r.Prototype, func(sample Selector) error { return sample.Run(ctx, &r.Selection) })
+	find := func(devices Selector) error { return devices.Run(ctx, &r.Selection) }
+	r.Prototype, err = s.store.CheckOperation(ctx, r.Prototype, find)
+	if err == nil {
+		err = s.confirmWake(ctx, r.Prototype, find)
+	}
 	if err != nil {
 		return b, err
 	}
@@ -86,8 +90,12 @@ func (s *Service) Update(ctx context.Context, id int64, r platform.BulkRequest, 
 			return b, err
 		}
 	}
+	find := func(devices Selector) error { return devices.EarlierJob(ctx, id, Planned) }
 	if r.Prototype != nil {
-		r.Prototype, err = s.store.CheckOperation(ctx, r.Prototype, func(sample Selector) error { return sample.EarlierJob(ctx, id, Planned) })
+		r.Prototype, err = s.store.CheckOperation(ctx, r.Prototype, find)
+	}
+	if err == nil && !platform.PrototypeWakes(j.Prototype) {
+		err = s.confirmWake(ctx, r.Prototype, find)
 	}
 	if err == nil {
 		j, err = updateJob.Call(ctx, s, RequestArgs{Address: AddressTo(s.store.Home(), id), Request: r, By: by})

@@ -255,6 +255,9 @@ func (s *Store) CheckOperation(ctx context.Context, prototype []byte, find func(
 			err = api.Refuse(api.ErrUnprocessable, "%v", err)
 		}
 	}
+	if err == nil {
+		err = api.CheckWake(&n, s.Env.FormatLevel())
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -21,6 +21,8 @@ type Options struct {
 	Logger *slog.Logger
 
 	Campaigns CampaignOptions
+	// WakeCosts is needed only for bulk operations that wake devices.
+	WakeCosts WakeCosts
 }
 
 // Service implements api.BulkOperations for one tenant. Its methods may be called concurrently and
@@ -29,6 +31,8 @@ type Service struct {
 	store   *Store
 	driver  *driver
 	correct *owner.Runner
+
+	wakeCosts WakeCosts
 }
 
 var _ api.BulkOperations = (*Service)(nil)
@@ -36,7 +40,7 @@ var _ api.BulkOperations = (*Service)(nil)
 // New returns the bulk operation service of the management tenant. Use [Service.In] to get the service of
 // another tenant. Bulk operations make progress only while [Service.Run] is running.
 func New(o Options) *Service {
-	s := new(Service)
+	s := &Service{wakeCosts: o.WakeCosts}
 	s.store = NewStore(StoreOptions{Door: o.Door, State: o.State, Fleet: o.Fleet, Logger: o.Logger, Drive: s.drive, Targets: s.devicesIn})
 	s.driver = newDriver(s.store, o.Campaigns)
 	s.correct = o.Door.NewRunner("cannot count the late results of bulk operations", s.recountOverdue)
@@ -47,7 +51,7 @@ func New(o Options) *Service {
 // In returns the bulk operation service of a tenant. The tenant's name is given in its storage form, in which
 // "" means the management tenant.
 func (s *Service) In(tenant string) *Service {
-	return &Service{s.store.In(tenant), s.driver.In(tenant), s.correct}
+	return &Service{s.store.In(tenant), s.driver.In(tenant), s.correct, s.wakeCosts}
 }
 
 // Reseal encrypts the commands of a shard's bulk operations and campaigns with the current seal key. It returns how many

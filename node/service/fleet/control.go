@@ -82,6 +82,12 @@ func (f *Fleet) CreateOperation(ctx context.Context, n platform.NewOperation, on
 	if err := api.CheckSupported(&n); err != nil {
 		return platform.Operation{}, err
 	}
+	if err := api.CheckWake(&n, f.env.FormatLevel()); err != nil {
+		return platform.Operation{}, err
+	}
+	if n.Fragments.Wakes() && f.isConnector(n.Device) {
+		return platform.Operation{}, api.RefuseWake(whyOnlyLwM2MWakes)
+	}
 	opens, err := f.confirmTrigger(ctx, &n)
 	if err != nil {
 		return platform.Operation{}, err
@@ -149,6 +155,9 @@ func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, n platform.Ne
 				f.tenants.Queue(f.whose.tenant, true)
 			}
 			reply(op, err)
+		}
+		if n.Fragments.Wakes() {
+			f.requestWake(e, submit)
 		}
 		return submit
 	})

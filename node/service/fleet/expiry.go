@@ -24,5 +24,8 @@ func (f *Fleet) checkForAgent(n *platform.NewOperation) error {
 	if err == nil && api.IsExpirySet(n) {
 		return api.RefuseExpiry(whyOnlyLwM2M)
 	}
+	if err == nil && n.Fragments.Wakes() {
+		return api.RefuseWake(whyOnlyLwM2MWakes)
+	}
 	return err
 }

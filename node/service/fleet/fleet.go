@@ -62,6 +62,8 @@ type common struct {
 	listFilters services.FilterLister
 	// retention is nil unless ProtectData has set it.
 	retention Retention
+	// notifyWake is nil unless OnWakeRequest has set it.
+	notifyWake func(ids.Shard)
 
 	limitedViews LimitedViews // may be nil
 

@@ -26,6 +26,9 @@ func (v view) presentOperation(op *operations.Operation) (platform.Operation, er
 		p.DeviceName = deviceName(r.Record.Name, []byte(r.Record.Settings.Fragments))
 		p.Waiting, err = v.explainWait(op, &r, now)
 		if err == nil {
+			err = v.addWakeStatus(&p, &r, now)
+		}
+		if err == nil {
 			err = v.addFirmwareStatus(&p, op, &r, now)
 		}
 		return p, err

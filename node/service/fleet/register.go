@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -283,7 +284,7 @@ func (f *Fleet) changeRegistration(ctx context.Context, at owner.Here, a *change
 func (f *Fleet) Rules() provision.Rules {
 	s := f.env.Settings()
 	return provision.Rules{MaxRequestTimeout: s.MaxRequestTimeout, ServerKnown: s.ServerKnown, Unreachable: !s.ServerKnown, Off: s.Off, Bootstrap: s.Bootstrap,
-		HasServerCertificate: f.hasServerCertificate}
+		HasServerCertificate: f.hasServerCertificate, LacksWaking: f.env.FormatLevel() < format.Eighth}
 }
 
 // tell takes an event to a device of the view and waits for its commit.

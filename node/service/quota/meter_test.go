@@ -124,6 +124,7 @@ func TestEveryClassIsCountedOrExcused(t *testing.T) {
 		wire.ClassTenant: "the operator's", wire.ClassToken: "bounded", wire.ClassLock: "bounded", wire.ClassAudit: "bounded; a tenant cannot delete it",
 		wire.ClassChange: "bounded by the operator; a tenant cannot delete it", wire.ClassReader: "bounded", wire.ClassRealtime: "bounded",
 		wire.ClassDeletion: "a tenant cannot delete it",
+		wire.ClassWake:     "bounded by the operations, which are counted",
 	}
 	for _, class := range wire.StateClasses {
 		if _, isExcused := excused[class]; isExcused == (partsOf[class] != 0) {

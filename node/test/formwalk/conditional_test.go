@@ -23,6 +23,7 @@ var editableResources = []struct{ create, path, change string }{
 	{`POST /tenant/tenants {"id":"acme","company":"Acme"}`, "/tenant/tenants/acme", `{"customProperties":{"quotas":{"devices":5}}}`},
 	{`POST /tenant/options {"category":"ui","key":"theme","value":"dark"}`, "/tenant/options/ui/theme", `{"value":"light"}`},
 	{"", "{agent}/deviceDefaults", `{"lwm2mRequestTimeout":30000}`},
+	{`PUT {agent}/waking {"url":"{receiver}"}`, "{agent}/waking", `{"perDay":7}`},
 	{`new = POST /retention/retentions {"dataType":"EVENT","maximumAge":30}`, "/retention/retentions/{new}", `{"maximumAge":40}`},
 	{`POST {agent}/decoders {"name":"flow","url":"{receiver}"}`, "{agent}/decoders/flow", `{"timeout":7}`},
 	{

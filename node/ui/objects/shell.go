@@ -31,6 +31,7 @@ type shellPage struct {
 	Typed    string       // the posted text, if it was not sent
 	Wrong    *shellError
 	Expires  string // the posted expiry, if the text was not sent
+	Wake     bool   // the user has asked to wake the device, but the text was not sent
 	Warning  string // warning about the hazardous commands in Typed
 	Help     []shellHelp
 	SendTime web.Phrase
@@ -78,6 +79,7 @@ func showShell(v *web.Visit) (web.View, error) {
 		p.Help = shellHelpFor(typed)
 		if p.Help == nil {
 			p.Expires = v.FormText("expires")
+			p.Wake = v.FormText("wake") != ""
 			p.Typed, p.Wrong, p.Warning = typed, findShellError(typed), web.HazardWarning(v, view.Interrupts)
 		} else if top.Gateway != nil && len(p.Help) > 1 {
 			p.Help = slices.DeleteFunc(p.Help, func(h shellHelp) bool { return deviceview.IsGatewayCommand(h.Name) })

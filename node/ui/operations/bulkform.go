@@ -104,6 +104,11 @@ func bulkInputs(v *web.Visit, mainInput web.Input, count int64) []web.Input {
 			Type:  "datetime-local",
 			Hint:  "In the time zone " + v.Clock.Zone.String() + ". Leave empty to start now.",
 		},
+		{
+			Name: "wake", Field: platform.WakeFragment, Label: "Sleeping devices", Type: "select",
+			Options: []web.InputOption{{Label: "Wait for their next check-in"}, {Value: "yes", Label: "Wake them"}},
+			Hint:    "Waking calls the tenant's webhook for each device. You are first told how many calls that may be.",
+		},
 		{Name: "note", Label: "Note", Hint: "Tell other users what this bulk operation is for."},
 	}
 	if mainInput.Name == "text" { // an update cannot expire
@@ -162,6 +167,7 @@ func startBulk(v *web.Visit) (c web.APIChange, err error) {
 		return c, err
 	}
 	prototype.ExpiresAt = expiresAt.Truncate(time.Second)
+	prototype.Wake = v.FormText("wake") != ""
 	bulk.Prototype = platform.Encode(prototype)
 	if warning := web.HazardWarning(v, view.UnknownHazard); warning != "" && !web.WantsCommand(v) {
 		shown, err := web.ParseNumber(v, "count")

@@ -70,6 +70,7 @@ var unsetMeanings = map[string]string{
 	"fwUpdateResetMechanism":          "depends on the delivery method",
 	"fwUpdateURL":                     "the package's URL",
 	"availabilityRequiredInterval":    "registration lifetime plus 2 min",
+	"wakeNumber":                      "none, so the device cannot be woken",
 }
 
 // settingDefaults returns the default of each setting by name. The tenant's defaults override the

@@ -1,5 +1,5 @@
-// Package settings has the page of the tenant's retention rules, which is a tab of the section
-// "Settings".
+// Package settings has the pages of the tenant's retention rules and of its webhook for waking devices, which are
+// tabs of the section "Settings".
 package settings
 
 import (
@@ -17,6 +17,13 @@ func Area() web.Area {
 	return web.Area{
 		Templates: templates,
 		Pages: map[string]web.Page{
+			"settings/waking": {
+				Show: showWaking,
+				Actions: map[string]web.FormAction{
+					"save": web.ChangeAction(saveWaking), "remove": web.ChangeAction(removeWaking),
+					"pause": pauseWaking(true), "resume": pauseWaking(false),
+				},
+			},
 			"settings/retention": {
 				Show: showRetention,
 				Actions: map[string]web.FormAction{
@@ -29,9 +36,11 @@ func Area() web.Area {
 				Order: 150, Name: "Retention", Address: "settings/retention", Needs: access.TenantRead,
 				Keywords: "keep data days",
 			},
+			{Order: 159, Name: "Waking", Address: "settings/waking", Needs: access.TenantAdmin, Keywords: "wake sms webhook trigger"},
 		},
 		SettingsTabs: web.Menu{
 			{Order: 20, Name: "Retention", Address: "settings/retention", Needs: access.TenantRead},
+			{Order: 25, Name: "Waking", Address: "settings/waking", Needs: access.TenantAdmin},
 		},
 	}
 }

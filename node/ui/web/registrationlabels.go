@@ -41,4 +41,5 @@ var RegistrationLabels = map[string]string{
 	"x509CertificateUsage":        "How the device verifies the server",
 	"keepFormerKey":               "Keep the former key until the new one is used",
 	"disableFirmwareStateMachine": "Turn off managed firmware updates",
+	"wakeNumber":                  "Number for waking",
 }

@@ -104,6 +104,8 @@ func (p *Plan) checkPrototype() error {
 		return invalid(member, "%s", api.SentenceOf(err))
 	case n.Fragments.Get(platform.ExpiresAtFragment) != nil:
 		return invalid(member, "must not have %s; use a bulk operation for commands that expire", platform.ExpiresAtFragment)
+	case n.Fragments.Wakes():
+		return invalid(member, "must not have %s; use a bulk operation to wake devices", platform.WakeFragment)
 	case (p.Targets.Filter != "" || p.Targets.Group != 0) && platform.PrototypeNamesDevice(p.Prototype):
 		return invalid(member, "must not have a deviceId, because the field \"targets\" selects the devices")
 	case len(lines) > 1 && slices.ContainsFunc(lines, func(l command.Line) bool { return l.Firmware != nil }):

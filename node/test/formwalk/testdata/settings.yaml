@@ -7,3 +7,10 @@ cases:
     fields: {days: "40"}
     rival: {days: "50"}
   - {page: settings/retention, at: "settings/retention?rule={rule}", do: remove}
+  - page: settings/waking
+    do: save
+    fields: {url: "https://sms.example.com/{{digits}}", headers: "Authorization: Bearer {{secret.token}}", newSecrets: "abc==", perDay: "40"}
+    rival: {perDay: "50"}
+  - {page: settings/waking, do: pause}
+  - {page: settings/waking, do: resume}
+  - {page: settings/waking, do: remove}

@@ -104,3 +104,7 @@ It handles the configuration, whose size does not depend on the fleet, or no sto
   dormouse subscriptions list, dormouse subscriptions pause, dormouse subscriptions remove, dormouse subscriptions resume,
   dormouse subscriptions show, dormouse subscriptions test, dormouse types add, dormouse types list, dormouse types remove, dormouse types set,
   dormouse types show
+
+It handles the tenant's one webhook for waking, or the number of one device: >-
+  GET /ui/settings/waking, GET /~/waking, PUT /~/waking, DELETE /~/waking, dormouse waking number, dormouse waking pause,
+  dormouse waking remove, dormouse waking resume, dormouse waking set, dormouse waking show

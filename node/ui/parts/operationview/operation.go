@@ -45,13 +45,14 @@ func LoadOfDevice(v *web.Visit, id string, limit int) ([]Operation, error) {
 	return list, err
 }
 
-// QueueCommand creates an operation from a command text, with the expiry of the posted form, and returns its ID.
+// QueueCommand creates an operation from a command text, with the expiry and the wish to wake the device of the posted form,
+// and returns its ID.
 func QueueCommand(v *web.Visit, device, text string) (string, error) {
 	expiresAt, err := TypedExpiry(v, v.Clock.Now)
 	if err != nil {
 		return "", err
 	}
-	o, err := v.API().CreateOperation(v.Context(), device, client.Request{Command: text, ExpiresAt: expiresAt})
+	o, err := v.API().CreateOperation(v.Context(), device, client.Request{Command: text, ExpiresAt: expiresAt, Wake: v.FormText("wake") != ""})
 	if err != nil {
 		return "", err
 	}

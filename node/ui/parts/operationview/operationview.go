@@ -67,6 +67,9 @@ func New(o *Operation, c words.Clock) View {
 		view.Cancellable = true
 		view.Says = describeWaiting(o, c)
 		view.More = describeQueuePosition(o.Waiting)
+		if o.Waiting != nil && o.Waiting.Wake != nil {
+			view.More += " " + o.Waiting.Wake.Describe(c.Stamp)
+		}
 	case "EXECUTING":
 		view.Cancellable = true
 		view.Says = web.Phrase{Before: "Sent ", At: c.Moment(o.Updated), As: web.AsSince, After: ". No response yet."}

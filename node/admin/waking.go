@@ -1,0 +1,64 @@
+package admin
+
+import (
+	"net/http"
+
+	"dormouse/node/api/access"
+	"dormouse/node/service/wakeup"
+)
+
+type wakingHandlers struct{ service *wakeup.Service }
+
+const wakingExample = `{"url":"https://sms.example.com/messages","headers":{"Authorization":"Bearer {{secret.token}}"},` +
+	`"body":"{\"to\":\"{{number}}\",\"hex\":\"{{trigger.hex}}\"}","secrets":{"token":"example-token"},"perDay":500}`
+
+// WakingRoutes returns the API routes for the webhook with which a tenant wakes sleeping devices. The service's store
+// writes the audit entries.
+func WakingRoutes(service *wakeup.Service) RouteSet {
+	h := wakingHandlers{service}
+	return RouteSet{func(*site) []route {
+		return inArea("devicecontrol", []route{
+			{id: "getWaking", method: "GET", path: wakeup.Path, serve: need(access.TenantAdmin, h.get), scope: denied,
+				summary: "Show the webhook that wakes devices, with its limits and today's number of calls", answer: wakingSchema},
+			{id: "updateWaking", method: "PUT", path: wakeup.Path, serve: need(access.TenantAdmin, withJSON(h.update)), scope: denied, quotaFree: true,
+				summary: "Set, pause or resume the webhook that wakes devices; omitted fields keep their values",
+				body:    wakingChangeSchema, example: wakingExample, answer: wakingSchema},
+			{id: "deleteWaking", method: "DELETE", path: wakeup.Path, serve: need(access.TenantAdmin, h.remove), scope: denied,
+				summary: "Remove the webhook that wakes devices"},
+		})
+	}}
+}
+
+var (
+	wakingChangeSchema = schemaOf[wakeup.Change]("WakingChange", notes{
+		"":                 "A new webhook requires url. The fields state, pauseReason, secretNames and callsToday are ignored.",
+		"url":              "The provider's URL. Its path and query may have placeholders such as {{number}}.",
+		"method":           "POST, PUT or GET. The default is POST.",
+		"headers":          "All further headers. Their values may have placeholders such as {{secret.token}}.",
+		"contentType":      "The type of the body, which decides how values are escaped. The default is application/json.",
+		"perDevice":        "The most calls for one device in a day, which begins at midnight UTC. The default is 3.",
+		"perDay":           "The most calls for the whole tenant in a day. The default is 100.",
+		"ca":               "The CA certificates to trust instead of the system's, as PEM text.",
+		"allowUnencrypted": "Allows secrets to be sent to an http:// URL.",
+		"secrets":          "New values of the secrets that the template names. They are never shown, and must be entered again if url or ca changes.",
+	})
+	wakingSchema = schemaOf[wakeup.Settings]("Waking", notes{
+		"callsToday": "The number of calls that were counted since midnight UTC. Omitted if there were none.",
+	}).enum("state", "off paused on")
+)
+
+func (h wakingHandlers) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	shown, err := h.service.Get(callerOf(r).Tenant)
+	a, err := jsonAnswer("", shown, err)
+	a.secretsVersion = shown.SecretsVersion
+	return a, err
+}
+
+func (h wakingHandlers) update(_ http.ResponseWriter, r *http.Request, c wakeup.Change) (answer, error) {
+	shown, err := h.service.Update(r.Context(), callerOf(r), c)
+	return jsonAnswer("", shown, err)
+}
+
+func (h wakingHandlers) remove(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	return answer{}, h.service.Remove(r.Context(), callerOf(r))
+}

@@ -1,0 +1,68 @@
+package admin_test
+
+import (
+	"strings"
+	"testing"
+
+	"dormouse/codec/format"
+	"dormouse/node/admin"
+	"dormouse/node/core/outbound"
+	"dormouse/node/core/system"
+	"dormouse/node/service/wakeup"
+	"dormouse/persistence/seal"
+)
+
+const wakingWebhook = `{"url":"https://sms.example.com/{{digits}}?key={{secret.key}}","secrets":{"key":"never-shown"}}`
+
+func init() {
+	features["WakingRoutes"] = feature{
+		declared: admin.WakingRoutes(nil),
+		serve: func(t *testing.T, group *system.Group) admin.RouteSet {
+			ring, err := seal.New(make([]byte, seal.KeySize))
+			if err != nil {
+				t.Fatal(err)
+			}
+			door, _ := group.Door()
+			door.Env.Seal = ring
+			return admin.WakingRoutes(wakeup.New(wakeup.Options{Group: group, Guard: &outbound.Guard{}}))
+		},
+		populate: func(w *world, route string) map[string]string {
+			if strings.Contains(route, wakeup.Path) {
+				door, _ := w.people.System().Door()
+				door.Env.Level = func() format.Level { return format.Eighth }
+				w.want(200, "PUT", wakeup.Path, wakingWebhook)
+			}
+			return nil
+		},
+	}
+	openWhenFull = append(openWhenFull, "PUT /waking")
+}
+
+func TestWakingRequests(t *testing.T) {
+	w, _ := inhabited(t, wakeup.Path)
+	read := w.want(200, "GET", wakeup.Path, "").body
+	if !strings.Contains(read, `"method":"POST","perDevice":3,"perDay":100,"paused":false,"state":"on","secretNames":["key"]`) || strings.Contains(read, "never-shown") {
+		t.Errorf("the webhook is shown as %s", read)
+	}
+	w.want(200, "PUT", wakeup.Path, read)
+	for body, cause := range map[string]string{
+		`{"url":"https://other.example.com/?key={{secret.key}}"}`:     "must be entered again",
+		`{"url":"http://sms.example.com/?key={{secret.key}}"}`:        "allowUnencrypted",
+		`{"url":"https://127.0.0.1/"}`:                                "--outbound-targets",
+		`{"url":"https://user:pass@sms.example.com/"}`:                "user name or password",
+		`{"headers":{"Host":"other.example.com"}}`:                    "cannot be specified",
+		`{"headers":{"Authorization":"Bearer {{secret.a_missing}}"}}`: "must be entered",
+		`{"secrets":{"unused":"a"}}`:                                  "not named in the template",
+		`{"secrets":{"key":"a\nb"}}`:                                  "control characters",
+		`{"perDay":0}`:                                                "from 1 to",
+	} {
+		if got := w.want(422, "PUT", wakeup.Path, body).body; !strings.Contains(got, cause) {
+			t.Errorf("%s: %s", body, got)
+		}
+	}
+	door, _ := w.people.System().Door()
+	door.Env.Level = func() format.Level { return format.Seventh }
+	if got := w.want(409, "PUT", wakeup.Path, `{"perDay":5}`).body; !strings.Contains(got, "finalize") {
+		t.Errorf("before the upgrade is finalized: %s", got)
+	}
+}

@@ -1,0 +1,190 @@
+package cli
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/waking"
+	"dormouse/internal/util/cmdtree"
+	"dormouse/node/service/wakeup"
+)
+
+// wakeFlagHelp is the help text of every --wake flag.
+const wakeFlagHelp = "if a device is asleep, call the tenant's webhook to wake it; see dormouse waking"
+
+// wakingCommand holds the flags of `dormouse waking`.
+type wakingCommand struct {
+	*invocation
+	change      wakeup.Change
+	edits       flagEdits
+	headers     []string
+	secretFiles []string
+	caFile      string
+	json        bool
+}
+
+func init() { register(declareWaking) }
+
+func declareWaking(inv *invocation) command {
+	c := &wakingCommand{invocation: inv}
+	pause := func(paused bool) func() error {
+		return func() error { return c.request(http.MethodPut, wakeup.Change{Paused: &paused}) }
+	}
+	return command{
+		Use: "waking", Short: "set the webhook that wakes sleeping devices, for example by SMS", Topic: cmdtree.Operations,
+		Long: "The server calls the webhook only for a command that is sent with --wake, and only if the device is asleep and has a number.",
+		Verbs: []command{
+			{Use: "show", Short: "show the webhook, its limits and today's number of calls", Run: func() error { return c.request(http.MethodGet, nil) },
+				Flags: func(f *flagSet) { f.BoolVar(&c.json, "json", false, "print the webhook as JSON") }},
+			{Use: "set", Short: "create the webhook, or change the fields for which you give a flag", Run: c.set, Flags: c.setFlags,
+				Long: `The URL's path and query, the headers and the body may have placeholders in double braces:
+secret.NAME, ` + strings.Join(waking.Fields(), ", ") + `.
+
+  dormouse waking set --url https://sms.example.com/messages --body '{"to":"{{number}}","hex":"{{trigger.hex}}"}' \
+    --header 'Authorization: Bearer {{secret.token}}' --secret token=token.txt`},
+			{Use: "number DEVICE NUMBER", Short: "set the number that is called to wake a device; none removes it", Run: c.setNumber},
+			{Use: "pause", Short: "stop calling the webhook", Run: pause(true)},
+			{Use: "resume", Short: "call the webhook again for new commands", Run: pause(false)},
+			{Use: "remove", Short: "remove the webhook with its secrets", Run: c.remove},
+		},
+	}
+}
+
+func (c *wakingCommand) setFlags(f *flagSet) {
+	optionalText := func(text string) (*string, error) { return &text, nil }
+	declareField(f, &c.edits, "url", &c.change.URL, optionalText, "the provider's `URL`")
+	declareField(f, &c.edits, "method", &c.change.Method, optionalText, "the HTTP `METHOD`: POST (default), PUT or GET")
+	declareField(f, &c.edits, "content-type", &c.change.ContentType, optionalText, "the `TYPE` of the body (default application/json)")
+	declareField(f, &c.edits, "per-device", &c.change.PerDevice, asOptionalCount, "allow `N` calls for each device and day (default 3)")
+	declareField(f, &c.edits, "per-day", &c.change.PerDay, asOptionalCount, "allow `N` calls for the tenant each day (default 100)")
+	f.Func("body", "the `TEMPLATE` of the body; none removes it", setOnce(func(text string) error {
+		c.change.Body = new(unlessNone(text))
+		return nil
+	}))
+	f.StringArrayVar(&c.headers, "header", nil, "send this `HEADER`, as 'Name: value'; may be repeated, and replaces all stored headers; none removes them")
+	f.StringArrayVar(&c.secretFiles, "secret", nil, "read a secret from a file, as `NAME=FILE`, or from standard input if FILE is a dash (-); may be repeated")
+	f.StringVar(&c.caFile, "provider-ca", "", "trust the CA certificates in this `FILE` instead of the system's; none removes them")
+	f.BoolFunc("allow-unencrypted", "allow secrets to be sent to an http:// URL", func(text string) error {
+		c.change.AllowUnencrypted = new(text == "true")
+		return nil
+	})
+}
+
+func unlessNone(text string) string {
+	if text == "none" {
+		return ""
+	}
+	return text
+}
+
+func (c *wakingCommand) set() (err error) {
+	c.edits.apply()
+	if c.headers != nil {
+		c.change.Headers, err = waking.ParseHeaders(unlessNone(strings.Join(c.headers, "\n")))
+	}
+	if err != nil {
+		return wrong("--header: %v", err)
+	}
+	if err := errors.Join(c.readCA(), c.readSecrets()); err != nil {
+		return err
+	}
+	if string(platform.Encode(c.change)) == "{}" {
+		return wrong("specify at least one field to change")
+	}
+	return c.request(http.MethodPut, c.change)
+}
+
+func (c *wakingCommand) readCA() (err error) {
+	switch c.caFile {
+	case "":
+	case "none":
+		c.change.CA = new("")
+	default:
+		c.change.CA = new("")
+		*c.change.CA, err = c.readPEMFile(c.caFile)
+	}
+	return err
+}
+
+func (c *wakingCommand) readSecrets() error {
+	c.change.Secrets = map[string]string{}
+	for _, text := range c.secretFiles {
+		name, file, found := strings.Cut(text, "=")
+		if !found {
+			return wrong("--secret must have the form NAME=FILE, because a secret cannot be passed as an argument")
+		}
+		secret, err := c.readSecretFile(file, "Secret "+shown(name)+": ")
+		if err != nil {
+			return err
+		}
+		c.change.Secrets[name] = strings.TrimSpace(string(secret))
+	}
+	return nil
+}
+
+// request sends a request for the webhook, and prints the response.
+func (c *wakingCommand) request(method string, body any) error {
+	var s wakeup.Settings
+	if err := c.ask(method, wakeup.Path, body, &s); err != nil {
+		return err
+	}
+	if c.json {
+		return json.NewEncoder(c.Out).Encode(s)
+	}
+	if s.State == wakeup.Off {
+		return c.say("The tenant has no webhook for waking. To add one, run: dormouse waking set")
+	}
+	out := columns{out: c.Out} // flush reports the errors of all rows
+	_ = out.row("state:", s.State)
+	if s.PauseReason != "" {
+		_ = out.row("reason:", printable(s.PauseReason))
+	}
+	_ = out.row("request:", printable(s.Method+" "+s.URL))
+	for _, name := range slices.Sorted(maps.Keys(s.Headers)) {
+		_ = out.row("header:", printable(name+": "+s.Headers[name]))
+	}
+	if s.Body != "" {
+		_ = out.row("content type:", printable(s.ContentType))
+		_ = out.row("body:", printable(s.Body))
+	}
+	_ = out.row("secrets:", orNone(printable(strings.Join(s.SecretNames, ", "))))
+	_ = out.row("calls today:", fmt.Sprintf("%d of %d, and at most %d for each device", s.CallsToday, s.PerDay, s.PerDevice))
+	return out.flush()
+}
+
+func (c *wakingCommand) remove() error {
+	if err := c.ask(http.MethodDelete, wakeup.Path, nil, nil); err != nil {
+		return err
+	}
+	return c.say("The webhook was removed, so no device is woken.")
+}
+
+func (c *wakingCommand) setNumber() error {
+	t, err := c.findDevice(c.arguments[0])
+	if err != nil {
+		return err
+	}
+	change := platform.Members{"wakeNumber": nil}
+	if number := c.arguments[1]; number != "none" {
+		change["wakeNumber"] = platform.Encode(number)
+	}
+	if err := c.ask(http.MethodPut, platform.RegistrationsPath+"/"+t.id.String(), change, nil); err != nil {
+		return err
+	}
+	return c.say("The number of %s is now %s.", shown(t.endpoint), shown(c.arguments[1]))
+}
+
+// describeWake returns a sentence about the waking of a pending operation's device, or "" if the operation has not asked for that.
+func describeWake(op *platform.Operation) string {
+	if op.Wake() == nil {
+		return ""
+	}
+	return printable(op.Wake().Describe(func(t time.Time) string { return formatLocalTime(t, time.Now()) }))
+}

@@ -1,0 +1,88 @@
+package wakeup
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/waking"
+	"dormouse/internal/util/human"
+	"dormouse/node/api/access"
+	"dormouse/node/core/owner"
+	"dormouse/node/core/system"
+)
+
+// A tenant's count of calls is stored beside its definitions, and is deleted with them when the tenant is removed. It is
+// no system.Kind, because a call must not add an entry to the audit log.
+
+// countHead gives a stored count the layout of a definition whose revision is 0.
+const countHead = "\x01\x00"
+
+// countsAtOnce is the number of calls that one node asks the system group to count concurrently.
+const countsAtOnce = 4
+
+func countKey(tenant string) []byte { return []byte(tenant + "\x00waking calls\x00today") }
+
+func readCount(g *system.Group, tenant string) (c waking.Count, err error) {
+	value, found, err := g.Get(wire.ClassDefinition, countKey(tenant))
+	if found && (len(value) < len(countHead) || json.Unmarshal(value[len(countHead):], &c) != nil) {
+		err = fmt.Errorf("wakeup: cannot decode the stored count of calls: %w", wire.ErrFields)
+	}
+	return c, err
+}
+
+type countArgs struct {
+	Tenant   string `json:"tenant"`
+	Revision uint64 `json:"revision,string"` // of the webhook that is about to be called
+}
+
+// countCall may be repeated, because counting a call twice keeps the limit.
+var countCall = system.NewMethod("countWakeCall", owner.Again, (*Service).countAtLeader)
+
+// count counts a call against the tenant's limit, and reports whether the call may be made.
+func (s *Service) count(ctx context.Context, a countArgs) (isGranted bool, err error) {
+	select {
+	case s.counting <- struct{}{}:
+		defer func() { <-s.counting }()
+		return countCall.Call(ctx, s, nil, a)
+	case <-ctx.Done():
+		return false, ctx.Err()
+	}
+}
+
+// countAtLeader denies a call if the limit is reached or the webhook has changed. The caller's replica of the system
+// group soon shows which of the two has happened.
+func (s *Service) countAtLeader(ctx context.Context, at owner.Here, _ *access.Principal, a *countArgs) (isGranted bool, err error) {
+	err = s.o.Group.Turn(ctx, at, nil, func(c *system.Change) error {
+		d, err := s.load(a.Tenant)
+		if err != nil {
+			return err
+		}
+		count, err := readCount(c.Group, a.Tenant)
+		today := s.today()
+		isGranted = err == nil && d.Revision == a.Revision && count.On(today) < d.Record.PerDay
+		if isGranted {
+			c.Batch.Put(wire.ClassDefinition, countKey(a.Tenant), append([]byte(countHead), platform.Encode(count.Add(today))...))
+		}
+		return err
+	})
+	return isGranted && err == nil, err
+}
+
+// CountNumbers implements campaigns.WakeCosts.
+func (s *Service) CountNumbers(ctx context.Context, tenant string, devices []ids.Object) (int64, error) {
+	return s.o.Fleet(tenant).CountWakeNumbers(ctx, devices)
+}
+
+// DescribeBudget implements campaigns.WakeCosts.
+func (s *Service) DescribeBudget(tenant string) (string, error) {
+	shown, err := s.Get(access.Named(tenant))
+	if shown.State != On {
+		return "Waking is currently " + shown.State + ", so there are no calls unless it is turned on.", err
+	}
+	return fmt.Sprintf("The tenant's limit is %s a day, with %d left today.",
+		human.Count(int64(shown.PerDay), "call"), max(shown.PerDay-shown.CallsToday, 0)), err
+}

@@ -1,0 +1,131 @@
+package settings
+
+import (
+	"cmp"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"dormouse/internal/domain/waking"
+	"dormouse/node/service/wakeup"
+	"dormouse/node/ui/web"
+)
+
+// secretInput begins the name of the input that replaces a stored secret.
+const secretInput = "secret-"
+
+type wakingPage struct {
+	wakeup.Settings
+	Tabs                 []web.Tab
+	Placeholders         []string
+	Save, Toggle, Remove *web.ChangeForm // Toggle and Remove are nil if there is no webhook
+}
+
+// showWaking shows the webhook that wakes devices, with the form that changes it.
+func showWaking(v *web.Visit) (web.View, error) {
+	p := wakingPage{Tabs: v.SectionTabs(v.Site.Catalog.SettingsTabs)}
+	if err := v.Get(wakeup.Path, nil, &p.Settings); err != nil {
+		return web.View{}, err
+	}
+	for _, name := range append(waking.Fields(), "secret.NAME") {
+		p.Placeholders = append(p.Placeholders, "{{"+name+"}}")
+	}
+	p.Save = web.NewEditForm(v, "save", "Save the webhook", "main", wakingInputs(&p.Settings)...)
+	if p.State != wakeup.Off {
+		p.Toggle = web.NewChangeForm(v, "pause", "Pause", "")
+		p.Remove = web.NewChangeForm(v, "remove", "Remove the webhook", "red")
+	}
+	if p.Paused {
+		p.Toggle = web.NewChangeForm(v, "resume", "Resume", "")
+	}
+	return web.View{Template: "waking", Title: "Waking", Section: "settings", Data: p}, nil
+}
+
+func wakingInputs(s *wakeup.Settings) []web.Input {
+	var headers []string
+	for _, name := range slices.Sorted(maps.Keys(s.Headers)) {
+		headers = append(headers, name+": "+s.Headers[name])
+	}
+	inputs := []web.Input{
+		{Name: "url", Label: "URL", Value: s.URL, Required: true, Hint: "If you change the URL or the CA, enter the secrets again."},
+		{Name: "method", Label: "Method", Type: "select", Value: cmp.Or(s.Method, http.MethodPost), Options: []web.InputOption{
+			{Value: "POST", Label: "POST"}, {Value: "PUT", Label: "PUT"}, {Value: "GET", Label: "GET"},
+		}},
+		{Name: "headers", Label: "Headers, one per line", Type: "textarea", Value: strings.Join(headers, "\n"),
+			Hint: "For example, Authorization: Bearer {{secret.token}}"},
+		{Name: "contentType", Label: "Content type", Value: s.ContentType, Hint: "The default is application/json."},
+		{Name: "body", Label: "Body", Type: "textarea", Value: s.Body, Hint: `For example, {"to":"{{number}}","hex":"{{trigger.hex}}"}`},
+	}
+	for _, name := range s.SecretNames {
+		inputs = append(inputs, web.Input{Name: secretInput + name, Label: "Secret " + name, Type: "password", Hint: "Leave empty to keep the stored value."})
+	}
+	return append(inputs,
+		web.Input{Name: "newSecrets", Field: "secrets", Label: "New secrets", Type: "password",
+			Hint: "Enter the value of the secret that you have added to the template. For several, enter name=value pairs with spaces between them."},
+		web.Input{Name: "perDevice", Label: "Calls per device and day", Value: strconv.Itoa(s.PerDevice), Required: true},
+		web.Input{Name: "perDay", Label: "Calls per day", Value: strconv.Itoa(s.PerDay), Required: true, Hint: "A day begins at midnight UTC."},
+		web.Input{Name: "ca", Label: "CA certificates", Type: "textarea", Value: s.CA, Hint: "Leave empty to trust the system's CAs."},
+		web.Input{Name: "allowUnencrypted", Label: "Secrets over http://", Type: "select", Value: strconv.FormatBool(s.AllowUnencrypted),
+			Options: []web.InputOption{{Value: "false", Label: "Reject"}, {Value: "true", Label: "Allow"}}},
+	)
+}
+
+func saveWaking(v *web.Visit) (web.APIChange, error) {
+	lines := func(name string) string { return strings.ReplaceAll(v.FormText(name), "\r\n", "\n") }
+	headers, err := waking.ParseHeaders(lines("headers"))
+	if err != nil {
+		return web.APIChange{}, web.InvalidField("headers", "Each header must appear once, in the form “Name: value”.")
+	}
+	perDevice, deviceErr := web.ParseNumber(v, "perDevice")
+	perDay, dayErr := web.ParseNumber(v, "perDay")
+	w := wakeup.Webhook{
+		Template: waking.Template{
+			URL: v.FormText("url"), Method: v.FormText("method"), Headers: headers, ContentType: v.FormText("contentType"), Body: lines("body"),
+		},
+		Limits: waking.Limits{PerDevice: int(perDevice), PerDay: int(perDay)},
+		CA:     lines("ca"), AllowUnencrypted: v.FormText("allowUnencrypted") == "true",
+	}
+	change := w.Replacement()
+	change.Paused = nil
+	if !web.IsEdited(v, "ca") { // the form has trimmed the text, and a different CA would need the secrets again
+		change.CA = nil
+	}
+	change.Secrets = postedSecrets(v, w.SecretNames())
+	return web.APIChange{Method: http.MethodPut, Path: wakeup.Path, Body: change, Secrets: []string{"secrets"}}, cmp.Or(deviceErr, dayErr)
+}
+
+// postedSecrets returns the values that the user has entered for the named secrets. A stored secret has its own input, and
+// the new ones share one.
+func postedSecrets(v *web.Visit, names []string) map[string]string {
+	secrets := map[string]string{}
+	var added []string
+	for _, name := range names {
+		if !v.PostForm.Has(secretInput + name) {
+			added = append(added, name)
+		} else if value := v.FormText(secretInput + name); value != "" {
+			secrets[name] = value
+		}
+	}
+	typed := v.FormText("newSecrets")
+	if len(added) == 1 && typed != "" {
+		secrets[added[0]] = strings.TrimPrefix(typed, added[0]+"=")
+		return secrets
+	}
+	for pair := range strings.FieldsSeq(typed) {
+		name, value, _ := strings.Cut(pair, "=")
+		secrets[name] = value
+	}
+	return secrets
+}
+
+func pauseWaking(paused bool) web.FormAction {
+	return web.ChangeAction(func(*web.Visit) (web.APIChange, error) {
+		return web.APIChange{Method: http.MethodPut, Path: wakeup.Path, Body: wakeup.Change{Paused: &paused}}, nil
+	})
+}
+
+func removeWaking(*web.Visit) (web.APIChange, error) {
+	return web.APIChange{Method: http.MethodDelete, Path: wakeup.Path}, nil
+}
