@@ -175,7 +175,7 @@ bench-resume bench-resume-cpu bench-resume-storm bench-tls: build
 
 ### Benchmarks of the API and the web interface
 ## FLEET is a million by default.
-.PHONY: width bulk pages bulk-operation million limited-million campaign-million rules-million consumption-export group-table apply-time attribute-search newest
+.PHONY: width nightly bulk pages bulk-operation million limited-million campaign-million rules-million consumption-export group-table apply-time attribute-search newest
 
 ## width: Times every list, export, import, bulk change and page with 2000, 20 000 and
 ##   200 000 devices (or FLEETS=2000,20000), on one node and on three (or NODES=1), and
@@ -183,6 +183,11 @@ bench-resume bench-resume-cpu bench-resume-storm bench-tls: build
 width: bin/dormouse
 	$(GO) test ./node/test/widthtest -vet=off -run '^$$' -bench Width -benchtime 1x -timeout 0 -program $(abspath $(SERVER)) \
 		$(if $(FLEETS),-sizes $(FLEETS)) $(if $(NODES),-nodes $(NODES)) $(if $(ONLY),-only '$(ONLY)') $(ARGS)
+
+## nightly: Runs a schedule of recurring commands on 100 000 devices until it has a year
+##   of runs, and times the lists.
+nightly:
+	$(GO) test ./node/test/nightlytest -vet=off -run '^$$' -bench Nightly -benchtime 1x -timeout 0 $(ARGS)
 
 ## bulk: Imports 100 000 devices from a file of 10 MB, imports them again, and deletes
 ##   them.

@@ -18,6 +18,10 @@ const (
 	BulkByState     BulkKind = 'i' // state(1) wave(1) device(8) -> empty
 	BulkReport      BulkKind = 'r' // device(8) number(4) -> a progress report that has not been counted yet
 	BulkTally       BulkKind = 's' // nothing -> the totals for the shard's participating devices
+
+	// The record types of schedules, whose keys have the ID of the schedule in place of that of a job.
+	BulkSchedule BulkKind = 'c' // nothing -> how far the schedule has come in its calendar
+	BulkRun      BulkKind = 'u' // number(8) -> the outcome of one run
 )
 
 // BulkPrefix returns the prefix shared by the keys of all of a tenant's records of the given kind.

@@ -34,10 +34,10 @@ var (
 	configurationCheckSchema = schemaOf[api.ConfigRequest]("ConfigurationCheck", notes{
 		"added": "The number of new items for which the tenant must have room.",
 		"name":  "The name of the item that is to be saved or removed.",
-		"item": "The complete definition of a decoder, a subscription, a report or the post-operations. Omitted " +
+		"item": "The complete definition of a decoder, a subscription, a report, a schedule or the post-operations. Omitted " +
 			"secrets keep their values, and other omitted fields get their defaults.",
 		"remove": "True to check the removal of the named item, or of any group.",
-	}).enum("kind", "groups decoders types mappings rules profiles device-defaults post-operations subscriptions reports retention")
+	}).enum("kind", "groups decoders types mappings rules profiles device-defaults post-operations subscriptions reports schedules retention")
 	configurationCheckResultSchema = schemaOf[api.ConfigResult]("ConfigurationCheckResult", notes{
 		"item":          "The item as the API would show it after the change.",
 		"secretsDiffer": "True if the change would replace a stored secret with a different one.",

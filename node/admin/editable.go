@@ -37,6 +37,7 @@ var editableResources = []editable{
 	{read: "getDecoder", writes: "updateDecoder deleteDecoder", except: "waiting dead redecoding lastRedecode mappings"},
 	{read: "getAlarmRule", writes: "replaceAlarmRule deleteAlarmRule", except: "status"},
 	{read: "getReport", writes: "updateReport deleteReport", only: "name type query every after timeZone format to paused"},
+	{read: "getSchedule", writes: "updateSchedule deleteSchedule", except: "state reason editor nextRuns lastRun warnings"},
 	{read: "getSubscription", writes: "updateSubscription deleteSubscription", except: "status"},
 	{read: "getProfile", writes: "saveProfile deleteProfile", locate: locateProfile, lockKey: lockOfAll("profiles")},
 	{

@@ -53,6 +53,7 @@ var (
 		"operations.halfOutBy": "By this time, half of the operations for sleeping devices will have been sent.",
 		"operations.done":      "The number of successful operations among those created in the last 24 hours.",
 		"operations.more":      "True if there are more successful and failed operations than were counted.",
+		"blockedSchedules":     "The schedules that are not paused, and cannot start their runs. Included only if the caller may read operations.",
 
 		"fullHandshakes":                 "The devices that make a full DTLS or TLS handshake on more than half of their wake-ups. Omitted if there are none.",
 		"fullHandshakes.devices":         "Up to 20 of these devices, by descending percentage and then by name.",
@@ -91,6 +92,11 @@ func (o overview) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	}
 	if !callerOf(r).Permissions.Has(access.OperationRead) {
 		all.Operations = nil
+	} else if o.BlockedSchedules != nil {
+		all.BlockedSchedules, err = o.BlockedSchedules(r.Context(), callerOf(r).Tenant)
+		if err != nil {
+			return answer{}, err
+		}
 	}
 	if o.upkeep != nil {
 		asideOf, err := o.upkeep.Asides(callerOf(r))

@@ -14,7 +14,7 @@ var actsOnMany = []string{
 	"createBulkOperation", "updateBulkOperation", "cancelBulkOperation", "cancelOperations",
 	"createCampaign", "updateCampaign", "startCampaign", "resumeCampaign", "stopCampaign",
 	"excludeFromCampaign", "shelveAlarmRule", "retryDeadValues", "deleteDeadLetters",
-	"rewindSubscription", "sendReport",
+	"rewindSubscription", "sendReport", "runSchedule",
 }
 
 // maxEmptyBody is the length in bytes above which a request body never counts as empty.

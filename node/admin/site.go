@@ -51,6 +51,8 @@ type Options struct {
 	BulkOperations func(tenant string) api.BulkOperations
 	// CancelJob stops a bulk operation or a campaign of a tenant. It is required if the backend can have any.
 	CancelJob func(ctx context.Context, tenant string, id int64) error
+	// BlockedSchedules returns the schedules of a tenant that cannot start their runs. It may be nil.
+	BlockedSchedules func(ctx context.Context, tenant string) ([]api.BlockedSchedule, error)
 	// Telemetry is what devices reported, as a tenant sees it; nil: events in the lives of
 	// devices are all that there is.
 	Telemetry func(tenant string) api.Telemetry

@@ -30,6 +30,14 @@ type Overview struct {
 	Gaps
 
 	FullHandshakes FullHandshakes `json:"fullHandshakes,omitzero"`
+	// BlockedSchedules is empty if the caller may not read operations.
+	BlockedSchedules []BlockedSchedule `json:"blockedSchedules,omitempty"`
+}
+
+// BlockedSchedule is a schedule of recurring commands that is not paused, and yet cannot start its runs.
+type BlockedSchedule struct {
+	Name   string `json:"name"`
+	Reason string `json:"reason"`
 }
 
 // FullHandshakes lists the devices that make a full DTLS or TLS handshake on more than half of their wake-ups.

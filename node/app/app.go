@@ -47,6 +47,7 @@ import (
 	"dormouse/node/service/quota"
 	"dormouse/node/service/remote"
 	"dormouse/node/service/retention"
+	"dormouse/node/service/schedules"
 	"dormouse/node/service/searchindex"
 	"dormouse/node/service/settings"
 	"dormouse/node/service/telemetry"
@@ -161,6 +162,7 @@ type App struct {
 	access        *login.Service
 	connector     *connector.Service
 	jobs          *campaigns.Service
+	schedules     *schedules.Service
 	protocols     *devicetypes.Service
 	decoders      *decoders.Service
 	changes       *feed.Log

@@ -49,6 +49,7 @@ func (a *App) newConfigurationCheck(scheduled *mail.Reports, bulk *campaigns.Ser
 		"post-operations": {Room: mayOverwrite, Save: admin.CheckItemAs(a.postOperations().CheckSave)},
 		"subscriptions":   {Room: roomFor("subscription"), Save: admin.CheckItemAs(a.subscriptions.CheckSave), Remove: a.subscriptions.CheckRemoval},
 		"reports":         {Room: roomFor("report"), Save: admin.CheckItemAs(scheduled.CheckSave)},
+		"schedules":       {Room: roomFor("schedule"), Save: admin.CheckItemAs(a.schedules.CheckSave)},
 		"retention":       {Room: roomFor("retention rule")},
 		"waking":          {Room: roomFor(wakeup.KindName), Save: admin.CheckItemAs(a.waking.CheckSave)},
 	}

@@ -129,6 +129,7 @@ func (a *App) listServices() serviceList {
 		{Name: "traffic", Run: a.sampleStrayRecords, Routes: admin.TrafficRoutes(func(tenant string) traffic.Source { return a.fleet.In(access.Stored(tenant)) })},
 		{Name: "map", Routes: admin.MapRoutes(func(tenant string) geo.Source { return a.fleet.In(access.Stored(tenant)) })},
 		{Name: "device groups", Routes: admin.DeviceGroupRoutes(func(tenant string) groups.TableStore { return a.fleet.In(access.Stored(tenant)) })},
+		a.newSchedules(bulkService),
 		bulkOperations, campaigns,
 		waking,
 		a.desiredStateEntry(),

@@ -66,6 +66,9 @@ func (inv *invocation) overview(asJSON bool) error {
 	} else {
 		unread = fmt.Errorf("the alarms cannot be read: %w", unread)
 	}
+	for _, s := range o.BlockedSchedules {
+		summary += fmt.Sprintf("The schedule %s starts no runs. %s\n", shown(s.Name), printable(s.Reason))
+	}
 	_, err = fmt.Fprint(inv.Out, summary)
 	problemsErr := inv.printProblems(o.Problems)
 	alarmsErr := inv.printAlarmGroups(&alarms)

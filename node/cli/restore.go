@@ -243,6 +243,9 @@ func (s System) printAdjustments(done backup.Restored, when string) {
 	if done.SubscriptionsPaused > 0 {
 		fmt.Fprintf(s.Out, ".\nSubscriptions: %d paused; you can continue each with dormouse subscriptions resume", done.SubscriptionsPaused)
 	}
+	if done.SchedulesPaused > 0 {
+		fmt.Fprintf(s.Out, ".\nSchedules: %d paused; you can continue each with dormouse schedules resume", done.SchedulesPaused)
+	}
 	if done.ReportsPaused > 0 {
 		fmt.Fprintf(s.Out, ".\nReports: %d paused; you can continue each with dormouse reports resume", done.ReportsPaused)
 	}

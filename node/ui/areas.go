@@ -30,6 +30,7 @@ import (
 	"dormouse/node/ui/profiles"
 	"dormouse/node/ui/registration"
 	"dormouse/node/ui/reports"
+	"dormouse/node/ui/schedules"
 	"dormouse/node/ui/settings"
 	"dormouse/node/ui/users"
 	"dormouse/node/ui/web"
@@ -45,6 +46,7 @@ func areas() []web.Area {
 		dataout.AuditWording(),
 		profiles.AuditWording(),
 		reports.AuditWording(),
+		schedules.AuditWording(),
 		settings.AuditWording(),
 	}
 	return []web.Area{
@@ -68,6 +70,7 @@ func areas() []web.Area {
 		profiles.Area(),
 		registration.Area(),
 		reports.Area(),
+		schedules.Area(),
 		settings.Area(),
 	}
 }

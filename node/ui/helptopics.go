@@ -80,6 +80,7 @@ var helpTopics = map[string]string{
 	"people/tokens":             "logins#logging-in",
 	"profiles":                  "desired-state#profiles",
 	"reports":                   "mail#scheduled-reports",
+	"schedules":                 "schedules",
 	"settings":                  "devices#default-settings-of-a-tenant",
 	"settings/retention":        "data#retention",
 	"settings/waking":           "waking",

@@ -16,6 +16,7 @@ import (
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/dataout/subscriptions"
+	"dormouse/node/service/schedules"
 	"dormouse/node/service/wakeup"
 )
 
@@ -137,6 +138,13 @@ var kinds = []*kind{
 		status:  "pauseReason state lastPeriod lastSent lastError nextPeriod nextTime warnings",
 		texts:   "name after timeZone",
 		fromAPI: omitNotPaused, references: translateQuery, prepare: prepareReport, review: reviewReports,
+	},
+	{
+		name: "schedules", noun: "schedule", path: schedules.Path, list: "schedules",
+		fields: "name command group filter cron timeZone maxDelay expiresAfter spacing paused",
+		status: "state reason editor nextRuns lastRun warnings",
+		texts:  "name command group filter cron timeZone maxDelay expiresAfter spacing",
+		load:   loadSchedules, fromAPI: omitNotPaused, references: translateSchedule, prepare: prepareSchedule, review: reviewSchedules,
 	},
 	{
 		name: "retention", noun: "retention rule", path: platform.RetentionPath, list: platform.RetentionList, selector: "source",

@@ -30,7 +30,7 @@ var Bounds = map[wire.Class]Bound{
 
 	wire.ClassJob:        {ByLimit, "a tenant's limited queue of unfinished jobs, and its newest 50 finished jobs"},
 	wire.ClassPiece:      {ByLimit, "a tenant's limited queue of unfinished jobs, and its newest 50 finished jobs"},
-	wire.ClassBulk:       {ByLimit, "100 unfinished jobs, 200 finished bulk operations and 200 finished campaigns per tenant, with a few records per device"},
+	wire.ClassBulk:       {ByLimit, "100 unfinished jobs, 200 finished bulk operations and 200 finished campaigns per tenant, and 30 runs for each of 50 schedules, with a few records per device; 10,000 outcomes of runs per schedule"},
 	wire.ClassDecoding:   {ByLimit, "a number of values and of bytes per tenant and shard, including dead letters"},
 	wire.ClassDeadLetter: {ByLimit, "1000 messages or 2 MiB per subscription and shard"},
 	wire.ClassReader:     {ByLimit, "1024 readers per tenant"},

@@ -17,6 +17,7 @@ import (
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/dataout/streams"
 	"dormouse/node/service/dataout/subscriptions"
+	"dormouse/node/service/schedules"
 )
 
 // adjustment is a function that a restore applies to every stored record of one type, for example to pause all
@@ -39,6 +40,7 @@ var adjustments = []adjustment{
 	{wire.ClassBulk, (*restore).adjustBulkOperation},
 	{wire.ClassDefinition, (*restore).pauseSubscription},
 	{wire.ClassDefinition, (*restore).pauseReport},
+	{wire.ClassDefinition, (*restore).pauseSchedule},
 	{wire.ClassDefinition, (*restore).pauseWaking},
 	{wire.ClassWake, (*restore).endWakeRequest},
 	{wire.ClassRealtime, (*restore).adjustRealtimeSession},
@@ -119,6 +121,16 @@ func (r *restore) pauseReport(shard ids.Shard, key, value []byte) error {
 	if paused != nil && err == nil {
 		r.batch(shard).Put(wire.ClassDefinition, key, paused)
 		r.counts.ReportsPaused++
+	}
+	return err
+}
+
+// pauseSchedule pauses a restored schedule, so that a copy of a cluster does not repeat the commands of the original.
+func (r *restore) pauseSchedule(shard ids.Shard, key, value []byte) error {
+	paused, err := schedules.PauseRestored(key, value)
+	if paused != nil && err == nil {
+		r.batch(shard).Put(wire.ClassDefinition, key, paused)
+		r.counts.SchedulesPaused++
 	}
 	return err
 }

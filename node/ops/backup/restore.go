@@ -49,6 +49,7 @@ type Restored struct {
 	SubscriptionsPaused int `json:"subscriptionsPaused,omitempty"`
 	CampaignsPaused     int `json:"campaignsPaused,omitempty"`
 	ReportsPaused       int `json:"reportsPaused,omitempty"`
+	SchedulesPaused     int `json:"schedulesPaused,omitempty"`
 	WakingPaused        int `json:"wakingPaused,omitempty"` // the number of tenants
 
 	TokensEnded               int `json:"tokensEnded,omitempty"` // API tokens, without sessions

@@ -150,6 +150,8 @@ func (s *Service) update(ctx context.Context, at owner.Here, a *RequestArgs) (j 
 			return []*Job{j}, nil
 		case old.Stop != "" || old.Step() >= Watching:
 			return nil, api.Refuse(api.ErrConflict, "Bulk operation %d no longer creates operations, so only its note can be changed.", old.ID)
+		case old.Run.Schedule != 0:
+			return nil, api.Refuse(api.ErrConflict, "Bulk operation %d is a run of a schedule, so only its note can be changed. Change the schedule instead.", old.ID)
 		case !old.Begun():
 			j.Creator = a.By
 			return []*Job{j}, nil

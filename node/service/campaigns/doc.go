@@ -25,6 +25,8 @@
 // state PLANNED in the same commit that creates its operation, so each device gets exactly one operation. The
 // devices are selected once, when the job is created. docs/formats/bulk-operations.md describes the records.
 //
+// A bulk operation that a schedule has started is called a run. The file runs.go has the rules that apply to runs only.
+//
 // # Campaigns
 //
 // A campaign is a job with a [rollout.Plan]. Package rollout makes the decisions, the files driver*.go carry them

@@ -51,6 +51,11 @@ type Job struct {
 	Failure  string      `json:"failure,omitempty"`
 	Deleted  bool        `json:"deleted,omitempty"` // hidden from lists
 
+	// Run is set if a schedule has started the bulk operation; see runs.go.
+	Run RunOf `json:"run,omitzero"`
+	// Retired is true for a run that is too old to be kept. Its stop deletes its operations, and then the job is deleted.
+	Retired bool `json:"retired,omitempty"`
+
 	// Campaign is the state of a campaign, or nil for a plain bulk operation. For a campaign, this
 	// field is authoritative and the other progress fields are derived from it; see mirrorCampaign.
 	Campaign *rollout.Course `json:"campaign,omitempty"`
@@ -66,7 +71,11 @@ const (
 	Cancelled       stopReason = "cancelled" // the job's PENDING operations and its firmware updates are also cancelled
 	Replaced        stopReason = "replaced"
 	SelectionFailed stopReason = "failed"
+	Superseded      stopReason = "superseded" // like Cancelled, but by the schedule that has started the job
 )
+
+// cancels reports whether the stop also ends the operations that the job has already created.
+func (r stopReason) cancels() bool { return r == Cancelled || r == Superseded }
 
 type step int
 
@@ -182,6 +191,8 @@ func (j *Job) GeneralStatus() string {
 		return platform.BulkCanceled
 	case j.Stop == SelectionFailed, over && failures:
 		return platform.BulkFailed
+	case over && j.Stop == Superseded && j.Counts.Of[Skipped] > 0:
+		return platform.BulkCanceled
 	case over:
 		return platform.BulkSuccessful
 	case !j.Begun():
@@ -217,15 +228,19 @@ func (j *Job) Show() platform.BulkOperation {
 
 // These format versions are the first byte of a stored job and of a job's per-device records. Campaigns have
 // a separate version, so that a campaign is never mistaken for a plain bulk operation, whose operation goes to
-// all devices at once.
+// all devices at once. The version of a schedule's runs tells them from other bulk operations without parsing.
 const (
 	recordVersion   = 1
 	campaignVersion = 2
+	runVersion      = 3
 )
 
 func (j *Job) version() byte {
-	if j.Campaign != nil {
+	switch {
+	case j.Campaign != nil:
 		return campaignVersion
+	case j.Run.Schedule != 0:
+		return runVersion
 	}
 	return recordVersion
 }

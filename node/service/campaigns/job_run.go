@@ -40,8 +40,8 @@ func (s *Store) Run(ctx context.Context) {
 }
 
 // scanJobs scans the jobs in a shard, starts a worker for each unfinished job, and returns the time of the next
-// scan. It also deletes removed campaigns, and the oldest finished jobs beyond keepFinished. It never deletes
-// a tenant's newest job, because NextID derives new IDs from that job.
+// scan. It also deletes removed campaigns, retired runs, and the oldest other finished jobs beyond keepFinished. It never
+// deletes a tenant's newest job, because NextID derives new IDs from that job.
 func (s *Store) scanJobs(ctx context.Context, at owner.Here) (next time.Time, err error) {
 	var old [][]byte // the keys of the jobs to delete
 	type kind struct {
@@ -59,8 +59,9 @@ func (s *Store) scanJobs(ctx context.Context, at owner.Here) (next time.Time, er
 		case !ok:
 		case !IsFinished(record):
 			s.In(tenant).startWorker(ctx, at, id)
-		case !newest && isRemovedCampaign(record):
+		case !newest && (isRemovedCampaign(record) || isRetiredRun(record)):
 			old = append(old, slices.Clone(key))
+		case isRun(record):
 		case kept[kind{tenant, IsCampaign(record)}] < keepFinished:
 			kept[kind{tenant, IsCampaign(record)}]++
 		default:

@@ -24,6 +24,7 @@ type Fleet interface {
 	Objects(ctx context.Context, s filter.Selection, p api.Page) (api.List[platform.ManagedObject], error)
 	Object(ctx context.Context, id ids.Object) (platform.ManagedObject, error)
 	GroupTree(ctx context.Context) (groups.Tree, error)
+	TenantOfLocal(id ids.Object) (tenant string, found bool, err error)
 
 	CheckOperation(ctx context.Context, n platform.NewOperation) (platform.NewOperation, error)
 	QueueWithReceipt(ctx context.Context, at owner.Here, n platform.NewOperation, r endpoint.Receipt) error

@@ -75,9 +75,14 @@ func EachJob(from endpoint.State, shard ids.Shard, prefix []byte, wanted func(re
 // WriteJobs calls the callback decide, and atomically commits the jobs that it returns. The callback runs on
 // the event loop of the shard that stores the tenant's jobs, while that shard's job lock is held.
 func (s *Store) WriteJobs(ctx context.Context, at owner.Here, decide func(now time.Time) ([]*Job, error)) error {
+	return s.writeJobsWith(ctx, at, func(now time.Time, _ *wire.Batch) ([]*Job, error) { return decide(now) })
+}
+
+// writeJobsWith is like WriteJobs, but decide may add further records to the commit.
+func (s *Store) writeJobsWith(ctx context.Context, at owner.Here, decide func(now time.Time, b *wire.Batch) ([]*Job, error)) error {
 	return s.jobLocks[at.Shard()].hold(ctx, func(ctx context.Context) error {
 		return at.Write(ctx, func(now time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
-			jobs, err := decide(s.Env.ScheduleTime(now).UTC().Truncate(time.Millisecond))
+			jobs, err := decide(s.Env.ScheduleTime(now).UTC().Truncate(time.Millisecond), &fx.Batch)
 			if err != nil {
 				return err
 			}

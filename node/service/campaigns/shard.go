@@ -92,6 +92,8 @@ type startArgs struct {
 	After     ids.Object            `json:"after,omitempty"`
 	Limit     int                   `json:"limit"`
 	Operation platform.NewOperation `json:"operation"`
+	// EarlierRuns lists the runs of the same schedule that may still have an open operation for a device.
+	EarlierRuns []int64 `json:"earlierRuns,omitempty"`
 }
 
 // startTargets advances a bulk operation in one shard. It creates the operations for the next a.Limit devices
@@ -107,18 +109,27 @@ func (s *Service) startTargets(ctx context.Context, at owner.Here, a *startArgs)
 		devices = append(devices, t.Device)
 	}
 	err = s.store.HoldTargets(ctx, at, func(ctx context.Context) error {
-		return InParallel(targets, devicesAtOnce, func(i int, _ target) error { return p.start(ctx, &targets[i], a.Operation) })
+		return InParallel(targets, devicesAtOnce, func(i int, _ target) error { return p.start(ctx, &targets[i], a.Operation, a.EarlierRuns) })
 	})
 	refused := slices.DeleteFunc(targets, func(t target) bool { return t.State == Planned })
 	return devices, errors.Join(err, p.compareAndSetStates(ctx, Planned, refused))
 }
 
 // start creates the operation for one device of a bulk operation. It modifies the device's record t only if
-// the operation is rejected: the state then becomes Failed, Skipped if the device has been replaced, or Removed if
-// it no longer exists.
-func (p part) start(ctx context.Context, t *target, n platform.NewOperation) error {
+// the operation is rejected: the state then becomes Failed, Skipped if the device has been replaced or is still
+// executing the operation of an earlier run, or Removed if it no longer exists.
+func (p part) start(ctx context.Context, t *target, n platform.NewOperation, earlierRuns []int64) error {
+	isBusy, err := p.endEarlierOperations(ctx, t.Device, earlierRuns)
+	if err != nil {
+		return err
+	}
+	if isBusy {
+		t.State = Skipped
+		t.Reason = stillExecuting
+		return nil
+	}
 	n.Device = t.Device
-	err := p.store.Fleet().QueueWithReceipt(ctx, p.at, n, receipt{p, t.Device})
+	err = p.store.Fleet().QueueWithReceipt(ctx, p.at, n, receipt{p, t.Device})
 	if errors.Is(err, errNotPlanned) {
 		return nil
 	}

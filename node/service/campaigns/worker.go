@@ -22,6 +22,9 @@ type worker struct {
 	after      ids.Object // the last device for which an operation was created
 	progressed time.Time  // when the counts last changed
 	countAt    time.Time  // when to count next
+
+	hasTurn     bool    // the earlier runs of the job's schedule have been stopped
+	earlierRuns []int64 // those of them that still had open operations at that time
 }
 
 // drive executes a bulk operation or campaign until it has finished, or until this node stops leading the
@@ -61,6 +64,8 @@ func (w *worker) advance(ctx context.Context, j *Job) (wait time.Duration, err e
 		return toCount, nil
 	case toBatch > 0:
 		return min(toBatch, toCount), nil
+	case j.Run.Schedule != 0 && !w.hasTurn:
+		return w.awaitEarlierRuns(j)
 	}
 	return 0, w.createBatch(ctx)
 }
@@ -94,7 +99,10 @@ func (w *worker) selectDevices(ctx context.Context, j *Job) error {
 }
 
 func (w *worker) stop(ctx context.Context, j *Job) error {
-	_, err := CallEach(ctx, w.Service, stopTargets, w.shardsOf(j), func(shard ids.Shard) stopArgs { return stopArgs{AddressTo(shard, w.ID), j.Stop == Cancelled} })
+	_, err := CallEach(ctx, w.Service, stopTargets, w.shardsOf(j), func(shard ids.Shard) stopArgs { return stopArgs{AddressTo(shard, w.ID), j.Stop.cancels()} })
+	if err == nil && j.Retired {
+		_, err = CallEach(ctx, w.Service, deleteOperations, w.shardsOf(j), j.In)
+	}
 	if err != nil {
 		return err
 	}
@@ -110,7 +118,7 @@ func (w *worker) endStep(ctx context.Context, before *Job) error {
 		return err
 	}
 	_, err = w.store.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *Job) {
-		if j.Step() == before.Step() && j.Stop == before.Stop {
+		if j.Step() == before.Step() && j.Stop == before.Stop && j.Retired == before.Retired {
 			j.Selected = true
 			j.Stopped = j.Stop != ""
 			j.Shards = shards
@@ -137,7 +145,7 @@ func (w *worker) createBatch(ctx context.Context) error {
 	n.Creator = j.Creator
 	n.Fragments = n.Fragments.With("bulkOperationId", strconv.AppendInt(nil, j.ID, 10))
 	for _, shard := range w.shardsAfter(j, w.after) {
-		started, err := startTargets.Call(ctx, w.Service, startArgs{AddressTo(shard, w.ID), w.after, left, n})
+		started, err := startTargets.Call(ctx, w.Service, startArgs{AddressTo(shard, w.ID), w.after, left, n, w.earlierRuns})
 		if err != nil {
 			return err
 		}

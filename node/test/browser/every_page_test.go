@@ -95,7 +95,7 @@ func example(pattern, device string) (string, error) {
 		"{page...}": "device-types", "{tag}": "alarm", "{bulk}": "1", "{user}": "service", "{tenant}": "management", "{setting}": "lwm2mRequestTimeout",
 		"{endpoint...}": townEndpoint(0), "decoders/{name}": "decoders/flow", "out/{name}": "out/plant",
 		"{fingerprint}": pki.Fingerprint(townCA.Certificate), "servers/{name}": "servers/plant", "{rule}": "frost",
-		"{report}": "monthly", "_download": "_download?file=/alarm/alarms%3Fformat%3Dcsv",
+		"{report}": "monthly", "{schedule}": "battery", "_download": "_download?file=/alarm/alarms%3Fformat%3Dcsv",
 	} {
 		pattern = strings.Replace(pattern, from, to, 1)
 	}

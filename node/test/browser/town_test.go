@@ -52,6 +52,9 @@ func town(t *testing.T, n *node) string {
 	n.store(t, http.MethodPost, "/service/lwm2m-agent/decoders", fields{"name": "flow", "url": "http://127.0.0.1:9/flow"})
 	n.subscribe(t, "plant", http.StatusOK, "alarms", "registrations")
 	n.addPausedReport(t)
+	n.store(t, http.MethodPost, "/service/lwm2m-agent/schedules", fields{
+		"name": "battery", "command": "read /3/0/9", "filter": "*", "cron": "30 2 * * *", "paused": true,
+	})
 	first := ""
 	for i, house := range houses {
 		page := n.meter(t, i, house)

@@ -2,8 +2,10 @@ package overview
 
 import (
 	"cmp"
+	"net/url"
 
 	"dormouse/internal/util/human"
+	"dormouse/node/api"
 	"dormouse/node/client"
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/dataout/subscriptions"
@@ -34,6 +36,17 @@ func (p *overviewPage) readReports(v *web.Visit) error {
 	}
 	p.addFailing("report", "reports", failing)
 	return err
+}
+
+// addBlockedSchedules adds a problem for each schedule that cannot start its runs, and provides a headline.
+func (p *overviewPage) addBlockedSchedules(blocked []api.BlockedSchedule) {
+	for _, s := range blocked {
+		p.failingDeliveries = words.Count(int64(len(blocked)), "schedule") + " cannot run"
+		p.Problems = append(p.Problems, fleetview.ProblemRow{
+			State: web.Look{Icon: "s-failed", Kind: "bad"}, Count: "1", Title: "The schedule " + s.Name + " starts no runs", Text: s.Reason,
+			Button: "Show", Address: web.Root + "schedules/" + url.PathEscape(s.Name),
+		})
+	}
 }
 
 // addFailing adds a problem that names the subscriptions or reports that cannot deliver, and links to their page. The

@@ -95,6 +95,7 @@ func showOverview(v *web.Visit, vocabulary auditlog.Vocabulary) (web.View, error
 	p.CanAudit = v.Can(access.AuditRead)
 	p.CanOperateCluster = v.Can(access.PlatformAdmin)
 	p.Pinned = newPinnedList(v)
+	p.addBlockedSchedules(o.BlockedSchedules)
 	p.readSidebars(v, vocabulary, o.Total == 1 && !p.HasGaps)
 	title := "Overview"
 	urgent := cmp.Or(p.severeAlarms, p.Campaigns.DescribeWaiting(), p.failingDeliveries)

@@ -215,6 +215,12 @@ jobs:
       until: [&allAreQueued {run: 'GET /~/devices/count?q=waiting:%3E0+groupid:{{.region}}', count: '"total":{{.batch}}', poll: true}]
       after: [&cancelOperations {run: POST /~/operations/cancel, input: '{"q":"groupid:{{.region}}"}'}, &noneIsQueued {run: 'GET /~/devices/count?q=waiting:%3E0+groupid:{{.region}}', count: '"total":0', poll: true}]
   - {run: 'dormouse bulk run --group {{.region}} --every 1us "read /3/0/9"', <<: *queuesOperations}
+  - run: POST /~/schedules/{{.tag}}/runs
+    <<: &runsSchedule
+      <<: *queuesOperations
+      before: [{run: 'dormouse schedules add {{.tag}} --group {{.region}} --cron @yearly --paused "read /3/0/9"'}]
+      after: [{run: 'dormouse schedules remove {{.tag}}'}, *noneIsQueued]
+  - {run: 'dormouse schedules run {{.tag}}', <<: *runsSchedule}
   - {run: 'dormouse ask --group {{.region}} --no-wait "read /3/0/9"', <<: *queuesOperations}
   - run: dormouse campaigns create --group {{.region}} --canary 0 --waves 100 --start --command "read /3/0/9"
     save: {id: '(\d+)'}

@@ -1,0 +1,229 @@
+package schedules
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"math"
+	mathrand "math/rand/v2"
+
+	"dormouse/actors/changelog"
+	"dormouse/actors/command"
+	"dormouse/codec/format"
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/search"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/system"
+	"dormouse/node/service/campaigns"
+	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/service/groups"
+)
+
+// level is the format level from which schedules can be stored.
+const level = format.Eighth
+
+// Review examines a valid definition whose command or devices are new, before it is stored. It returns warnings, or an
+// error if the request lacks a confirmation.
+type Review func(*Definition) (warnings []string, err error)
+
+// Create adds a schedule to the caller's tenant.
+func (s *Service) Create(ctx context.Context, by *access.Principal, c Change, review Review) (Schedule, error) {
+	if err := system.CheckName(c.Name); err != nil {
+		return Schedule{}, err
+	}
+	d := definition{tenant: by.Tenant}
+	d.Name = c.Name
+	d.Record.ID = 1 + mathrand.Int64N(math.MaxInt64)
+	warnings, err := s.edit(ctx, by, &d, &c, review)
+	if err == nil {
+		d.Revision, err = s.o.Group.Define(ctx, by, kind.Creating(d.Name, d.Record))
+	}
+	if err != nil {
+		return Schedule{}, err
+	}
+	return s.showSaved(ctx, &d, warnings)
+}
+
+// Update changes the named schedule. The caller becomes its editor, unless the request only pauses or resumes it.
+func (s *Service) Update(ctx context.Context, by *access.Principal, name string, c Change, review Review) (Schedule, error) {
+	if c.Name != "" && c.Name != name {
+		return Schedule{}, invalid("name", "a schedule cannot be renamed. Create a new schedule instead.")
+	}
+	d, err := s.find(by.Tenant, name)
+	if err != nil {
+		return Schedule{}, err
+	}
+	var warnings []string
+	if c.onlyPauses() {
+		d.Record.apply(&c, by.Actor(), s.now())
+	} else {
+		warnings, err = s.edit(ctx, by, &d, &c, review)
+	}
+	if err == nil {
+		d.Revision, err = kind.Put(ctx, s.o.Group, by, name, d.Record, d.Revision)
+	}
+	if err != nil {
+		return Schedule{}, err
+	}
+	return s.showSaved(ctx, &d, warnings)
+}
+
+// edit applies a request to d, validates the result, and makes the caller the editor. It checks the command against the
+// devices only if one of the two changes, so that the times of a schedule can be changed although its group is gone.
+func (s *Service) edit(ctx context.Context, by *access.Principal, d *definition, c *Change, review Review) (warnings []string, err error) {
+	r := &d.Record
+	before := r.Definition
+	r.apply(c, by.Actor(), s.now())
+	p, err := s.validate(by, &r.Definition)
+	if err != nil {
+		return nil, err
+	}
+	user, err := s.o.Users.Self(inspectorOf(by.Home, by.User))
+	if err != nil {
+		return nil, err
+	}
+	r.Editor = editor{by.Home, by.User, user.Created}
+	if r.Command == before.Command && r.Group == before.Group && r.Filter == before.Filter {
+		return nil, nil
+	}
+	obstacle, err := s.newGroupChecker(ctx, d.tenant).obstacle(&p)
+	switch {
+	case err != nil:
+		return nil, err
+	case obstacle != "" && r.Group != "":
+		return nil, invalid("group", "%s", obstacle)
+	case obstacle != "":
+		return nil, invalid("filter", "%s", obstacle)
+	}
+	prototype := p.request(d.Name, s.now()).Prototype
+	_, err = s.bulk(d.tenant).Store().CheckOperation(ctx, prototype, func(sample campaigns.Selector) error { return sample.Run(ctx, &p.selection) })
+	if err != nil {
+		return nil, err
+	}
+	return review(&r.Definition)
+}
+
+// validate checks everything about a definition that does not depend on the tenant's devices and groups.
+func (s *Service) validate(by *access.Principal, d *Definition) (p plan, err error) {
+	err = format.Require(s.door.Env.FormatLevel(), level, "store schedules")
+	if err == nil {
+		err = by.Must(d.permissions())
+	}
+	if err == nil {
+		p, err = d.parse()
+	}
+	if err == nil && d.Filter != "" {
+		err = checkFilter(d.Filter)
+	}
+	if err == nil {
+		err = s.checkCommand(by.Tenant, d.Command)
+	}
+	return p, err
+}
+
+func checkFilter(text string) error {
+	_, err := groups.ParseSelection("filter: ", text)
+	if err == nil {
+		_, err = rollout.ParseFilter(text)
+	}
+	return err
+}
+
+func (s *Service) checkCommand(tenant, text string) error {
+	registry := s.door.Env.ModelOf(access.Stored(tenant))
+	lines, err := command.Parse(text)
+	if err == nil {
+		err = command.CheckNotBlanked(text, registry)
+	}
+	switch {
+	case err != nil:
+		return invalid("command", "%v", err)
+	case len(lines) == 0:
+		return invalid("command", "must contain a device command, such as \"read /3/0/9\".")
+	case command.Blank(text, registry) != text || changelog.BlankURLs(text) != text:
+		return invalid("command", "must not contain a key, a password or another secret, because schedules are exported as they are.")
+	}
+	for _, l := range lines {
+		if l.Firmware != nil || l.Software != nil {
+			return invalid("command", "a firmware or software update cannot recur, because it cannot expire. Use a campaign instead.")
+		}
+	}
+	return nil
+}
+
+// CheckSave validates the complete definition of a schedule, and stores nothing. Its groups need not exist yet.
+func (s *Service) CheckSave(_ context.Context, by *access.Principal, name string, c Change) (result api.ConfigResult, err error) {
+	if err := system.CheckName(name); err != nil {
+		return result, err
+	}
+	var r record
+	r.apply(&c, by.Actor(), s.now())
+	_, err = s.validate(by, &r.Definition)
+	if err == nil {
+		result.Item, err = json.Marshal(Schedule{Name: name, Definition: r.Definition, Paused: r.isPaused()})
+	}
+	return result, err
+}
+
+// Remove deletes the named schedule. Soon afterwards, its waiting commands are cancelled and its history is deleted.
+func (s *Service) Remove(ctx context.Context, by *access.Principal, name string) error {
+	d, err := s.find(by.Tenant, name)
+	if err != nil {
+		return err
+	}
+	return kind.Remove(ctx, s.o.Group, by, name, d.Revision)
+}
+
+// RunNow starts a run in addition to those of the calendar, even if the schedule is paused. A second call with the same
+// idempotency key returns the run of the first.
+func (s *Service) RunNow(ctx context.Context, by *access.Principal, name string, key api.IdempotencyKey) (Run, error) {
+	d, err := s.find(by.Tenant, name)
+	if err == nil {
+		err = by.Must(d.Record.permissions())
+	}
+	if err != nil {
+		return Run{}, err
+	}
+	if key.IsZero() { // the call between nodes may be repeated
+		key = api.NewIdempotencyKey(Path, rand.Text(), nil)
+	}
+	run, err := startRun.Call(ctx, s, startArgs{s.addressOf(d.tenant, name), by.Actor(), key})
+	if err != nil {
+		return Run{}, err
+	}
+	jobs := s.bulk(d.tenant).Store()
+	j, err := jobs.ReadJob(jobs.State, run.BulkOperation)
+	if err == nil { // the run has started in any case
+		j = jobs.Await(ctx, j, func(j *campaigns.Job) bool { return j.Step() == campaigns.Selecting })
+		run.setResults(new(j.Show()))
+	}
+	return run, nil
+}
+
+// RewriteFilters applies rewrite to the filter of each of a tenant's schedules, so that they follow a renamed group. The
+// schedules keep their editors. The method is a services.FilterRewriter.
+func (s *Service) RewriteFilters(ctx context.Context, tenant string, rewrite func(filter string) string) error {
+	list, err := s.definitions(access.Named(tenant))
+	if err != nil {
+		return err
+	}
+	for _, d := range list {
+		old := d.Record.Filter
+		if old == "" || old == platform.AllDevices {
+			continue
+		}
+		d.Record.Filter = rewrite(old)
+		if d.Record.Filter == old {
+			continue
+		}
+		_, err = kind.Put(ctx, s.o.Group, system.NodeIn(tenant), d.Name, d.Record, d.Revision)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// StoredFilter describes the filters that RewriteFilters visits.
+var StoredFilter = search.StoredFilter{Owner: "a schedule", Stops: true}

@@ -1,0 +1,122 @@
+package schedules
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"dormouse/internal/domain/search"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/service/campaigns"
+	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/service/groups"
+)
+
+// An obstacle is a sentence that says why a schedule cannot start its runs. It is empty if there is none.
+
+// inspectorOf returns the principal with which the node reads the records of a user and of that user's tenant.
+func inspectorOf(home, user string) *access.Principal {
+	return &access.Principal{Tenant: home, Home: home, User: user, Permissions: access.TenantRead}
+}
+
+// editorObstacle checks the current rights of the schedule's last editor.
+func (s *Service) editorObstacle(d *definition) (string, error) {
+	e := d.Record.Editor
+	inspector := inspectorOf(e.Home, e.User)
+	user, userErr := s.o.Users.Self(inspector)
+	home, homeErr := s.o.Users.Tenant(inspector, e.Home)
+	err := errors.Join(userErr, homeErr)
+	rights, actErr := access.Act(&user, d.tenant, access.AllPermissions)
+	var problem string
+	switch missing := d.Record.permissions() &^ rights.Permissions; {
+	case errors.Is(err, api.ErrNotFound), err == nil && !user.Created.Equal(e.Created):
+		problem = "has been removed"
+	case err != nil:
+		return "", err
+	case !user.Enabled:
+		problem = "is disabled"
+	case home.Status != access.Active:
+		problem = "belongs to a suspended tenant"
+	case actErr != nil:
+		problem = "may no longer act for this tenant"
+	case user.Scope.Limited():
+		problem = "is limited to device groups"
+	case missing != 0:
+		problem = "lacks the permission " + missing.String()
+	default:
+		return "", nil
+	}
+	return fmt.Sprintf("The schedule's last editor, %s, %s. Save the schedule to run it with your own rights.", e, problem), nil
+}
+
+// groupChecker checks the groups of one tenant's schedules. It reads the tenant's groups at most once.
+type groupChecker struct {
+	ctx  context.Context
+	jobs *campaigns.Store
+	tree func() (groups.Tree, error)
+}
+
+func (s *Service) newGroupChecker(ctx context.Context, tenant string) groupChecker {
+	jobs := s.bulk(tenant).Store()
+	return groupChecker{ctx, jobs, sync.OnceValues(func() (groups.Tree, error) { return jobs.Fleet().GroupTree(ctx) })}
+}
+
+// obstacle checks that every group which the schedule includes or excludes exists.
+func (c groupChecker) obstacle(p *plan) (string, error) {
+	if id := p.selection.Group; id != 0 {
+		_, err := c.jobs.ReadGroup(c.ctx, id)
+		if errors.Is(err, api.ErrUnprocessable) {
+			return fmt.Sprintf("The group %s does not exist.", id), nil
+		}
+		return "", err
+	}
+	parsed, err := rollout.ParseFilter(p.selection.Filter)
+	if err != nil || !parsed.Needs().Has(search.Group) {
+		return "", err
+	}
+	tree, err := c.tree()
+	if err != nil {
+		return "", err
+	}
+	parsed.Purpose = search.ToAct
+	_, err = tree.Resolve(&parsed)
+	return asObstacle(err)
+}
+
+// asObstacle separates a rejection, which it returns as an obstacle, from a temporary failure.
+func asObstacle(err error) (string, error) {
+	if sentence, isRefusal := campaigns.IsRefusal(err); isRefusal {
+		return sentence, nil
+	}
+	return "", err
+}
+
+// obstacleOf returns what would keep a run from starting now, as far as this node knows.
+func (s *Service) obstacleOf(d *definition, p *plan, groups groupChecker) (string, error) {
+	obstacle, err := s.editorObstacle(d)
+	if obstacle != "" || err != nil {
+		return obstacle, err
+	}
+	return groups.obstacle(p)
+}
+
+// Blocked returns the schedules of a tenant that are not paused, and cannot start their runs. It leaves out a schedule
+// that it cannot check, because the overview must work while a part of the cluster does not.
+func (s *Service) Blocked(ctx context.Context, tenant string) (blocked []api.BlockedSchedule, err error) {
+	list, err := s.definitions(tenant)
+	ctx, cancel := context.WithTimeout(ctx, showTimeout)
+	defer cancel()
+	groups := s.newGroupChecker(ctx, tenant)
+	for _, d := range list {
+		p, parseErr := d.Record.parse()
+		if d.Record.isPaused() || parseErr != nil {
+			continue
+		}
+		if obstacle, _ := s.obstacleOf(&d, &p, groups); obstacle != "" {
+			blocked = append(blocked, api.BlockedSchedule{Name: d.Name, Reason: obstacle})
+		}
+	}
+	return blocked, err
+}

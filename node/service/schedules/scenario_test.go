@@ -1,0 +1,188 @@
+package schedules_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/actors/operations"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/service/campaigns"
+	"dormouse/node/service/schedules"
+)
+
+// night returns when the schedule of the function nightly is due on a day in January.
+func night(day int) time.Time { return time.Date(2027, 1, day, 1, 30, 0, 0, time.UTC) }
+
+func TestEachRunSelectsAfreshAndEndsTheWaitingCommands(t *testing.T) {
+	scenario(t, func(w *world) {
+		w.addMeter("a")
+		w.create(nightly("*"))
+		w.upAt(night(2).Add(-30 * time.Second))
+		w.expect("1 pending")
+		w.addMeter("b")
+		w.upAt(night(4).Add(59 * time.Minute))
+		w.expect("2 pending", "missed", "1 failed")
+		run := w.runNow()
+		w.expect("2 pending", "2 failed", "missed", "1 failed")
+		_, err := w.bulk.Update(w.Context(), run.BulkOperation, platform.BulkRequest{Ramp: new(5.0)}, "ann")
+		if !errors.Is(err, api.ErrConflict) || run.StartedBy != "management/ann" {
+			t.Errorf("changing the run %+v returns %v", run, err)
+		}
+
+		w.ok(w.schedules.Remove(w.Context(), ann, "night"))
+		pass(time.Minute)
+		if n := w.node.Store.Count(wire.ClassActive); n != 0 {
+			t.Errorf("%d commands still wait", n)
+		}
+		for _, r := range w.node.Store.Records(wire.ClassBulk) {
+			if kind := wire.BulkKind(r.Key[0]); kind == wire.BulkSchedule || kind == wire.BulkRun {
+				t.Errorf("the record %q remains", r.Key)
+			}
+		}
+	})
+}
+
+func TestCommandsExpireAtTheNextRunByDefault(t *testing.T) {
+	scenario(t, func(w *world) {
+		c := nightly("*")
+		c.ExpiresAfter = nil
+		w.create(c)
+		b, err := w.bulk.Get(w.Context(), w.runNow().BulkOperation)
+		if err != nil || !b.ExpiresAt().Equal(night(2)) {
+			t.Errorf("the commands expire at %s: %v", b.ExpiresAt(), err)
+		}
+	})
+}
+
+func TestARepeatedRequestStartsOneRun(t *testing.T) {
+	scenario(t, func(w *world) {
+		w.addMeter("a")
+		w.create(nightly("*"))
+		pass(time.Minute)
+		w.losesAnswers.Store(1)
+		for _, want := range []error{api.ErrUnknown, nil} {
+			_, err := w.schedules.RunNow(w.Context(), ann, "night", api.NewIdempotencyKey("runs", "one", nil))
+			if !errors.Is(err, want) {
+				t.Errorf("the error is %v, want %v", err, want)
+			}
+		}
+		pass(time.Minute)
+		w.expect("1 pending")
+	})
+}
+
+func TestADeviceThatIsExecutingGetsNoSecondCommand(t *testing.T) {
+	scenario(t, func(w *world) {
+		w.addMeter("b")
+		meter := w.addMeter("a")
+		c := nightly("")
+		c.Group = new(w.addGroup("North", meter).String())
+		w.create(c)
+		w.runNow()
+		stored := w.node.Store.Records(wire.ClassOperation)[0]
+		setStatus := func(status operations.Status) {
+			op, err := operations.Parse([]byte(stored.Value))
+			w.ok(err)
+			op.Status = status
+			w.node.Store.Put(w.node.Env.Shards.OfObject(meter), wire.ClassOperation, []byte(stored.Key), op.Append(nil))
+		}
+		setStatus(operations.Executing)
+		w.runNow()
+		w.runNow()
+		w.expect("1 skipped", "1 skipped", "1 executing")
+		setStatus(operations.Pending) // the device has fallen asleep without responding
+		w.runNow()
+		w.expect("1 pending", "1 skipped", "1 skipped", "1 failed")
+	})
+}
+
+func TestOnlyTheOperationsOfTheLastRunsAreKept(t *testing.T) {
+	scenario(t, func(w *world) {
+		w.addMeter("a")
+		w.create(nightly("*"))
+		for range campaigns.KeptRuns + 3 {
+			w.runNow()
+		}
+		pass(time.Minute)
+		jobs, err := w.bulk.List(w.Context(), api.BulkFilter{WithDeleted: true}, api.Page{Size: 100})
+		if n := w.node.Store.Count(wire.ClassOperation); err != nil || n != campaigns.KeptRuns || len(jobs.Items) != n {
+			t.Errorf("%d operations and %d bulk operations remain: %v", n, len(jobs.Items), err)
+		}
+		for i, run := range w.runs()[1:] {
+			if isKept := i+1 < campaigns.KeptRuns; run.Summary() != "1 failed" || (run.BulkOperation != 0) != isKept {
+				t.Errorf("the run is %+v with %s", run, run.Summary())
+			}
+		}
+	})
+}
+
+func TestNoRunStartsWithoutRightsOrGroups(t *testing.T) {
+	changeEditor := func(change func(*access.User)) func(*world, ids.Object, ids.Object) {
+		return func(w *world, _, _ ids.Object) {
+			u := *w.editor.Load()
+			change(&u)
+			w.editor.Store(&u)
+		}
+	}
+	for want, spoil := range map[string]func(w *world, north, tests ids.Object){
+		"lacks the permission": changeEditor(func(u *access.User) { u.Roles = 0 }),
+		"is disabled":          changeEditor(func(u *access.User) { u.Enabled = false }),
+		"been removed":         changeEditor(func(u *access.User) { u.Created = time.Now() }),
+		"has been removed":     func(w *world, _, _ ids.Object) { w.editor.Store(nil) },
+		`"North" does not`:     func(w *world, north, _ ids.Object) { w.removeGroup(north) },
+		`"Tests" does not`:     func(w *world, _, tests ids.Object) { w.removeGroup(tests) },
+	} {
+		scenario(t, func(w *world) {
+			north := w.addGroup("North", w.addMeter("a"))
+			tests := w.addGroup("Tests")
+			w.addGroup("South", w.addMeter("b"))
+			w.create(nightly("group:North,South -group:Tests"))
+			spoil(w, north, tests)
+			blocked, err := w.schedules.Blocked(w.Context(), tenant)
+			if err != nil || len(blocked) != 1 || !strings.Contains(blocked[0].Reason, want) || w.get().State != schedules.Blocked {
+				t.Fatalf("%s: the blocked schedules are %+v: %v", want, blocked, err)
+			}
+			if _, err := w.schedules.RunNow(w.Context(), ann, "night", noKey); !errors.Is(err, api.ErrConflict) {
+				t.Errorf("%s: a run by hand returns %v", want, err)
+			}
+			w.upAt(night(2))
+			w.expect("blocked: " + blocked[0].Reason)
+			if n := w.node.Store.Count(wire.ClassOperation); n != 0 {
+				t.Errorf("%s: there are %d operations", want, n)
+			}
+		})
+	}
+}
+
+func TestRejectedDefinitions(t *testing.T) {
+	scenario(t, func(w *world) {
+		for want, change := range map[string]func(*schedules.Change){
+			"command: must not contain": func(c *schedules.Change) { c.Command = new("write /0/1/5 00112233") },
+			"command: ":                 func(c *schedules.Change) { c.Command = new("reed /3") },
+			"cron: ":                    func(c *schedules.Change) { c.Cron = new("nightly") },
+			"timeZone: ":                func(c *schedules.Change) { c.TimeZone = new("Local") },
+			"maxDelay: ":                func(c *schedules.Change) { c.MaxDelay = new("0s") },
+			"either a group or a":       func(c *schedules.Change) { c.Group = new("4711") },
+			"Nowhere":                   func(c *schedules.Change) { c.Filter = new("-group:Nowhere") },
+		} {
+			c := nightly("*")
+			change(&c)
+			_, err := w.schedules.Create(w.Context(), ann, c, accept)
+			if !errors.Is(err, api.ErrUnprocessable) || !strings.Contains(err.Error(), want) {
+				t.Errorf("%q is not in the error %v", want, err)
+			}
+		}
+		w.stop()
+		w.node.Env.Level = func() format.Level { return format.Eighth - 1 }
+		if _, err := w.schedules.Create(w.Context(), ann, nightly("*"), accept); err == nil || !strings.Contains(err.Error(), "finalize") {
+			t.Errorf("before the upgrade is finalized, the error is %v", err)
+		}
+	})
+}

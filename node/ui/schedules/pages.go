@@ -1,0 +1,108 @@
+package schedules
+
+import (
+	"cmp"
+	"net/url"
+	"strconv"
+
+	"dormouse/codec/platform"
+	"dormouse/node/service/schedules"
+	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/words"
+)
+
+const (
+	section     = "operations"
+	runsPerPage = 30
+	timeLayout  = "Mon 2 Jan 2006, 15:04 -07:00"
+)
+
+var stateLooks = map[string]web.Look{
+	schedules.Active:  {Icon: "s-on", Kind: "ok", Word: "Active"},
+	schedules.Paused:  {Icon: "s-held", Kind: "idle", Word: "Paused"},
+	schedules.Blocked: {Icon: "s-failed", Kind: "bad", Word: "Blocked"},
+}
+
+// scheduleView holds what the pages show of one schedule.
+type scheduleView struct {
+	schedules.Schedule
+	Address string
+	Look    web.Look
+	Next    []string // in the schedule's time zone
+}
+
+func newScheduleView(s *schedules.Schedule) scheduleView {
+	view := scheduleView{
+		Schedule: *s, Address: pageOf(s.Name), Look: cmp.Or(stateLooks[s.State], web.Look{Icon: "s-unknown", Kind: "late", Word: s.State}),
+	}
+	for _, t := range s.NextRuns {
+		view.Next = append(view.Next, t.Format(timeLayout))
+	}
+	return view
+}
+
+func pageOf(name string) string { return web.Root + "schedules/" + url.PathEscape(name) }
+
+type listPage struct {
+	Sentence string
+	Rows     []scheduleView
+	CanAdd   bool
+}
+
+func showList(v *web.Visit) (web.View, error) {
+	list, err := web.GetShortList[schedules.Schedule](v, schedules.Path)
+	p := listPage{Sentence: "No commands recur", CanAdd: v.Can(schedules.ChangePermissions)}
+	for i := range list {
+		p.Rows = append(p.Rows, newScheduleView(&list[i]))
+		p.Sentence = words.Count(int64(len(p.Rows)), "schedule")
+	}
+	return web.View{Template: "schedules", Title: "Schedules", Section: section, Data: p}, err
+}
+
+// runView is one row in the table of runs.
+type runView struct {
+	Number, BulkOperation   int64
+	Time, StartedBy, Result string
+}
+
+type schedulePage struct {
+	scheduleView
+	Runs              []runView
+	Earlier           string          // the address of the page with earlier runs, if there are any
+	Save, Run, Remove *web.ChangeForm // nil if the user may not change schedules
+}
+
+func showSchedule(v *web.Visit) (web.View, error) {
+	var s schedules.Schedule
+	if err := v.Get(schedules.Address(v.PathValue("schedule")), nil, &s); err != nil {
+		return web.View{}, err
+	}
+	p := schedulePage{scheduleView: newScheduleView(&s)}
+	err := p.readRuns(v)
+	if err == nil && v.Can(schedules.ChangePermissions) {
+		var inputs []web.Input
+		inputs, err = definitionInputs(v, &s.Definition)
+		p.Save = withWarning(v, web.NewEditForm(v, "save", "Save", "main", inputs...))
+		p.Run = web.NewChangeForm(v, "run", "Start a run", "main")
+		p.Remove = web.NewChangeForm(v, "remove", "Remove the schedule", "red")
+	}
+	return web.View{Template: "schedule", Title: "Schedule " + s.Name, Section: section, Data: p}, err
+}
+
+// readRuns reads the runs before the one that the URL's parameter "before" names, or else the newest ones.
+func (p *schedulePage) readRuns(v *web.Visit) error {
+	query := url.Values{"pageSize": {strconv.Itoa(runsPerPage)}}
+	if before := v.URL.Query().Get("before"); before != "" {
+		query.Set("cursor", before)
+	}
+	var page platform.Page[schedules.Run]
+	err := v.Get(schedules.RunsAddress(p.Name), query, &page)
+	zone := web.LoadZone(p.TimeZone)
+	for _, run := range page.Items {
+		p.Runs = append(p.Runs, runView{run.Number, run.BulkOperation, run.Time().In(zone).Format(timeLayout), run.StartedBy, run.Summary()})
+	}
+	if len(p.Runs) == runsPerPage && p.Runs[runsPerPage-1].Number > 1 {
+		p.Earlier = p.Address + "?before=" + strconv.FormatInt(p.Runs[runsPerPage-1].Number, 10)
+	}
+	return err
+}
