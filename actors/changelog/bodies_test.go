@@ -24,7 +24,7 @@ func TestEachClassIsLoggedOrNot(t *testing.T) {
 		// Indexes, timers and other bookkeeping.
 		wire.ClassActive: no, wire.ClassByDevice: no, wire.ClassOwned: no, wire.ClassAddress: no, wire.ClassCID: no, wire.ClassSecure: no,
 		wire.ClassTimer: no, wire.ClassOnce: no, wire.ClassMeta: no, wire.ClassShape: no, wire.ClassName: no, wire.ClassHandshakes: no,
-		wire.ClassTimeline: no, wire.ClassOperationIndex: no, wire.ClassJournal: no,
+		wire.ClassTimeline: no, wire.ClassOperationIndex: no, wire.ClassJournal: no, wire.ClassDiary: no,
 		// Work whose steps and results are logged as other kinds.
 		wire.ClassBootstrap: no, wire.ClassJob: no, wire.ClassBulk: no, wire.ClassFirmware: no, wire.ClassCampaigns: no, wire.ClassDecoding: no, wire.ClassDesired: no, wire.ClassRuleState: no,
 		wire.ClassFields: no, wire.ClassPayload: no, wire.ClassGateway: no, wire.ClassWake: no,

@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/coap"
+	"dormouse/internal/domain/diary"
 )
 
 // kinds are the notices of a bootstrap among those of the endpoint.
@@ -41,6 +42,10 @@ func (a *account) notice(now time.Time, n bootstrap.Notice, fx *endpoint.Effects
 	}
 	if n.Kind == bootstrap.Start {
 		n.Detail = "from " + n.Detail
+		a.endpoint.CountInDiary(now, diary.Bootstrap, fx)
+	}
+	if n.Kind == bootstrap.Failure && a.own.Result != nil { // a request that began nothing is counted as a rejection
+		a.endpoint.CountInDiary(now, diary.FailedBootstrap, fx)
 	}
 	if a.endpoint.LogBootstrap(now, steps[t], n.Detail, fx); !a.endpoint.Logs() {
 		return

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/query"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/diary"
 )
 
 // This file implements gatewaywork.Lifecycle.
@@ -61,6 +62,7 @@ func (h endDeviceHost) Register(now time.Time, x *gateway.Instance, place uint16
 	if joins {
 		text := "behind " + g.reg().Name + ", with the prefix " + x.Prefix
 		e.tell(now, lifecycle.Registration, text, fx)
+		e.CountInDiary(now, diary.Register, fx)
 		e.objectChanged()
 		e.logStep(now, changelog.Registered, text, fx)
 	}

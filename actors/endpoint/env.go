@@ -287,6 +287,7 @@ type Shard struct {
 
 	connScratch conn.Scratch
 	meter       trafficMeter
+	diaries     diaryWriter
 	renewals    observe.RenewalPacer
 
 	effects *Effects // of the event that is being handled, nil between events
@@ -329,6 +330,11 @@ func NewShard(env *Env, id ids.Shard) (*Shard, error) {
 		return s, err
 	}
 	s.lastOperation = max(s.lastOperation, indexed)
+	shardDiary, err := ReadShardDiary(env.State, id)
+	if err != nil {
+		return s, err
+	}
+	s.SetHoursCopied(shardDiary.HoursCopied)
 	return s, s.Log.Load(env.State, id)
 }
 

@@ -39,6 +39,7 @@ func (e *Endpoint) Transact(ev Event, fx *Effects, handle func()) {
 // callers. The device's message is neither acknowledged nor remembered, so its retransmission is handled as a new
 // message.
 func (e *Endpoint) discardEffects(fx *Effects) {
+	e.shard.diaries.discard(fx)
 	failed := fx.Failed
 	replies := fx.Replies
 	fx.Replies = nil

@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/agenda"
 	"dormouse/actors/conn"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/diary"
 	"dormouse/internal/domain/traffic"
 )
 
@@ -26,6 +27,9 @@ func (e *Endpoint) countHandshake(now time.Time, origin conn.Origin, fx *Effects
 		e.at.awakeFor(e.shard.Env.Settings()),
 	)
 	history.Write(&fx.Batch, wire.EndpointKey(e.id))
+	if origin != conn.ResumedHandshake {
+		e.CountInDiary(now, diary.FullHandshake, fx)
+	}
 }
 
 // rememberProof saves the certificate details of a DTLS session that is ending. They let the server keep monitoring the

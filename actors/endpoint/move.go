@@ -46,7 +46,11 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 		return nil
 	case !e.known:
 		e.conn().ForbidResumption(fx)
-		return e.moveCredentials(now, from, ev.Tenant, fx)
+		err = e.moveCredentials(now, from, ev.Tenant, fx)
+		if err == nil {
+			e.restartDiary(now, fx)
+		}
+		return err
 	case !e.readQueue():
 		return ErrBusy
 	}
@@ -105,6 +109,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	e.owned(ev.Tenant, wire.ClassObject, uint64(e.id), true, fx)
 	e.countInQuota(ev.Tenant)
 	e.forgetTraffic()
+	e.restartDiary(now, fx)
 	e.reg().Tenant = ev.Tenant
 	e.saveRegistration = true
 	if l := e.reg().learned; l != nil {

@@ -166,6 +166,7 @@ func (e *Endpoint) withdraw(now time.Time, c *Credentials, fx *Effects) {
 	e.proof = nil
 	if !e.known {
 		e.deleteHandshakes(fx)
+		e.shard.writeDiary(e.id, nil, fx)
 		fx.Batch.Delete(wire.ClassContact, key)
 		*e = *New(e.shard, e.id)
 		return

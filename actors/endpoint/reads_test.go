@@ -20,6 +20,7 @@ import (
 	"dormouse/actors/replacement"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/decoder"
+	"dormouse/internal/domain/diary"
 	"dormouse/internal/domain/provision"
 	"dormouse/internal/testkit/suite"
 )
@@ -136,6 +137,7 @@ func playRareEvents(t *testing.T) {
 	for _, ev := range []Event{
 		Replan{},
 		&CountTraffic{},
+		&CountRejections{Tallies: diary.Tallies{diary.Once(diary.Rejection, c.now)}, Reply: done},
 		&RotateKeys{Key: []byte("a newer key"), Reply: func(Rotated, error) {}},
 		&RetireKeys{Reply: done},
 		&ImageChunk{Bytes: []byte{1}},

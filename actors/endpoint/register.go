@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/diary"
 	"dormouse/internal/domain/traffic"
 )
 
@@ -79,6 +80,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 	}}
 	e.reply(now, d, a, fx)
 	e.shard.meter.count(traffic.Registers)
+	e.CountInDiary(now, diary.Register, fx)
 	fx.AddNotice(Registered, e.name(), "")
 	text := e.registeredText(d.Path.Peer)
 	e.tell(now, lifecycle.Registration, text, fx)

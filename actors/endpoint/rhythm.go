@@ -12,6 +12,7 @@ func (e *Endpoint) noteRhythm(now time.Time) {
 	if e.at.Traced != 0 {
 		e.updateTracing(now)
 	}
+	e.saveHeardHours(now)
 	lost := time.Duration(silentMinutes(e.at.Lifetime)) * time.Minute
 	e.at.Beats.Heard(e.at.LastContact, now, e.at.awakeFor(e.shard.Env.Settings()), lost)
 }

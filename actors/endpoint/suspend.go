@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/intake"
 	"dormouse/actors/replacement"
 	"dormouse/codec/coap"
+	"dormouse/internal/domain/diary"
 )
 
 // ErrSuspended says that the device, or its tenant, is suspended.
@@ -43,6 +44,11 @@ func setSuspended(e *Endpoint, now time.Time, suspended bool, fx *Effects) {
 		return
 	}
 	e.objectChanged()
+	change := diary.Resumption
+	if suspended {
+		change = diary.Suspension
+	}
+	e.CountInDiary(now, change, fx)
 	if e.at.Gateway != 0 {
 		e.at.Suspended, e.saveContact = suspended, true
 		return

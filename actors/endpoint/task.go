@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/diary"
 	"dormouse/internal/domain/traffic"
 )
 
@@ -238,6 +239,7 @@ func (e *Endpoint) endRequest(now time.Time, end agenda.End, fx *Effects) {
 		t.answered(e, now, whole, fx)
 	}
 	if missed {
+		e.CountInDiary(now, diary.UnansweredRequest, fx)
 		e.shelve(now, fx)
 	}
 }

@@ -152,6 +152,9 @@ func (w *world) commit(fx *Effects) {
 				w.ops = append(w.ops, id)
 			}
 		}
+		if wr.Class == wire.ClassDiary { // diary_test.go checks which events write it
+			return nil
+		}
 		sign := map[wire.WriteKind]string{wire.Put: "+", wire.Delete: "-", wire.DeleteRange: "--"}[wr.Kind]
 		class := string(rune(wr.Class))
 		if wr.Class == wire.ClassDeletion { // its byte is not printable

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"time"
 
 	"dormouse/node/api/access"
 )
@@ -21,6 +22,9 @@ type Access interface {
 	// Audit lists entries of the tenant that is acted in that are older than one, newest
 	// first; 0: from the newest on.
 	Audit(by *access.Principal, before access.AuditID, limit int) ([]access.Entry, error)
+	// EachChange calls visit for the entries about changes within a span of time that contain one of the texts, newest
+	// first, until visit returns false. trimmed is the time before which entries have been deleted, or zero if none have.
+	EachChange(by *access.Principal, within Span, texts []string, visit func(*access.Entry) bool) (trimmed time.Time, err error)
 	// Record has the entry written of a change that was made, of a device say.
 	Record(ctx context.Context, by *access.Principal, r access.Record) error
 }

@@ -39,6 +39,7 @@ import (
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/service/dataout/subscriptions"
 	"dormouse/node/service/decoders"
+	"dormouse/node/service/devicepast"
 	"dormouse/node/service/devicetypes"
 	"dormouse/node/service/fleet"
 	"dormouse/node/service/login"
@@ -128,7 +129,9 @@ type App struct {
 	refused     *refusals.Book
 	rejections  *refusals.Recorder // writes to refused
 	lateTraffic fleet.LateTraffic
-	vitals      metrics.VitalsRecorder
+
+	rejectionCounts *devicepast.Rejections // for the timelines of devices
+	vitals          metrics.VitalsRecorder
 
 	// shellTerms holds the Raft term in which the shell opened each shard. A loop that stalls across an election
 	// proposes with that term, so Raft rejects what it has decided from an outdated state.
@@ -283,6 +286,7 @@ func (a *App) openShell(o Options) (err error) {
 		return err
 	}
 	a.env.Audit = o.Audit
+	a.rejectionCounts = devicepast.NewRejections(a.env.Shards)
 	a.rejections = a.newRejections()
 	a.connectDatagrams(o)
 	options := shell.Options{

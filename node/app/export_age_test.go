@@ -7,6 +7,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/admin"
+	"dormouse/node/transport/dtls"
 	"dormouse/node/transport/route"
 )
 
@@ -46,3 +47,6 @@ func (o Options) WithoutLinger() Options {
 	o.linger = -1
 	return o
 }
+
+// FailHandshake reports a failed DTLS handshake, which a node without sockets cannot make.
+func (a *App) FailHandshake(f dtls.Failed) { a.rejections.HandshakeFailed(f) }

@@ -214,6 +214,7 @@ var withoutRow = map[string]string{
 	"class a, class A, class C, class i, class d, class w, class N, class x, class [, class \\":                  "indexes",
 	"class `":      "the loss of a resumable session costs its device only a full handshake",
 	"class \x7f":   "the loss of the journal only makes the next backup read everything",
+	"class \u0094": "the diaries of devices are stored data",
 	"class \u0080": "fingerprints of the keys of deleted devices",
 	"class \u0098": "a request to wake a device ends with its operation, and is never repeated; see TestWakingThroughAFailoverAndARestore",
 	"class T, class U, class K, class L, class D": "tenants, logins and definitions",

@@ -80,3 +80,11 @@ func (d rejectedDevices) MarkHere(tenant string, id ids.Endpoint, cause refusals
 func (d rejectedDevices) Mark(ctx context.Context, tenant string, id ids.Endpoint, cause refusals.Cause) error {
 	return d.a.fleet.In(tenant).NoteRefusal(ctx, id, cause.String())
 }
+
+func (d rejectedDevices) Count(tenant string, id ids.Endpoint, cause refusals.Cause) {
+	d.a.rejectionCounts.Count(d.a.env.RecordTime(time.Now()), tenant, id, cause.String())
+}
+
+func (d rejectedDevices) Miss(id ids.Endpoint) {
+	d.a.rejectionCounts.Miss(d.a.env.RecordTime(time.Now()), id)
+}

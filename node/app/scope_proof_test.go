@@ -67,6 +67,7 @@ var scopeFixtures = map[string][]string{
 	"listDeviceObjects":   {"~/devices/{device}/objects?withResources=true"},
 	"listValues":          {"~/devices/{device}/values"},
 	"getReplacement":      {"~/devices/{device}/replacement", "~/devices/{endpoint}/replacement"},
+	"getTimeline":         {"~/devices/{device}/timeline?dateFrom=2020-01-01&dateTo=2020-02-01", "~/devices/{endpoint}/timeline?dateFrom=2020-01-01&dateTo=2020-02-01"},
 	"getRhythm":           {"~/devices/{device}/rhythm"},
 	"getProtocol":         {"~/deviceProtocols/3"},
 

@@ -43,6 +43,7 @@ var helpTopics = map[string]string{
 	"me/second-factor":          "logins#second-factor",
 	"people/policy":             "logins#setting-a-login-policy",
 	"traffic.csv":               "cellular#finding-devices-with-too-much-traffic",
+	"devices/{id}/timeline":     "timeline",
 	"devices/{id}/traffic":      "cellular#finding-devices-with-too-much-traffic",
 	"devices/{id}/attributes":   "import#setting-attributes-without-an-import",
 	"devices/{id}/compare":      "desired-state#comparing-and-copying-settings",

@@ -71,6 +71,16 @@ func (b *Beats) Heard(last, now time.Time, window, lost time.Duration) {
 	}
 }
 
+// Forgets reports whether a message at the time now would discard the record of an hour with a message that ended after
+// since. The argument last is the time of the previous message.
+func (b *Beats) Forgets(last, now, since time.Time) bool {
+	const hour = int64(time.Hour / time.Second)
+	lastHour := last.Unix() / hour
+	kept := max(HoursKept-(now.Unix()/hour-lastHour), 0) // the bits below this one survive
+	wanted := min(lastHour-since.Unix()/hour+1, HoursKept)
+	return kept < wanted && b.hours&(1<<wanted-1)>>kept != 0
+}
+
 // hoursAt returns a bit set of the recent hours in which the device sent a message, where bit i stands for i
 // hours before the current hour. The stored bits are relative to the time of the last message (the argument
 // last), so hoursAt shifts them to the time now.

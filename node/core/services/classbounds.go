@@ -12,6 +12,7 @@ var Bounds = map[wire.Class]Bound{
 	wire.ClassSecret:       {PerObject, "one record per device"},
 	wire.ClassResumption:   {PerObject, "one record per device"},
 	wire.ClassHandshakes:   {PerObject, "one record per device"},
+	wire.ClassDiary:        {PerObject, "one record per device, with the counts of 32 days"},
 	wire.ClassSideSessions: {PerObject, "one record per device"},
 	wire.ClassFirmware:     {PerObject, "one record per device"},
 	wire.ClassDesired:      {PerObject, "one record per device"},

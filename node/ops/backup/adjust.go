@@ -33,6 +33,7 @@ type adjustment struct {
 // restore that shard, and their copies must be identical.
 var adjustments = []adjustment{
 	{wire.ClassMeta, (*restore).forgetNodes},
+	{wire.ClassMeta, (*restore).markLostPeriod},
 	{wire.ClassToken, (*restore).endToken},
 	{wire.ClassDefinition, (*restore).endRecoveryCodes},
 	{wire.ClassActive, (*restore).adjustOperation},

@@ -80,7 +80,7 @@ var recordKinds = []recordKind{
 	{"the replaced keys of deleted devices", noDevice, false, []wire.Class{wire.ClassDeletion}},
 	{"requests to wake devices, and the counts of their calls", noDevice, false, []wire.Class{wire.ClassWake}},
 	{"DTLS sessions", deviceFirst, true, []wire.Class{wire.ClassSecret, wire.ClassSideSessions, wire.ClassResumption}},
-	{"connection histories", deviceFirst, false, []wire.Class{wire.ClassEvent, wire.ClassHandshakes}},
+	{"connection histories", deviceFirst, false, []wire.Class{wire.ClassEvent, wire.ClassHandshakes, wire.ClassDiary}},
 	{"the progress of updates, campaigns, profiles and alarm rules", deviceFirst, false,
 		[]wire.Class{wire.ClassFirmware, wire.ClassCampaigns, wire.ClassDesired, wire.ClassRuleState}},
 	{"managed objects, group memberships and external IDs", deviceFirst, false, []wire.Class{wire.ClassObject, wire.ClassRelation, wire.ClassExternal}},

@@ -30,7 +30,7 @@ var parts = [...]part{
 	{kind: "inventory", count: countObjects, classes: []wire.Class{
 		wire.ClassObject, wire.ClassRegistration, wire.ClassProvision, wire.ClassCredentials, wire.ClassRelation, wire.ClassExternal}},
 	{kind: "deviceState", count: countObjects, classes: []wire.Class{
-		wire.ClassContact, wire.ClassSecret, wire.ClassResumption, wire.ClassHandshakes, wire.ClassValue, wire.ClassDesired, wire.ClassRuleState, wire.ClassFields, wire.ClassEvent, wire.ClassBootstrap, wire.ClassFirmware, wire.ClassCampaigns, wire.ClassSideSessions, wire.ClassGateway}},
+		wire.ClassContact, wire.ClassSecret, wire.ClassResumption, wire.ClassHandshakes, wire.ClassDiary, wire.ClassValue, wire.ClassDesired, wire.ClassRuleState, wire.ClassFields, wire.ClassEvent, wire.ClassBootstrap, wire.ClassFirmware, wire.ClassCampaigns, wire.ClassSideSessions, wire.ClassGateway}},
 	{kind: "operations", classes: []wire.Class{wire.ClassOperation}, count: countOperations},
 	{kind: "operations", classes: []wire.Class{wire.ClassBulk}, count: countBulk},
 	{kind: "imports", classes: []wire.Class{wire.ClassJob, wire.ClassPiece}, count: countOperations},

@@ -148,6 +148,16 @@ const wrongPort = "If the device is meant to register, it uses the wrong port: b
 // String returns the machine-readable name of the cause, such as "unknown_endpoint".
 func (c Cause) String() string { return causeTexts[c].name }
 
+// Explain returns the explanation of the cause with the given name, or "" if there is no such cause.
+func Explain(name string) string {
+	for c := range causes {
+		if c.String() == name {
+			return c.sentence("", false)
+		}
+	}
+	return ""
+}
+
 // sentence returns the explanation of a rejection cause for users, usually with a remedy. For the cause
 // [Other] and for causes that concern certificates or TCP, the argument why is appended as a detail.
 func (c Cause) sentence(why string, atBootstrap bool) string {

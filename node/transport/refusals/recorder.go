@@ -28,6 +28,9 @@ type Devices interface {
 	MarkHere(tenant string, id ids.Endpoint, cause Cause)
 	// Mark does the same at whichever node leads the device's shard.
 	Mark(ctx context.Context, tenant string, id ids.Endpoint, cause Cause) error
+	// Count counts a rejection in a device's timeline, and Miss notes that one could not be counted. They do not block.
+	Count(tenant string, id ids.Endpoint, cause Cause)
+	Miss(id ids.Endpoint)
 }
 
 // RecorderOptions are the dependencies of a [Recorder]. All are required.
@@ -78,6 +81,9 @@ func (rec *Recorder) RequestRejected(kind endpoint.NoticeKind, r *endpoint.Refus
 		cause = Suspended
 	}
 	cause, subject, why := rec.o.DescribeSession(cause, r)
+	if r.Known {
+		rec.o.Devices.Count(r.Tenant, rec.o.Key.Endpoint(r.Name), cause)
+	}
 	if r.Known && rec.canListCause(cause) {
 		rec.o.Devices.MarkHere(r.Tenant, rec.o.Key.Endpoint(r.Name), cause)
 	}

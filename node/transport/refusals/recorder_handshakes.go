@@ -23,6 +23,9 @@ type CertificateRejection struct {
 
 // CertificateRejected records a device whose certificate or raw public key was not accepted.
 func (rec *Recorder) CertificateRejected(path wire.ReturnPath, r CertificateRejection) {
+	if r.Known {
+		rec.o.Devices.Count(r.Tenant, rec.o.Key.Endpoint(r.Endpoint), r.Cause)
+	}
 	rec.o.Book.Note(r.Cause, func() Refused {
 		d := Refused{Path: path, Endpoint: r.Endpoint, Subject: r.Subject, Tenant: r.Tenant, Why: r.Detail}
 		if r.Known {
@@ -112,6 +115,7 @@ func (rec *Recorder) HandshakeFailed(f dtls.Failed) {
 	default:
 		if !noted {
 			rec.o.Book.Miss(cause)
+			rec.o.Devices.Miss(rec.o.Key.Endpoint(f.Endpoint))
 		}
 	}
 }
@@ -132,12 +136,14 @@ func (rec *Recorder) Run(ctx context.Context) {
 			tenant, err := rec.o.Devices.TenantOf(id)
 			if err != nil {
 				rec.o.Book.Miss(cause)
+				rec.o.Devices.Miss(id)
 				rec.o.Logger.Debug("cannot determine the tenant of a rejected device", "endpoint", f.Endpoint, "error", err)
 				continue
 			}
 			rec.o.Book.Note(cause, func() Refused {
 				return Refused{Path: f.Path, Endpoint: f.Endpoint, Identity: string(f.Identity), Subject: f.Subject, Why: certificateFault(&f), Device: id.Object().String(), Tenant: tenant}
 			})
+			rec.o.Devices.Count(tenant, id, cause)
 			rec.markRefused(ctx, tenant, id, cause)
 		case <-ctx.Done():
 			return

@@ -27,6 +27,7 @@ func Area() web.Area {
 			"devices":                  {InScope: true, Show: showDevices},
 			"devices/{id}/end-devices": {InScope: true, Show: deviceview.WithHeader("end-devices", showEndDevices)},
 			"devices/{id}/events":      {InScope: true, Show: deviceview.WithHeader("events", showEvents)},
+			"devices/{id}/timeline":    {InScope: true, Show: deviceview.WithHeader("timeline", showTimeline)},
 			"devices/{id}/location":    {InScope: true, Show: deviceview.WithHeader("location", showLocation)},
 			"devices/{id}/attributes": {
 				Show: deviceview.WithHeader("attributes", showAttributes), Actions: attributeActions, InScope: true,
@@ -63,6 +64,7 @@ func Area() web.Area {
 		DeviceTabs: web.Menu{
 			{Order: 15, Name: "End devices", Address: "end-devices", Needs: access.InventoryRead},
 			{Order: 40, Name: "Events", Address: "events", Needs: access.DataRead},
+			{Order: 45, Name: "Timeline", Address: "timeline", Needs: access.InventoryRead},
 			{Order: 80, Name: "Messages", Address: "messages", Needs: access.DataRead},
 			{Order: 85, Name: "Traffic", Address: "traffic", Needs: access.InventoryRead},
 			{Order: 90, Name: "Location", Address: "location", Needs: access.InventoryRead},

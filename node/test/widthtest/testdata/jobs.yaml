@@ -92,6 +92,7 @@ jobs:
   - {run: 'dormouse devices list --group {{.district}}', count: "\nmeter-", want: 100}
   - {run: 'dormouse devices find "groupid:{{.district}}" --columns group,attr.address --json', count: "\n", want: 100}
   - {run: dormouse devices traffic, count: meter-}
+  - {run: dormouse devices timeline meter-0, count: heard}
   - {run: dormouse groups list, count: District, want: "{{div .size 100}}"}
   - {run: dormouse alarms list --last 0, count: too_hot, want: "{{div .size 10}}"}
   - {run: dormouse events list --last 2000 --json, count: "\n", want: 2000}

@@ -1,0 +1,19 @@
+package app
+
+import (
+	"dormouse/codec/wire"
+	"dormouse/node/admin"
+	"dormouse/node/api/access"
+	"dormouse/node/service/devicepast"
+)
+
+// newDevicePast returns the service that keeps and shows the timelines of devices.
+func (a *App) newDevicePast() serviceEntry {
+	past := devicepast.New(a.door, a.allShards(), a.retention, a.rejectionCounts)
+	return serviceEntry{
+		Name: "timelines of devices", Methods: past, Run: past.Run,
+		Routes:  admin.TimelineRoutes(func(tenant string) admin.TimelineSource { return past.In(access.Stored(tenant)) }),
+		Records: records{wire.ClassDiary: ofDevice}, // a move leaves only the time at which it happened
+		Caches:  caches{"counts of rejections": ofHint},
+	}
+}

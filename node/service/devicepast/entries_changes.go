@@ -1,0 +1,93 @@
+package devicepast
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+)
+
+// devicePaths are the API paths below which a device's ID or endpoint name selects the device.
+var devicePaths = []string{platform.ObjectsPath, platform.GlobalIDsPath, platform.RegistrationsPath, platform.DevicesPath, platform.CredentialsPath}
+
+// changePhrases describe the activities of the audit log. Other activities are shown by their names.
+var changePhrases = map[string]string{
+	"device.created":      "added the device",
+	"device.changed":      "changed the device's configuration",
+	"device.invalidated":  "ended the device's registration",
+	"device.removed":      "removed the device",
+	"device.replaced":     "replaced the device",
+	"device.suspension":   "resumed the device",
+	"object.changed":      "changed the device's inventory entry",
+	"credentials.created": "gave the device a key",
+	"credentials.changed": "changed the device's key",
+	"credentials.rotated": "began a rotation of the device's key",
+	"credentials.retired": "retired the device's old key",
+	"credentials.removed": "removed the device's key",
+	"child.added":         "added the device to a group or another parent, or gave it a child",
+	"child.removed":       "removed the device from a group or another parent, or removed its child",
+}
+
+// addChanges adds the entries of the audit log that name the device.
+func (b *builder) addChanges(v Viewer, name string) error {
+	id := b.Device.String()
+	names := slices.Compact([]string{id, name, url.PathEscape(name)})
+	count := 0
+	trimmed, err := v.Audit.EachChange(v.User, api.Span{From: b.From, To: b.To}, names, func(e *access.Entry) bool {
+		if !isAbout(e, id, names) {
+			return true
+		}
+		at := e.ID.Time()
+		count++
+		if count > maxPerKind {
+			b.addCutGap(span{b.From, at}, "changes")
+			return false
+		}
+		b.add(span{at, at}, platform.TimelineEntry{Kind: platform.TimelineChange, Text: describeChange(e), ID: e.ID.String(), User: e.Actor})
+		return true
+	})
+	if !trimmed.IsZero() {
+		b.addGap(span{time.Time{}, trimmed}, platform.GapNotRecorded, "The audit log no longer has the users' changes of this time.")
+	}
+	return err
+}
+
+// isAbout reports whether an audit entry concerns the device with the given ID, which the API's paths call by one of names.
+func isAbout(e *access.Entry, id string, names []string) bool {
+	if strings.HasPrefix(e.Activity, "child.") && (strings.HasSuffix(e.What, "/"+id) || bytes.Contains(e.After, []byte(`"`+id+`"`))) {
+		return true
+	}
+	for _, path := range devicePaths {
+		for _, name := range names {
+			if strings.HasPrefix(e.What+"/", path+"/"+name+"/") {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// describeChange names a change and the fields that it has affected. It never shows their values, which may be secret.
+func describeChange(e *access.Entry) string {
+	var after map[string]json.RawMessage
+	_ = json.Unmarshal(e.After, &after) // many entries have no object
+	phrase, isKnown := changePhrases[e.Activity]
+	detail := ""
+	switch {
+	case !isKnown:
+		phrase = "made the change " + e.Activity
+	case e.Activity == "device.suspension" && string(after["suspended"]) == "true":
+		phrase = "suspended the device"
+	case e.Activity == "device.changed", e.Activity == "object.changed":
+		fields := slices.DeleteFunc(slices.Sorted(maps.Keys(after)), func(f string) bool { return f == "id" || f == "lastUpdated" })
+		detail = strings.Join(fields, ", ")
+	}
+	return withDetail(e.Actor+" "+phrase, detail)
+}
