@@ -217,8 +217,8 @@ func TestAttributesSurviveARegisterARestoreAndAMove(t *testing.T) {
 	// Each tenant's export has only the columns of its own devices.
 	acme.upload(t, "POST", "?update=true", "ID;attr.contract\nn1;K-1\n")
 	for tenant, want := range map[node]string{
-		acme: ";remark;attr.address;attr.contract;attr.customer;latitude;longitude\r\n",
-		n:    ";remark;attr.address;attr.customer;latitude;longitude\r\n",
+		acme: ";remark;attr.address;attr.contract;attr.customer;latitude;longitude;wakeNumber\r\n",
+		n:    ";remark;attr.address;attr.customer;latitude;longitude;wakeNumber\r\n",
 	} {
 		if file := must[apptest.Reply](t)(tenant.api.Expect(200, "GET", bulkPath, "")).Body; !strings.Contains(string(file), want) {
 			t.Errorf("the export lacks %q: %s", want, file)
@@ -236,7 +236,7 @@ func sameAttributes(t *testing.T, nodes []node) {
 	for _, n := range nodes {
 		n.wantFound(t, "attr.customer:00* sort:attr.customer", strings.TrimSpace(want))
 		n.wantDetails(t, "tap-7", "map[customer:0013] <nil>")
-		if exported := n.runCommand(t, "devices", "export"); !strings.Contains(exported, ";;0013\r\n") {
+		if exported := n.runCommand(t, "devices", "export"); !strings.Contains(exported, ";;0013;\r\n") {
 			t.Errorf("the export is %s", exported)
 		}
 	}

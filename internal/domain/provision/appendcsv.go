@@ -5,20 +5,31 @@ import (
 	"strings"
 )
 
-// RemarkColumn stands behind the fields of an exported file. A Reader looks in it for guardedRemark,
+// RemarkColumn is the column for remarks in an exported file. A Reader looks in it for guardedRemark,
 // usedKeyRemark, SuspendedRemark and ReplacedRemark.
 const RemarkColumn = "remark"
 
 // usedKeyRemark stands for Device.HasUsedKey.
 const usedKeyRemark = "has used its key"
 
+// firstTrailing is the index of the first field whose column is at the end of an exported file, after the remark and the
+// details. Programs read exports by position, so a new column must not move any other.
+var firstTrailing = devices.names["wakeNumber"]
+
 // AppendHeader appends the first line of a file of registrations, which AppendCSV goes on
 // with: a column for each field, and RemarkColumn.
-func AppendHeader(dst []byte) []byte {
-	for i := range devices.columns {
+func AppendHeader(dst []byte) []byte { return appendHeader(dst, "") }
+
+// appendHeader is like AppendHeader. The argument details has the columns that follow the remark, each after a delimiter.
+func appendHeader(dst []byte, details string) []byte {
+	for i := range firstTrailing {
 		dst = append(append(dst, devices.columns[i].Column...), ';')
 	}
-	return append(dst, RemarkColumn+"\r\n"...)
+	dst = append(dst, RemarkColumn+details...)
+	for i := firstTrailing; i < len(devices.columns); i++ {
+		dst = append(append(dst, ';'), devices.columns[i].Column...)
+	}
+	return append(dst, "\r\n"...)
 }
 
 // AppendCSV appends the device as a line that a Reader reads back. Without its keys, one
@@ -26,12 +37,12 @@ func AppendHeader(dst []byte) []byte {
 // told as that of PSK, so that the device goes on with it. A list of servers has no place
 // in CSV, which the remark says. It also says if Guard changed a cell.
 func (d Device) AppendCSV(dst []byte) []byte {
-	return append(d.appendCells(dst, false, nil), "\r\n"...)
+	return d.appendLine(dst, nil, false, nil)
 }
 
-// appendCells appends the cells of the device's line up to and including the remark. The arguments guarded and
-// moreRemarks describe the cells that the caller adds after the remark.
-func (d Device) appendCells(dst []byte, guarded bool, moreRemarks []string) []byte {
+// appendLine appends the device's line. The argument details has the cells that follow the remark, each after a delimiter,
+// and the arguments guarded and moreRemarks describe those cells.
+func (d Device) appendLine(dst, details []byte, guarded bool, moreRemarks []string) []byte {
 	if d.Mode == PSKGenerated && !d.PSKKey.IsZero() {
 		d.BootstrapMode = d.BootstrapSecurity()
 		d.Mode, d.PSKID = PSK, d.Endpoint
@@ -43,7 +54,11 @@ func (d Device) appendCells(dst []byte, guarded bool, moreRemarks []string) []by
 		if safe := Guard(text); safe != text && c.Kind != KindInteger {
 			text, guarded = safe, true
 		}
-		dst = append(AppendCell(dst, text), ';')
+		if i < firstTrailing {
+			dst = append(AppendCell(dst, text), ';')
+		} else {
+			details = AppendCell(append(details, ';'), text)
+		}
 	}
 	var remarks []string
 	if guarded {
@@ -55,7 +70,8 @@ func (d Device) appendCells(dst []byte, guarded bool, moreRemarks []string) []by
 	if len(d.Servers) > 0 {
 		remarks = append(remarks, "has a list of servers: write them by JSON")
 	}
-	return append(dst, strings.Join(append(remarks, moreRemarks...), " and ")...)
+	dst = append(dst, strings.Join(append(remarks, moreRemarks...), " and ")...)
+	return append(append(dst, details...), "\r\n"...)
 }
 
 // cell is the text of a field, "" if it is not given. Keys are in clear.

@@ -1,7 +1,6 @@
 package provision
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 
@@ -12,8 +11,8 @@ import (
 // other columns within [MaxColumns], so that the file can be imported again.
 const MaxAttributeColumns = 160
 
-// DetailColumns are the columns for [Details] in an exported file. They follow [RemarkColumn], so that all other
-// columns have the same position in every export. The zero value adds no column.
+// DetailColumns are the columns for [Details] in an exported file. They follow [RemarkColumn], so that the
+// columns up to it have the same position in every export. The zero value adds no column.
 type DetailColumns struct {
 	names    []string // of the attributes, sorted
 	position bool
@@ -41,14 +40,14 @@ func (c *DetailColumns) Attributes() []string { return c.names }
 
 // AppendHeader is like the function [AppendHeader], but includes the columns c.
 func (c *DetailColumns) AppendHeader(dst []byte) []byte {
-	dst = bytes.TrimSuffix(AppendHeader(dst), []byte("\r\n"))
+	var details strings.Builder
 	for _, name := range c.names {
-		dst = append(dst, ";"+attributes.Prefix+name...)
+		details.WriteString(";" + attributes.Prefix + name)
 	}
 	if c.position {
-		dst = append(dst, ";"+latitudeColumn+";"+longitudeColumn...)
+		details.WriteString(";" + latitudeColumn + ";" + longitudeColumn)
 	}
-	return append(dst, "\r\n"...)
+	return appendHeader(dst, details.String())
 }
 
 // AppendCSV is like [Device.AppendCSV], but includes the device's details in the columns c. If the device has an
@@ -92,7 +91,7 @@ func (c *DetailColumns) AppendMarkedCSV(dst []byte, device Device, d Details, re
 	if written < len(d.Attributes) {
 		remarks = append(remarks, "has attributes for which this file has no column")
 	}
-	return append(append(device.appendCells(dst, guarded, remarks), cells...), "\r\n"...)
+	return device.appendLine(dst, cells, guarded, remarks)
 }
 
 // guardAttribute is like [Guard]. It also escapes the plus sign in a value such as 1E+5, which a Reader would

@@ -1,6 +1,10 @@
 package provision
 
-import "testing"
+import (
+	"slices"
+	"strings"
+	"testing"
+)
 
 // needsExample reports whether the full template must have a value for a field. It has no wakeNumber, because a number
 // that somebody forgets to replace would be called.
@@ -25,5 +29,25 @@ func TestWakeNumber(t *testing.T) {
 	}
 	if _, err := change("+491701234567", Rules{LacksWaking: true}); err == nil {
 		t.Error("a number is accepted before the upgrade is finalized")
+	}
+}
+
+// A program that reads the exports of release 0.6.0 by position finds the remark in column 45, and the details after it.
+func TestWakeNumberMovesNoColumnOfAnExport(t *testing.T) {
+	details := Details{map[string]string{"a": "x"}, 54, 10}
+	var columns DetailColumns
+	columns.Include(details)
+	header := string(columns.AppendHeader(nil))
+	line := string(columns.AppendCSV(nil, Device{Endpoint: "m", Mode: NoSec, WakeNumber: "+491701234567"}, details))
+	for text, want := range map[string][]string{
+		header: {"keepFormerKey", "remark", "attr.a", "latitude", "longitude", "wakeNumber\r\n"},
+		line:   {"", guardedRemark, "x", "54", "10", "'+491701234567\r\n"},
+	} {
+		if got := strings.Split(text, ";")[43:]; !slices.Equal(got, want) {
+			t.Errorf("the cells from column 44 on are %q, want %q", got, want)
+		}
+	}
+	if got := readFirst(t, header+line).WakeNumber; got != "+491701234567" {
+		t.Errorf("the number is imported as %q", got)
 	}
 }

@@ -161,7 +161,7 @@ func TestSomeDevicesAreExportedWithoutReadingTheFleet(t *testing.T) {
 			name, _, _ := strings.Cut(line, ";")
 			return strings.HasPrefix(name, "meter-") && len(name) > len("meter-9")
 		})
-		if !strings.HasSuffix(want[0], "attr.a3;latitude;longitude\r\n") {
+		if !strings.HasSuffix(want[0], "attr.a3;latitude;longitude;wakeNumber\r\n") {
 			t.Fatalf("the header is %q", want[0])
 		}
 		f.counted.records.Store(0)
