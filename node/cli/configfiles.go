@@ -21,8 +21,8 @@ func init() {
 }
 
 const configurationContents = "The configuration consists of the tenant's device types with their mappings, decoders, alarm rules, " +
-	"profiles, groups, subscriptions, reports, schedules, retention rules, device defaults and post-operations. It does not include " +
-	"devices, users or data. See docs/configuration-files.md for details."
+	"profiles, groups, subscriptions, reports, schedules, retention rules, device defaults, post-operations and the webhook for waking. " +
+	"It does not include devices, users or data. See docs/configuration-files.md for details."
 
 // These are the exit statuses of `dormouse diff`, which follow those of diff(1).
 const (

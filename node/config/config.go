@@ -169,7 +169,7 @@ type Config struct {
 	// be, as decoder.ParseTargets reads them; "": none.
 	DecoderTargets string
 	// OutboundTargets are such networks for the targets of subscriptions. They also count for
-	// decoders and firmware packages.
+	// waking devices, decoders and firmware packages.
 	OutboundTargets string
 	// MaxBinary bounds one file of the inventory's binaries.
 	MaxBinary Size

@@ -155,7 +155,7 @@ var settings = slices.Concat(
 	),
 	under(dataOutTopic,
 		setting{name: "outbound-targets", form: "NETS", help: "private networks or addresses that the node may connect to for " +
-			"subscriptions, decoders and firmware packages, " +
+			"subscriptions, waking devices, decoders and firmware packages, " +
 			"such as 10.0.0.0/8,127.0.0.1; any allows all addresses, and off allows only public Internet addresses",
 			set: setOutboundTargets, show: func(c *Config) string { return orOff(c.OutboundTargets) }},
 		setting{name: "public-url", form: "URL", help: "URL at which users and programs reach the API, such as https://iot.example.com; " +
