@@ -40,7 +40,7 @@ var (
 		"perDay":           "The most calls for the whole tenant in a day. The default is 100.",
 		"ca":               "The CA certificates to trust instead of the system's, as PEM text.",
 		"allowUnencrypted": "Allows secrets to be sent to an http:// URL.",
-		"secrets":          "New values of the secrets that the template names. They are never shown, and must be entered again if url or ca changes.",
+		"secrets":          "New values of the secrets that the template names. They are never shown, and must be entered again if url, ca, or a header or body that names them changes.",
 	})
 	wakingSchema = schemaOf[wakeup.Settings]("Waking", notes{
 		"callsToday": "The number of calls that were counted since midnight UTC. Omitted if there were none.",

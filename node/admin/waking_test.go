@@ -54,7 +54,8 @@ func TestWakingRequests(t *testing.T) {
 		`{"headers":{"Authorization":"Bearer {{secret.a_missing}}"}}`: "must be entered",
 		`{"secrets":{"unused":"a"}}`:                                  "not named in the template",
 		`{"secrets":{"key":"a\nb"}}`:                                  "control characters",
-		`{"perDay":0}`:                                                "from 1 to",
+		`{"body":"{\"text\":\"{{secret.key}}\"}"}`:                    "could then reveal it",
+		`{"perDay":0}`: "from 1 to",
 	} {
 		if got := w.want(422, "PUT", wakeup.Path, body).body; !strings.Contains(got, cause) {
 			t.Errorf("%s: %s", body, got)

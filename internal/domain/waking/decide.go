@@ -2,6 +2,7 @@ package waking
 
 import (
 	"fmt"
+	"hash/crc32"
 	"time"
 
 	"dormouse/codec/platform"
@@ -52,7 +53,8 @@ func (c Count) Add(today Day) Count {
 // Device is the stored record of the calls for one device.
 type Device struct {
 	Count
-	Last platform.Wake `json:"last"`
+	Last   platform.Wake `json:"last"`
+	Callee uint32        `json:"callee,omitempty"` // the result of Subject.Callee for the last call
 }
 
 // Subject describes the operation of a request, and its device.
@@ -64,6 +66,9 @@ type Subject struct {
 	Endpoint    string
 	Number      string // from the device configuration, never from the device's Register
 }
+
+// Callee returns a checksum of the number. The record of calls outlasts a deleted device, so it does not hold the number itself.
+func (s *Subject) Callee() uint32 { return crc32.ChecksumIEEE([]byte(s.Number)) }
 
 // Facts holds everything that decides about a request.
 type Facts struct {
@@ -90,7 +95,7 @@ const (
 // Decide returns what to do with a request. For the action Settle, it also returns the operation's status.
 func Decide(f *Facts) (Action, platform.Wake) {
 	last := f.Device.Last
-	mayHaveWoken := last.State != "" && last.State != platform.WakeFailed
+	mayHaveWoken := last.State != "" && last.State != platform.WakeFailed && f.Device.Callee == f.Callee()
 	switch {
 	case !f.IsWaiting:
 		return Drop, platform.Wake{}

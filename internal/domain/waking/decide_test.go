@@ -12,7 +12,9 @@ func TestDecide(t *testing.T) {
 	now := time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)
 	today := DayOf(now)
 	called := func(state platform.WakeState, ago time.Duration) func(*Facts) {
-		return func(f *Facts) { f.Device.Last = platform.Wake{State: state, Time: now.Add(-ago)} }
+		return func(f *Facts) {
+			f.Device = Device{Last: platform.Wake{State: state, Time: now.Add(-ago)}, Callee: f.Callee()}
+		}
 	}
 	for name, c := range map[string]struct {
 		change func(*Facts)
@@ -35,6 +37,10 @@ func TestDecide(t *testing.T) {
 		"outcome unknown":          {called(platform.WakeUnknown, time.Minute), Settle, "not repeated"},
 		"call in progress":         {called(platform.WakeCalling, time.Second), Keep, ""},
 		"call of a crashed leader": {called(platform.WakeCalling, time.Minute), Settle, "not repeated"},
+		"number corrected": {func(f *Facts) {
+			called(platform.WakeAccepted, time.Minute)(f)
+			f.Number = "+4918"
+		}, Call, ""},
 		"asleep again": {func(f *Facts) {
 			called(platform.WakeAccepted, time.Minute)(f)
 			f.LastHeard = now.Add(-time.Second)

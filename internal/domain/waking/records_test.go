@@ -45,9 +45,9 @@ func TestRecordsOfACall(t *testing.T) {
 		t.Errorf("the request is read as %+v, %v", got, err)
 	}
 
-	device := waking.Device{Count: waking.Count{Day: 10, Calls: 1}, Last: platform.Wake{State: platform.WakeAccepted}}
+	device := waking.Device{Count: waking.Count{Day: 10, Calls: 1}, Last: platform.Wake{State: platform.WakeAccepted}, Callee: 7}
 	apply(func(b *wire.Batch) { r.RecordCall(b, device) })
-	expect(11, "64000000000000000174 \x01"+`{"day":10,"calls":1,"last":{"state":"WOKEN"}}`, status+`{"state":"WOKEN"}`)
+	expect(11, "64000000000000000174 \x01"+`{"day":10,"calls":1,"last":{"state":"WOKEN"},"callee":7}`, status+`{"state":"WOKEN"}`)
 	expect(12, status+`{"state":"WOKEN"}`)
 	apply(func(b *wire.Batch) { b.Delete(wire.ClassActive, active) })
 	expect(12)

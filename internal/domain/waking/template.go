@@ -109,6 +109,26 @@ func (t *Template) SecretNames() (names []string) {
 	return names
 }
 
+// UsesSecretLike reports whether each header and body that names a secret is the same in the old template. Otherwise,
+// the secret could have moved to a place where the provider passes it on, such as the text of the SMS.
+func (t *Template) UsesSecretLike(old *Template, name string) bool {
+	isChanged := func(text, oldText string) bool {
+		part := Template{Body: text}
+		return slices.Contains(part.SecretNames(), name) && !slices.Equal(lines(text), lines(oldText))
+	}
+	for header, value := range t.Headers {
+		if isChanged(value, old.Headers[header]) {
+			return false
+		}
+	}
+	return !isChanged(t.Body, old.Body)
+}
+
+// lines splits a text, and ignores the differences in white space that a browser's form causes.
+func lines(text string) []string {
+	return strings.Split(strings.ReplaceAll(strings.TrimSpace(text), "\r\n", "\n"), "\n")
+}
+
 // UsesTrigger reports whether the template needs Values.Trigger.
 func (t *Template) UsesTrigger() bool {
 	return slices.ContainsFunc(t.placeholders(), func(name string) bool {
@@ -195,12 +215,33 @@ func (t *Template) Fill(v *Values) (Template, error) {
 }
 
 // Confidential returns the texts that an error must not quote: the secrets and the number, in each form that a request
-// can contain.
+// can contain or that a provider is likely to send back.
 func (v *Values) Confidential() (texts []string) {
-	for _, text := range append(slices.Collect(maps.Values(v.Secrets)), strings.TrimPrefix(v.Number, "+")) {
-		texts = append(texts, text, escapeURL(text), escapeJSON(text), escapeXML(text))
+	plain := []string{strings.TrimPrefix(v.Number, "+")}
+	for _, secret := range v.Secrets {
+		plain = append(append(plain, secret), basicPassword(secret)...)
+	}
+	for _, text := range plain {
+		texts = append(texts, text, escapeURL(text), url.QueryEscape(text), url.PathEscape(text), escapeXML(text))
+		for _, inJSON := range []string{escapeJSON(text), minimalJSON.Replace(text)} {
+			texts = append(texts, inJSON, strings.ReplaceAll(inJSON, "/", `\/`)) // PHP escapes slashes
+		}
 	}
 	return texts
+}
+
+// minimalJSON escapes only what JSON requires, whereas escapeJSON also escapes the characters that are special in HTML.
+var minimalJSON = strings.NewReplacer(`\`, `\\`, `"`, `\"`)
+
+// basicPassword returns the password in a secret for HTTP Basic authentication, or nil for any other secret. If the
+// password is empty, it returns the user name, because some providers take their API key there.
+func basicPassword(secret string) []string {
+	decoded, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(secret, "Basic "))
+	user, password, found := strings.Cut(string(decoded), ":")
+	if err != nil || !found {
+		return nil
+	}
+	return []string{cmp.Or(password, user)}
 }
 
 func (t *Template) mediaType() string {

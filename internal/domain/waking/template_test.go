@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"encoding/xml"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -89,6 +90,38 @@ func TestTemplatesThatAreRejected(t *testing.T) {
 		template := c.template.WithDefaults()
 		if err := template.Check(); err == nil || !strings.Contains(err.Error(), c.says) || strings.Contains(err.Error(), "abc") {
 			t.Errorf("%+v: %v", c.template, err)
+		}
+	}
+}
+
+func TestConfidentialCoversWhatProvidersSendBack(t *testing.T) {
+	values := &Values{Number: "+4917", Secrets: map[string]string{
+		"token": `a/b "c"&d`, "basic": "dXNlcjpodW50ZXIy", "key": "a2V5LTE6", // user:hunter2 and key-1:
+	}}
+	texts := values.Confidential()
+	for _, echo := range []string{"4917", `a/b "c"&d`, `a/b \"c\"&d`, `a\/b \"c\"&d`, "a%2Fb+%22c%22%26d", "dXNlcjpodW50ZXIy", "hunter2", "key-1"} {
+		if !slices.Contains(texts, echo) {
+			t.Errorf("%s is not among %q", echo, texts)
+		}
+	}
+}
+
+func TestASecretThatMovesIsNoticed(t *testing.T) {
+	const bearer, body = "Bearer {{secret.token}}", "key={{secret.key}}\n&text=wake\n"
+	old := &Template{Headers: map[string]string{"Authorization": bearer}, Body: body}
+	for _, c := range []struct {
+		template Template
+		secret   string
+		isLike   bool
+	}{
+		{Template{Headers: old.Headers, Body: "text=other"}, "token", true},
+		{Template{Headers: old.Headers, Body: "text={{ secret.token }}"}, "token", false},
+		{Template{Headers: map[string]string{"X-Text": bearer}}, "token", false},
+		{Template{Body: "key={{secret.key}}\r\n&text=wake"}, "key", true},
+		{Template{Body: "key={{secret.key}}\n&text={{secret.key}}"}, "key", false},
+	} {
+		if got := c.template.UsesSecretLike(old, c.secret); got != c.isLike {
+			t.Errorf("%s in %+v: %v", c.secret, c.template, got)
 		}
 	}
 }

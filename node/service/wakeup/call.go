@@ -54,8 +54,9 @@ func (w *worker) call(ctx context.Context, r waking.Request) error {
 		return err
 	}
 	device := waking.Device{
-		Count: facts.Device.Add(facts.Today),
-		Last:  platform.Wake{State: platform.WakeCalling, Time: time.Now().UTC().Truncate(time.Millisecond)},
+		Count:  facts.Device.Add(facts.Today),
+		Callee: facts.Callee(),
+		Last:   platform.Wake{State: platform.WakeCalling, Time: time.Now().UTC().Truncate(time.Millisecond)},
 	}
 	r.RecordCall(b, device)
 	if err := w.commit(ctx, b); err != nil {

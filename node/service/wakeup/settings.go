@@ -137,7 +137,7 @@ func (s *Service) change(tenant string, old *record, c *Change) (record, error) 
 		return r, asRefusal(err)
 	}
 	stored, openErr := s.openSecrets(tenant, old)
-	if openErr != nil && r.Paused && r.URL == old.URL && r.CA == old.CA && len(c.Secrets) == 0 { // pausing must always work
+	if openErr != nil && r.Paused && r.sendsLike(&old.Webhook) && len(c.Secrets) == 0 { // pausing must always work
 		r.Sealed = old.Sealed
 		return r, nil
 	}
@@ -174,6 +174,11 @@ func (s *Service) check(w *Webhook) error {
 	return server.Check(s.o.Guard)
 }
 
+// sendsLike reports whether the webhook sends the same URL, headers and body as another one, and trusts the same CAs.
+func (w *Webhook) sendsLike(old *Webhook) bool {
+	return w.URL == old.URL && w.CA == old.CA && w.Body == old.Body && maps.Equal(w.Headers, old.Headers)
+}
+
 // server returns the receiver of a request that was made from the webhook's template.
 func (w *Webhook) server(request *waking.Template) target.Config {
 	return target.Config{Type: "webhook", URL: request.URL, CA: w.CA, Secrets: target.Secrets{Headers: request.Headers}}
@@ -190,7 +195,8 @@ func asRefusal(err error) error {
 }
 
 // completeSecrets returns the secrets that a webhook names. It takes those that the user has not entered from the old
-// webhook, unless they would go to another receiver. As with subscriptions, the whole URL identifies the receiver.
+// webhook, unless they would go to another receiver or to another place in the request. As with subscriptions, the whole URL
+// identifies the receiver.
 func completeSecrets(w *Webhook, entered map[string]string, old *Webhook, stored map[string]string) (map[string]string, error) {
 	refuse := func(format, name string) error { return api.RefuseField(api.ErrUnprocessable, "secrets", format, name) }
 	secrets := map[string]string{}
@@ -205,6 +211,8 @@ func completeSecrets(w *Webhook, entered map[string]string, old *Webhook, stored
 			return nil, refuse("the template names the secret %s, which must be entered.", name)
 		case w.URL != old.URL || w.CA != old.CA:
 			return nil, refuse("%s must be entered again because the URL or the CA has changed, and stored secrets are never sent to a different server.", name)
+		case !w.UsesSecretLike(&old.Template, name):
+			return nil, refuse("%s must be entered again because a header or body that names it has changed, and the provider could then reveal it.", name)
 		default:
 			secrets[name] = stored[name]
 		}

@@ -59,7 +59,8 @@ func wakingInputs(s *wakeup.Settings) []web.Input {
 		{Name: "body", Label: "Body", Type: "textarea", Value: s.Body, Hint: `For example, {"to":"{{number}}","hex":"{{trigger.hex}}"}`},
 	}
 	for _, name := range s.SecretNames {
-		inputs = append(inputs, web.Input{Name: secretInput + name, Label: "Secret " + name, Type: "password", Hint: "Leave empty to keep the stored value."})
+		inputs = append(inputs, web.Input{Name: secretInput + name, Label: "Secret " + name, Type: "password",
+			Hint: "Leave empty to keep the stored value. Enter it again if you change a header or body that names it."})
 	}
 	return append(inputs,
 		web.Input{Name: "newSecrets", Field: "secrets", Label: "New secrets", Type: "password",
