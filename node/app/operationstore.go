@@ -15,6 +15,7 @@ import (
 func (a *App) newOperationStore(bulk *campaigns.Service) serviceEntry {
 	expiry := retention.OperationExpiry{
 		Door: a.door, Tenants: a.allTenants, Policy: a.retention.OperationPolicy, TenantOf: a.fleet.TenantOfLocal, NeededIn: bulk.NeededOperations,
+		OfKeptRuns: bulk.OperationsOfKeptRuns,
 	}
 	tasks := append(statusindex.Tasks(a.door), expiry.Task())
 	return serviceEntry{

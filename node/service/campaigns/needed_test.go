@@ -20,7 +20,7 @@ func (w *world) expireOperations(job int64, wantLeft int) {
 	w.jobs, w.stop = w.Start()
 	door, _ := w.jobs.Door()
 	s := retention.OperationExpiry{
-		Door: door, TenantOf: w.Fleet.TenantOfLocal, NeededIn: w.jobs.NeededOperations,
+		Door: door, TenantOf: w.Fleet.TenantOfLocal, NeededIn: w.jobs.NeededOperations, OfKeptRuns: w.jobs.OperationsOfKeptRuns,
 		Tenants: func() ([]string, error) { return []string{""}, nil },
 		Policy:  func(string) (retention.OperationPolicy, error) { return retention.OperationPolicy{DefaultDays: 1}, nil },
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 	"time"
 
 	"dormouse/actors/operations"
@@ -136,6 +137,33 @@ func (s *Store) FindRun(key api.IdempotencyKey) (*Job, error) {
 		return nil, err
 	}
 	return runs[i], nil
+}
+
+// OperationsOfKeptRuns returns a function that reports whether an operation belongs to one of the last KeptRuns runs of a
+// schedule. The function takes the stored form of the operation's tenant, and reads each job only once.
+func (s *Service) OperationsOfKeptRuns() func(tenant string, op *operations.Operation) (bool, error) {
+	type jobName struct {
+		tenant string
+		id     int64
+	}
+	known := map[jobName]bool{}
+	return func(tenant string, op *operations.Operation) (bool, error) {
+		fragments, _ := platform.ParseFragments([]byte(op.Extra)) // an empty Extra yields no fragments
+		id, err := strconv.ParseInt(string(fragments.Get("bulkOperationId")), 10, 64)
+		if err != nil {
+			return false, nil
+		}
+		name := jobName{tenant, id}
+		if isKept, isKnown := known[name]; isKnown {
+			return isKept, nil
+		}
+		j, err := s.store.In(tenant).ReadJob(s.store.State, id)
+		if err != nil && !errors.Is(err, api.ErrNotFound) {
+			return false, err
+		}
+		known[name] = err == nil && j.Run.Schedule != 0 && !j.Retired
+		return known[name], nil
+	}
 }
 
 // awaitEarlierRuns sets w.hasTurn if the earlier runs of the job's schedule have carried out their stops. Otherwise it

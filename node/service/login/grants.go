@@ -21,9 +21,9 @@ type SignOn struct {
 	LookUpGroup func(ctx context.Context, tenant string, id ids.Object) (access.ScopeGroup, error)
 }
 
-// checkGrants returns access.ErrUnauthorized for a single sign-on user if a setting that gave the user access at the
+// CheckGrants returns access.ErrUnauthorized for a single sign-on user if a setting that gave the user access at the
 // last sign-in has been changed or removed.
-func (s *Service) checkGrants(u *access.User) error {
+func (s *Service) CheckGrants(u *access.User) error {
 	if !u.IsExternal() {
 		return nil
 	}
@@ -58,14 +58,14 @@ func (o *SignOn) couldGrant(u *access.User) bool {
 	return slices.Contains(o.Issuers, u.Identity.Issuer) && !slices.ContainsFunc(groups, lacks)
 }
 
-// hasLostGrant reports whether a token is a session that checkGrants rejects. Such a session is deleted, so that it
+// hasLostGrant reports whether a token is a session that CheckGrants rejects. Such a session is deleted, so that it
 // does not work again when the setting returns.
 func (s *Service) hasLostGrant(t *access.Token) bool {
 	if !t.Session {
 		return false
 	}
 	u, found, _ := s.user(t.Tenant, t.User) // a user who cannot be read cannot log in either
-	return found && s.checkGrants(&u) == access.ErrUnauthorized
+	return found && s.CheckGrants(&u) == access.ErrUnauthorized
 }
 
 // saveGrants stores the settings that have given a user access.

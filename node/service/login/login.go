@@ -140,7 +140,7 @@ func (s *Service) proveToken(p access.Presented) (access.User, access.Token, err
 	}
 	u, err := s.welcome(t.Tenant, t.User)
 	if err == nil {
-		err = s.checkGrants(&u)
+		err = s.CheckGrants(&u)
 	}
 	if err == access.ErrUnauthorized {
 		err = errStale

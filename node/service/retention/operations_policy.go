@@ -43,6 +43,10 @@ func (p *OperationPolicy) daysOf(op *operations.Operation) int64 {
 	return shortest
 }
 
+func (p *OperationPolicy) hasRuleFor(op *operations.Operation) bool {
+	return slices.ContainsFunc(p.Rules, func(r platform.RetentionRule) bool { return matches(&r, op) })
+}
+
 // narrows reports whether the rule a has all the conditions of the rule b, and more.
 func narrows(a, b *platform.RetentionRule) bool {
 	hasAll := (b.Source == "*" || b.Source == a.Source) && (b.Fragment == "*" || b.Fragment == a.Fragment)

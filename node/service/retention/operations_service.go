@@ -22,6 +22,9 @@ type OperationExpiry struct {
 	TenantOf func(ids.Object) (tenant string, found bool, err error)
 	// NeededIn returns a function that reports whether a bulk operation or campaign needs an operation of the shard.
 	NeededIn func(owner.Here) (func(*operations.Operation) (bool, error), error)
+	// OfKeptRuns returns a function that reports whether an operation belongs to one of the last runs of a schedule. The
+	// default period does not apply to such an operation.
+	OfKeptRuns func() func(tenant string, op *operations.Operation) (bool, error)
 }
 
 // Task returns the maintenance task that calls Expire.
@@ -32,7 +35,7 @@ func (s *OperationExpiry) Task() *owner.Runner {
 // Expire makes one pass over a shard.
 func (s *OperationExpiry) Expire(ctx context.Context, at owner.Here) error {
 	env := s.Door.Env
-	p := pass{OperationExpiry: s, at: at, now: env.MaintenanceTime(time.Now()).UTC()}
+	p := pass{OperationExpiry: s, at: at, now: env.MaintenanceTime(time.Now()).UTC(), isOfKeptRun: s.OfKeptRuns()}
 	c, err := s.loadCursors(at.Shard(), p.now)
 	if err == nil {
 		err = p.examineDeferred(ctx)
@@ -56,6 +59,8 @@ type pass struct {
 	now      time.Time
 	isNeeded func(*operations.Operation) (bool, error) // nil until the first operation is due
 	policies map[string]OperationPolicy                // read again in each step, so that a removed rule soon stops deleting
+
+	isOfKeptRun func(tenant string, op *operations.Operation) (bool, error)
 }
 
 func (p *pass) cutoff(days int64) time.Time { return p.now.AddDate(0, 0, -int(days)) }
@@ -129,9 +134,19 @@ func (p *pass) examine(b *wire.Batch, record []byte) (isDeferred bool, err error
 		}
 		p.policies[tenant] = policy
 	}
-	switch days := policy.daysOf(op); {
-	case days == 0 || !op.Created().Before(p.cutoff(days)):
+	days := policy.daysOf(op)
+	if days == 0 || !op.Created().Before(p.cutoff(days)) {
 		return false, nil
+	}
+	if !policy.hasRuleFor(op) {
+		// Such an operation is not deferred, because its schedule deletes it. If the schedule is removed, the cursors find the
+		// operation when they start over.
+		isKept, err := p.isOfKeptRun(tenant, op)
+		if err != nil || isKept {
+			return false, err
+		}
+	}
+	switch {
 	case !op.Status.Ended() || !op.Updated.Before(p.cutoff(days)):
 		return true, nil
 	case p.isNeeded == nil:

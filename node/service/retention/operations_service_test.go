@@ -49,6 +49,9 @@ func scenario(t *testing.T, play func(*world)) {
 			NeededIn: func(owner.Here) (func(*operations.Operation) (bool, error), error) {
 				return func(op *operations.Operation) (bool, error) { return op.ID == w.needed, nil }, nil
 			},
+			OfKeptRuns: func() func(string, *operations.Operation) (bool, error) {
+				return func(string, *operations.Operation) (bool, error) { return false, nil }
+			},
 		}
 		w.service.Door.Open(n)
 		play(w)

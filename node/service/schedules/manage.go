@@ -55,10 +55,14 @@ func (s *Service) Update(ctx context.Context, by *access.Principal, name string,
 		return Schedule{}, err
 	}
 	var warnings []string
-	if c.onlyPauses() {
-		d.Record.apply(&c, by.Actor(), s.now())
-	} else {
+	switch {
+	case !c.onlyPauses():
 		warnings, err = s.edit(ctx, by, &d, &c, review)
+	case *c.Paused:
+		d.Record.apply(&c, by.Actor(), s.now())
+	default: // resuming starts runs, so it needs the same permissions as RunNow
+		err = by.Must(d.Record.permissions())
+		d.Record.apply(&c, by.Actor(), s.now())
 	}
 	if err == nil {
 		d.Revision, err = kind.Put(ctx, s.o.Group, by, name, d.Record, d.Revision)

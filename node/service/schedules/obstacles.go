@@ -28,6 +28,7 @@ func (s *Service) editorObstacle(d *definition) (string, error) {
 	user, userErr := s.o.Users.Self(inspector)
 	home, homeErr := s.o.Users.Tenant(inspector, e.Home)
 	err := errors.Join(userErr, homeErr)
+	grantErr := s.o.Users.CheckGrants(&user)
 	rights, actErr := access.Act(&user, d.tenant, access.AllPermissions)
 	var problem string
 	switch missing := d.Record.permissions() &^ rights.Permissions; {
@@ -37,6 +38,10 @@ func (s *Service) editorObstacle(d *definition) (string, error) {
 		return "", err
 	case !user.Enabled:
 		problem = "is disabled"
+	case errors.Is(grantErr, access.ErrUnauthorized):
+		problem = "has signed in through a setting of single sign-on that has since been changed or removed"
+	case grantErr != nil:
+		return "", grantErr
 	case home.Status != access.Active:
 		problem = "belongs to a suspended tenant"
 	case actErr != nil:

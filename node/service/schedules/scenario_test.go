@@ -14,6 +14,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/campaigns"
+	"dormouse/node/service/retention"
 	"dormouse/node/service/schedules"
 )
 
@@ -123,6 +124,59 @@ func TestOnlyTheOperationsOfTheLastRunsAreKept(t *testing.T) {
 	})
 }
 
+func TestOnlyARetentionRuleDeletesTheOperationsOfKeptRuns(t *testing.T) {
+	byDefault := retention.OperationPolicy{DefaultDays: 1}
+	byRule := retention.OperationPolicy{Rules: []platform.RetentionRule{{Source: "*", Fragment: "*", MaximumAge: 1}}}
+	for _, c := range []struct {
+		policy    retention.OperationPolicy
+		isRemoved bool
+		wantLeft  int
+	}{
+		{byDefault, false, 2},
+		{byRule, false, 1}, // the command of the second run is still waiting
+		{byDefault, true, 0},
+	} {
+		scenario(t, func(w *world) {
+			w.addMeter("a")
+			paused := nightly("*")
+			paused.Paused = new(true)
+			w.create(paused)
+			w.runNow()
+			w.runNow()
+			if c.isRemoved {
+				w.ok(w.schedules.Remove(w.Context(), ann, "night"))
+			}
+			pass(time.Minute)
+			w.upAt(night(4))
+			expiry := retention.OperationExpiry{
+				Door: w.node.Door, TenantOf: w.node.Fleet.TenantOfLocal, NeededIn: w.bulk.NeededOperations, OfKeptRuns: w.bulk.OperationsOfKeptRuns,
+				Tenants: func() ([]string, error) { return []string{""}, nil },
+				Policy:  func(string) (retention.OperationPolicy, error) { return c.policy, nil },
+			}
+			for shard := range ids.Shard(w.node.Env.Shards) {
+				at, _ := w.node.Door.Led(shard)
+				w.ok(expiry.Expire(w.Context(), at))
+			}
+			if left := w.node.Store.Count(wire.ClassOperation); left != c.wantLeft {
+				t.Errorf("%+v: %d operations are left", c, left)
+			}
+		})
+	}
+}
+
+func TestResumingNeedsThePermissionsOfTheFilter(t *testing.T) {
+	scenario(t, func(w *world) {
+		w.create(nightly("/3/0/9:<20"))
+		bob := &access.Principal{Tenant: tenant, Home: tenant, User: "bob", Permissions: schedules.ChangePermissions}
+		_, err := w.schedules.Update(w.Context(), bob, "night", schedules.Change{Paused: new(true)}, accept)
+		w.ok(err)
+		_, err = w.schedules.Update(w.Context(), bob, "night", schedules.Change{Paused: new(false)}, accept)
+		if !errors.Is(err, access.ErrForbidden) || !w.get().Paused {
+			t.Errorf("resuming without the permission to read data returns %v", err)
+		}
+	})
+}
+
 func TestNoRunStartsWithoutRightsOrGroups(t *testing.T) {
 	changeEditor := func(change func(*access.User)) func(*world, ids.Object, ids.Object) {
 		return func(w *world, _, _ ids.Object) {
@@ -134,6 +188,7 @@ func TestNoRunStartsWithoutRightsOrGroups(t *testing.T) {
 	for want, spoil := range map[string]func(w *world, north, tests ids.Object){
 		"lacks the permission": changeEditor(func(u *access.User) { u.Roles = 0 }),
 		"is disabled":          changeEditor(func(u *access.User) { u.Enabled = false }),
+		"single sign-on":       changeEditor(func(u *access.User) { u.Identity.Subject = "ann" }),
 		"been removed":         changeEditor(func(u *access.User) { u.Created = time.Now() }),
 		"has been removed":     func(w *world, _, _ ids.Object) { w.editor.Store(nil) },
 		`"North" does not`:     func(w *world, north, _ ids.Object) { w.removeGroup(north) },

@@ -16,6 +16,7 @@ import (
 type Users interface {
 	Self(by *access.Principal) (access.User, error)
 	Tenant(by *access.Principal, id string) (access.Tenant, error)
+	CheckGrants(*access.User) error
 }
 
 // Options holds the dependencies of a Service. All fields are required. The functions name tenants in their stored form

@@ -146,6 +146,14 @@ func (w *world) Tenant(*access.Principal, string) (access.Tenant, error) {
 	return access.Tenant{Status: access.Active}, nil
 }
 
+// CheckGrants implements schedules.Users. The world has no settings for single sign-on.
+func (w *world) CheckGrants(u *access.User) error {
+	if u.IsExternal() {
+		return access.ErrUnauthorized
+	}
+	return nil
+}
+
 // Leads implements owner.Gate.
 func (w *world) Leads(ids.Shard) bool { return true }
 
