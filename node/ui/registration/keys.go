@@ -111,13 +111,15 @@ func (p keysPage) confirm(v *web.Visit, command string, c web.Confirmation) (web
 			c.Command += " " + web.ShellWord(s.Endpoint)
 		}
 	}
+	var subject string
 	if p.Filter != "" {
-		c.Effect = "This concerns the devices that match " + p.Filter + ". " + c.Effect
+		subject = "This concerns the devices that match " + p.Filter + ". "
 	}
+	c.Effect = subject + c.Effect
 	c.Back = web.Link{Name: "Keys", Address: p.Address("")}
 	c.Warnings = append(c.Warnings, p.Status.Warnings...)
 	if c.Count == 0 {
-		c.Obstacle = noSuchKey
+		c.Obstacle = subject + noSuchKey
 	}
 	return web.ConfirmationView(v, access.CredentialsWrite, "devices", c)
 }
