@@ -131,6 +131,19 @@ func (s *Service) groupAlarms(ctx context.Context, _ owner.Here, args *groupAlar
 			return shardAlarms{}, err
 		}
 	}
+	if s.openAlarms != nil && len(sources) == 0 {
+		var summary *shardAlarms
+		err = s.withAlarmTable(ctx, args.In, tenant, func(t *alarmTable) (err error) {
+			summary, err = t.summarize(&everyone, members)
+			return err
+		})
+		if err != nil {
+			return shardAlarms{}, err
+		}
+		if summary != nil {
+			return *summary, nil
+		}
+	}
 	skipped := int64(0)
 	err = eachOpenAlarm(&everyone, sources, func(a *series.Alarm) bool {
 		if !members.contains(a.First.Device) {
@@ -182,9 +195,7 @@ func (t *alarmTally) add(g api.AlarmGroup) {
 		t.addUnlisted(g.Severity, api.AlarmCount{Count: g.Count, Active: g.Active})
 		return
 	}
-	if len(g.Text) > maxGroupText {
-		g.Text = strings.ToValidUTF8(g.Text[:maxGroupText-len("…")], "") + "…"
-	}
+	g.Text = truncateGroupText(g.Text)
 	if !found {
 		t.bySeverity[g.Severity]++
 		t.places[key] = len(t.Groups)
@@ -200,4 +211,11 @@ func (t *alarmTally) add(g api.AlarmGroup) {
 		sum.Last = g.Last
 		sum.Text = g.Text
 	}
+}
+
+func truncateGroupText(text string) string {
+	if len(text) <= maxGroupText {
+		return text
+	}
+	return strings.ToValidUTF8(text[:maxGroupText-len("…")], "") + "…"
 }

@@ -25,6 +25,13 @@
 // requests for the same page. The keys that a scan has found are called a stretch. A stretch never lacks a measurement,
 // but may have keys that do not match its filter.
 //
+// # Listing open alarms
+//
+// The store also orders open alarms by device. The first list or summary of a tenant's open alarms therefore builds a
+// table in each shard's memory, with a row of 56 bytes for each alarm, in time order. Commits note which sources have
+// changed, and the next request reads only those sources and the alarms that it returns. A table that is not used for ten
+// minutes is dropped.
+//
 // # Exporting measurements
 //
 // [Service.EachMeasurement] needs neither index. It asks each shard for a block, which has the shard's next

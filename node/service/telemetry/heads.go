@@ -16,15 +16,21 @@ import (
 // measurements are not indexed yet.
 const prepareEvery = time.Minute
 
-// Follow enables the in-memory indexes that speed up lists of all devices' measurements. To keep them
+// Follow enables the in-memory indexes that speed up lists of all devices' measurements and open alarms. To keep them
 // current, the caller must pass every commit to the returned function before anyone else is told of the
 // commit. Follow must be called before [Service.In] and before the first request.
 func (s *Service) Follow() (wrote func([]wire.ShardBatch)) {
 	s.heads = NewHeadIndex(s.Env.State, s.Env.Shards)
 	s.ahead = NewReadAheadIndex(s.Env.Shards)
+	s.openAlarms = make([]alarmIndex, s.Env.Shards)
 	return func(batches []wire.ShardBatch) {
 		s.heads.Wrote(batches)
 		s.ahead.Wrote(batches)
+		for _, b := range batches {
+			if int(b.Shard) < len(s.openAlarms) {
+				s.openAlarms[b.Shard].noteBatch(b.Batch)
+			}
+		}
 	}
 }
 

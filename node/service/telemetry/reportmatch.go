@@ -34,9 +34,14 @@ func (a *reportArgs) matchesEvent(e *series.Event) bool {
 
 // matchesAlarm reports whether an alarm meets the conditions on its content. See coversTime for its time.
 func (a *reportArgs) matchesAlarm(alarm *series.Alarm) bool {
-	return a.matchesTypeAndTimes(&alarm.Report) && a.matchesFragment(&alarm.Report) &&
-		(len(a.Severities) == 0 || slices.Contains(a.Severities, alarm.Severity)) &&
-		(len(a.Statuses) == 0 || slices.Contains(a.Statuses, alarm.Status))
+	return a.matchesKind(alarm.Type, alarm.Severity, alarm.Status) && a.matchesTypeAndTimes(&alarm.Report) && a.matchesFragment(&alarm.Report)
+}
+
+// matchesKind reports whether an alarm matches the filters for type, severity and status.
+func (a *reportArgs) matchesKind(alarmType string, severity series.Severity, status series.Status) bool {
+	return (len(a.Types) == 0 || slices.Contains(a.Types, alarmType)) &&
+		(len(a.Severities) == 0 || slices.Contains(a.Severities, severity)) &&
+		(len(a.Statuses) == 0 || slices.Contains(a.Statuses, status))
 }
 
 // matchesTypeAndTimes reports whether an event or alarm matches the filters for type, creation time and update time.

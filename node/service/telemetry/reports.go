@@ -93,7 +93,10 @@ func (s *Service) findReports(ctx context.Context, _ owner.Here, a *reportArgs) 
 	case err != nil:
 	case !a.Alarms:
 		err = f.addLifecycleEvents(s)
-	case found:
+	case !found || onlyCleared(a.Statuses):
+	case s.openAlarms != nil && len(f.sources) == 0 && a.fitsAlarmTable():
+		err = s.withAlarmTable(ctx, a.In, tenant, f.addFromTable)
+	default:
 		err = f.addOpen()
 	}
 	f.list.end()
@@ -123,16 +126,23 @@ func onlyOpen(statuses []series.Status) bool {
 	return len(statuses) > 0 && !slices.Contains(statuses, series.Cleared)
 }
 
+// onlyCleared reports whether a status filter matches only cleared alarms.
+func onlyCleared(statuses []series.Status) bool {
+	return len(statuses) == 1 && statuses[0] == series.Cleared
+}
+
 // addOpen adds the matching open alarms, which are the alarms that have not been cleared, to the list.
 func (f *reportFinder) addOpen() error {
-	visit := func(a *series.Alarm) bool {
-		if f.args.coversTime(a.Time) {
-			f.add(history.Report{Key: alarmPosition(a).Key, Alarm: a})
-		}
-		return f.ctx.Err() == nil
-	}
-	err := eachOpenAlarm(&f.all, f.sources, visit)
+	err := eachOpenAlarm(&f.all, f.sources, f.addOpenAlarm)
 	return cmp.Or(err, f.ctx.Err())
+}
+
+// addOpenAlarm adds an open alarm to the list if it matches, and reports whether the search may continue.
+func (f *reportFinder) addOpenAlarm(a *series.Alarm) bool {
+	if f.args.coversTime(a.Time) {
+		f.add(history.Report{Key: alarmPosition(a).Key, Alarm: a})
+	}
+	return f.ctx.Err() == nil
 }
 
 // run adds the matching events, or the matching cleared alarms, to the list by scanning the time

@@ -81,6 +81,8 @@ type Service struct {
 	heads     *HeadIndex      // nil unless Follow was called
 	ahead     *ReadAheadIndex // likewise
 
+	openAlarms []alarmIndex // by shard; nil unless Follow was called
+
 	alarmCounts    *listing.Counts[api.AlarmGroups] // by alarmCountsKey
 	exportedShards *atomic.Int64                    // the number of blocks that the running exports hold
 }

@@ -1,0 +1,224 @@
+package telemetry
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"hash/maphash"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+	"unique"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+)
+
+const (
+	// maxAlarmTableIdle is the time after which an unused table of open alarms is dropped.
+	maxAlarmTableIdle = 10 * time.Minute
+	// alarmsPerSeek is the number of alarms that a scan reads in the time that it takes to look up one source.
+	alarmsPerSeek = 4
+	// The key of an open alarm consists of the tenant's number, the source's ID and the alarm's type.
+	alarmSourceOffset, alarmTypeOffset = 2, 10
+)
+
+var alarmTextSeed = maphash.MakeSeed()
+
+// alarmRow is what the lists and the summary need to know about an open alarm before they read it.
+type alarmRow struct {
+	source     ids.Object
+	time       int64
+	idTime     int64
+	firstTime  int64
+	textHash   uint64 // of the text as a summary shows it
+	alarmType  unique.Handle[string]
+	idSequence uint16
+	severity   series.Severity
+	status     series.Status
+}
+
+func newAlarmRow(a *series.Alarm) alarmRow {
+	return alarmRow{
+		source: a.First.Device, time: a.Time, idTime: a.First.Time, idSequence: a.First.N, firstTime: a.FirstOccurrence().UnixMilli(),
+		textHash: maphash.String(alarmTextSeed, truncateGroupText(a.Text)), alarmType: unique.Make(a.Type), severity: a.Severity, status: a.Status,
+	}
+}
+
+// position returns the same list position as alarmPosition.
+func (r *alarmRow) position() position {
+	return position{series.Key{Device: r.source, Time: r.time, N: r.idSequence}, tieOf(series.Key{Time: r.idTime})}
+}
+
+// alarmIndex has the tables of one shard's open alarms, for the tenants that have recently asked for them.
+type alarmIndex struct {
+	followed atomic.Bool // there are tables
+
+	mu     sync.Mutex // never held while the store is read
+	tables map[series.Tenant]*alarmTable
+}
+
+// alarmTable has a row for each open alarm of one tenant in one shard, including the alarms of sources that are leaving
+// the tenant. A commit only notes the sources whose alarms it has changed, and the next request reads those sources again.
+type alarmTable struct {
+	state  wire.Reader
+	shard  ids.Shard
+	tenant series.Tenant
+
+	// These fields are guarded by alarmIndex.mu.
+	changed map[ids.Object]bool // nil if the whole table must be read
+	expiry  *time.Timer
+
+	mu   sync.Mutex // held by the request that uses rows
+	rows []alarmRow // oldest first
+}
+
+// noteBatch notes the changes of open alarms in a committed batch. It must be called before the commit is acknowledged.
+func (x *alarmIndex) noteBatch(b *wire.Batch) {
+	if b == nil || !x.followed.Load() {
+		return
+	}
+	_ = b.Each(func(w wire.Write) error { // the batch was written, so it is well formed
+		if w.Class == wire.ClassAlarm {
+			x.noteWrite(&w)
+		}
+		return nil
+	})
+}
+
+func (x *alarmIndex) noteWrite(w *wire.Write) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if w.Kind == wire.DeleteRange || len(w.Key) < alarmTypeOffset {
+		for _, t := range x.tables {
+			t.changed = nil
+		}
+		return
+	}
+	t := x.tables[series.Tenant(binary.BigEndian.Uint16(w.Key))]
+	if t != nil && t.changed != nil {
+		t.changed[sourceOfAlarmKey(w.Key)] = true
+	}
+}
+
+// withAlarmTable calls use with a table that reflects all commits from before the call. Other requests for the same table
+// wait until use returns.
+func (s *Service) withAlarmTable(ctx context.Context, shard ids.Shard, tenant series.Tenant, use func(*alarmTable) error) error {
+	x := &s.openAlarms[shard]
+	t := x.getOrCreate(s.Env.State, shard, tenant)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	err := t.refresh(ctx, x.swapChanged(t, map[ids.Object]bool{}))
+	if err != nil {
+		x.swapChanged(t, nil)
+		return fmt.Errorf("telemetry: cannot read the alarms of shard %d: %w", shard, err)
+	}
+	return use(t)
+}
+
+// getOrCreate returns a tenant's table, and postpones its expiry.
+func (x *alarmIndex) getOrCreate(state wire.Reader, shard ids.Shard, tenant series.Tenant) *alarmTable {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	t := x.tables[tenant]
+	if t != nil {
+		t.expiry.Reset(maxAlarmTableIdle)
+		return t
+	}
+	t = &alarmTable{state: state, shard: shard, tenant: tenant}
+	t.expiry = time.AfterFunc(maxAlarmTableIdle, func() { x.drop(t) })
+	if x.tables == nil {
+		x.tables = map[series.Tenant]*alarmTable{}
+	}
+	x.tables[tenant] = t
+	x.followed.Store(true)
+	return t
+}
+
+func (x *alarmIndex) drop(t *alarmTable) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.tables[t.tenant] == t {
+		delete(x.tables, t.tenant)
+	}
+	x.followed.Store(len(x.tables) > 0)
+}
+
+// swapChanged replaces the set of a table's changed sources, and returns the old set, or nil if any row may be outdated.
+func (x *alarmIndex) swapChanged(t *alarmTable, next map[ids.Object]bool) map[ids.Object]bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	old := t.changed
+	t.changed = next
+	if x.tables[t.tenant] != t {
+		return nil // the table has been dropped, so it has missed commits
+	}
+	return old
+}
+
+// refresh reads the rows of the changed sources again, or all rows if changed is nil.
+func (t *alarmTable) refresh(ctx context.Context, changed map[ids.Object]bool) (err error) {
+	var fresh []alarmRow
+	switch {
+	case changed == nil || len(changed)*alarmsPerSeek > len(t.rows):
+		t.rows = nil
+		fresh, err = t.appendRows(ctx, nil, t.prefix())
+	case len(changed) > 0:
+		t.rows = slices.DeleteFunc(t.rows, func(r alarmRow) bool { return changed[r.source] })
+		for source := range changed {
+			fresh, err = t.appendRows(ctx, fresh, source.Append(t.prefix()))
+			if err != nil {
+				break
+			}
+		}
+	}
+	t.rows = merge(t.rows, fresh, func(a, b *alarmRow) int { return compare(a.position(), b.position(), false) })
+	return err
+}
+
+// appendRows appends a row for each stored alarm whose key begins with prefix.
+func (t *alarmTable) appendRows(ctx context.Context, rows []alarmRow, prefix []byte) (_ []alarmRow, err error) {
+	scanErr := t.state.Scan(t.shard, wire.ClassAlarm, prefix, wire.PrefixEnd(prefix), false, func(key, value []byte) bool {
+		var a *series.Alarm
+		a, err = parseOpenAlarm(key, value)
+		if err == nil {
+			rows = append(rows, newAlarmRow(a))
+			err = ctx.Err()
+		}
+		return err == nil
+	})
+	return rows, cmp.Or(err, scanErr)
+}
+
+// read returns the current state of a row's alarm, or nil if the alarm has ended since the table was refreshed.
+func (t *alarmTable) read(r *alarmRow) (*series.Alarm, error) {
+	key := append(r.source.Append(t.prefix()), r.alarmType.Value()...)
+	value, found, err := t.state.Get(t.shard, wire.ClassAlarm, key, nil)
+	if err != nil || !found {
+		return nil, err
+	}
+	return parseOpenAlarm(key, value)
+}
+
+func (t *alarmTable) prefix() []byte { return binary.BigEndian.AppendUint16(nil, uint16(t.tenant)) }
+
+func sourceOfAlarmKey(key []byte) ids.Object {
+	return ids.Object(binary.BigEndian.Uint64(key[alarmSourceOffset:]))
+}
+
+func parseOpenAlarm(key, value []byte) (*series.Alarm, error) {
+	if len(key) < alarmTypeOffset {
+		return nil, series.ErrRecord
+	}
+	_, a, _, err := series.ParseReport(series.Key{Device: sourceOfAlarmKey(key)}, value)
+	if err == nil && a == nil {
+		err = series.ErrRecord
+	}
+	return a, err
+}
