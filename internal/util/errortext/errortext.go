@@ -11,10 +11,10 @@ import (
 // The packages filter, format, ids, query and text are omitted on purpose. Request parameters have the same
 // names, and a message that begins with a parameter's name must keep it.
 const packages = `access alarmmail alarmrule app backend binaries bootstrap bulkops ca cbor certs changelog claim client coap command config
-	connector consumption content credentials decoded decoder decoders decoding download dropped dtlsfront dtlsrec endpoint exchange firmware fleet formats gateway
+	connector consumption content credentials decoded decoder decoders decoding diary download dropped dtlsfront dtlsrec endpoint exchange firmware fleet formats gateway
 	history images ingress journal jsontext keyring lastbackup lifecycle link lwm2m lwm2mcbor mapping members model names nodes omajson operations
 	owner peers platform preferences protocol protocols provider provision quota realtime relations remote replacement reports rhythm ring roller
-	roster scrub seal securitystore senml series servercerts session shards shell statefile store stream subscriptions system table telemetry tlv trust ui wire words workbook`
+	roster schedules scrub seal securitystore senml series servercerts session shards shell statefile store stream subscriptions system table telemetry tlv trust ui wire words workbook`
 
 // rewordings maps the messages of sentinel errors to their replacements, for cases in which removing
 // the package name is not enough.
