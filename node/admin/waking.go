@@ -31,7 +31,7 @@ func WakingRoutes(service *wakeup.Service) RouteSet {
 
 var (
 	wakingChangeSchema = schemaOf[wakeup.Change]("WakingChange", notes{
-		"":                 "A new webhook requires url. The fields state, pauseReason, secretNames and callsToday are ignored.",
+		"":                 "A new webhook requires url. The fields state, pauseReason, secretNames, callsToday, failedToday and lastFailure are ignored.",
 		"url":              "The provider's URL. Its path and query may have placeholders such as {{number}}.",
 		"method":           "POST, PUT or GET. The default is POST.",
 		"headers":          "All further headers. Their values may have placeholders such as {{secret.token}}.",
@@ -43,7 +43,9 @@ var (
 		"secrets":          "New values of the secrets that the template names. They are never shown, and must be entered again if url, ca, or a header or body that names them changes.",
 	})
 	wakingSchema = schemaOf[wakeup.Settings]("Waking", notes{
-		"callsToday": "The number of calls that were counted since midnight UTC. Omitted if there were none.",
+		"callsToday":  "The number of calls that were counted since midnight UTC. Omitted if there were none.",
+		"failedToday": "The number of those calls that have failed, or whose outcome is unknown.",
+		"lastFailure": "The time and the error of the last of those failures.",
 	}).enum("state", "off paused on")
 )
 

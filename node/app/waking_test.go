@@ -137,7 +137,7 @@ func TestWakingCompletesAnUrgentCommand(t *testing.T) {
 	s.provider.awaitCalls(t, "map[]")
 
 	urgent := s.submitWaking(id)
-	s.await(urgent, "not heard yet")
+	s.await(urgent, `"text":"The device was woken at`)
 	s.await(s.submitWaking(id), "not heard yet") // shares the call
 	out, _ := s.run(0, "", "operations", "show", filepath.Base(urgent))
 	expectWords(t, out, "pending", "woken at")
@@ -157,7 +157,11 @@ func TestWakingCompletesAnUrgentCommand(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	s.run(0, "", "ask", "meter", "--wake", "read /3/0/0")
+	out, _ = s.run(0, "", "ask", "meter", "--wake", "--json", "read /3/0/0")
+	out, _ = s.run(0, "", "operations", "show", must[platform.Operation](t)(platform.ParseOperation([]byte(out))).ID.String())
+	expectWords(t, out, "successful", "waking:")
+	out, _ = s.run(0, "", "devices", "timeline", "meter")
+	expectWords(t, out, "succeeded. The ")
 	s.provider.awaitCalls(t, "map[+49170111:1 +49170222:1]")
 }
 
@@ -201,10 +205,15 @@ func TestAFailingProviderDelaysNobodyAndStaysWithinTheLimits(t *testing.T) {
 		return nil
 	}))
 	s.provider.awaitCalls(t, "map[100:1 200:1 300:1 429:2 500:1]")
+	s.await(wakeup.Path, `"failedToday":`)
+	out, _ := s.run(0, "", "waking", "show")
+	expectWords(t, out, "failed today:", "last failure:")
+	out, told = s.run(0, "", "bulk", "show", strings.TrimSpace(id))
+	expectWords(t, out+told, "of the tenant's 6 calls today")
 
 	s.run(0, "", "waking", "remove")
 	s.await(s.submitWaking(busy), "the tenant has no webhook")
-	out, _ := s.run(0, "", s.provider.setCommand(t)...)
+	out, _ = s.run(0, "", s.provider.setCommand(t)...)
 	expectWords(t, out, "6 of 100")
 	expectWords(t, string(s.do(http.MethodGet, platform.AuditPath+"?pageSize=100", "")), "waking.created", "waking.removed")
 }
@@ -231,6 +240,16 @@ func TestRequestsToWakeThatAreRejected(t *testing.T) {
 	s.do(http.MethodPut, platform.ObjectsPath+"/"+device, `{"wakeNumber":"666"}`)
 	s.await(s.submitWaking(device), "has no wakeNumber")
 	s.provider.awaitCalls(t, "map[]")
+}
+
+func TestWakeNumberOfADeviceThatWasNotAdded(t *testing.T) {
+	t.Parallel()
+	s := newWakingScene(t)
+	id := s.n.object(t, s.n.device(t, "stray")).ID
+	_, told := s.run(1, "", "waking", "number", "stray", "100")
+	expectWords(t, told, `"stray"`, "dormouse devices add")
+	s.run(0, "", "devices", "add", "stray")
+	s.run(0, "", "waking", "number", id.String(), "100")
 }
 
 func TestWakingInConfigurationFiles(t *testing.T) {

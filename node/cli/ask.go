@@ -99,6 +99,9 @@ func (a *askCommand) run() error {
 	if err != nil {
 		return err
 	}
+	if err := a.checkWakeFlag(a.wake); err != nil {
+		return err
+	}
 	a.fragments = a.fragments.WithWake(a.wake)
 	a.warnOfHazards(a.text, a.group != "")
 	ctx, stop := untilSignal()

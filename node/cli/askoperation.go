@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -9,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/waking"
 	"dormouse/internal/util/timing"
 	"dormouse/node/client"
 	"dormouse/node/view"
@@ -54,16 +54,8 @@ func (a *askCommand) awaitOperation(ctx context.Context, q *deviceOperation) {
 	announced := false
 	var wakeState platform.WakeState
 	for pause := minPollInterval; q.err == nil && !hasEnded(q.op.Status); pause = min(2*pause, maxPollInterval) {
-		if wake := q.op.Wake(); wake != nil {
-			if wake.IsUnsuccessful() && a.timeout == 0 {
-				q.absent = cmp.Or(a.fetchAbsence(q.target), "has not responded yet")
-				return
-			}
-			if wake.State != wakeState && wake.State != platform.WakeRequested && wake.State != platform.WakeCalling {
-				_ = a.say("%s", describeWake(&q.op))
-			}
-			wakeState = wake.State
-		} else if q.op.Status == platform.Pending && !announced {
+		wake := waking.StatusOf(&q.op)
+		if (wake == nil || wake.IsUnsuccessful()) && q.op.Status == platform.Pending && !announced {
 			q.absent = a.fetchAbsence(q.target)
 			if q.absent != "" && a.timeout == 0 {
 				return
@@ -72,6 +64,10 @@ func (a *askCommand) awaitOperation(ctx context.Context, q *deviceOperation) {
 			if announced && a.group == "" {
 				_ = a.say("%s %s; waiting for up to %s.", shown(q.endpoint), q.absent, a.timeout)
 			}
+		}
+		if wake != nil && wake.State != wakeState && wake.State != platform.WakeRequested && wake.State != platform.WakeCalling {
+			wakeState = wake.State
+			_ = a.say("%s", describeWake(&q.op))
 		}
 		if !timing.Sleep(ctx, pause) {
 			q.absent = ""

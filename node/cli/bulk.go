@@ -161,6 +161,9 @@ func (b *bulkCommand) start(prototype platform.NewOperationJSON) error {
 		return err
 	}
 	b.body.DeviceIDs = devices
+	if err := b.checkWakeFlag(b.wake); err != nil {
+		return err
+	}
 	prototype.Wake = b.wake
 	return b.createWith(platform.Encode(prototype))
 }

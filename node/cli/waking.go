@@ -156,6 +156,10 @@ func (c *wakingCommand) request(method string, body any) error {
 	}
 	_ = out.row("secrets:", orNone(printable(strings.Join(s.SecretNames, ", "))))
 	_ = out.row("calls today:", fmt.Sprintf("%d of %d, and at most %d for each device", s.CallsToday, s.PerDay, s.PerDevice))
+	if s.FailedToday > 0 {
+		_ = out.row("failed today:", fmt.Sprint(s.FailedToday))
+		_ = out.row("last failure:", printable(s.LastFailure))
+	}
 	return out.flush()
 }
 
@@ -172,19 +176,36 @@ func (c *wakingCommand) setNumber() error {
 		return err
 	}
 	change := platform.Members{"wakeNumber": nil}
-	if number := c.arguments[1]; number != "none" {
+	number := unlessNone(c.arguments[1])
+	if number != "" {
 		change["wakeNumber"] = platform.Encode(number)
 	}
-	if err := c.ask(http.MethodPut, platform.RegistrationsPath+"/"+t.id.String(), change, nil); err != nil {
+	var stored platform.Members
+	if err := c.ask(http.MethodPut, platform.RegistrationsPath+"/"+t.id.String(), change, &stored); err != nil {
 		return err
+	}
+	if number != "" && stored["wakeNumber"] == nil {
+		return errCannotWake
 	}
 	return c.say("The number of %s is now %s.", shown(t.endpoint), shown(c.arguments[1]))
 }
 
-// describeWake returns a sentence about the waking of a pending operation's device, or "" if the operation has not asked for that.
+var errCannotWake = errors.New("the server's release cannot wake devices; upgrade the server first")
+
+// checkWakeFlag rejects --wake for a server that would store the request as one of the user's own fields. Other errors,
+// such as a missing permission to see the webhook, do not matter here.
+func (inv *invocation) checkWakeFlag(wakes bool) error {
+	if wakes && statusOf(inv.ask(http.MethodGet, wakeup.Path, nil, nil)) == http.StatusNotFound {
+		return errCannotWake
+	}
+	return nil
+}
+
+// describeWake returns a sentence about the waking of an operation's device, or "" if the operation has not asked for that.
 func describeWake(op *platform.Operation) string {
-	if op.Wake() == nil {
+	status := waking.StatusOf(op)
+	if status == nil {
 		return ""
 	}
-	return printable(op.Wake().Describe(func(t time.Time) string { return formatLocalTime(t, time.Now()) }))
+	return printable(status.Describe(func(t time.Time) string { return formatLocalTime(t, time.Now()) }))
 }

@@ -99,16 +99,16 @@ func Decide(f *Facts) (Action, platform.Wake) {
 	switch {
 	case !f.IsWaiting:
 		return Drop, platform.Wake{}
+	case f.Off != "":
+		return Settle, NotCalled(f.Now, f.Off)
+	case f.Number == "":
+		return Settle, NotCalled(f.Now, "its configuration has no wakeNumber")
 	case f.Listens:
 		return Keep, platform.Wake{}
 	case Current(last, f.Now, f.LastHeard).State == platform.WakeCalling: // the outcome of that call decides
 		return Keep, platform.Wake{}
-	case f.Off != "":
-		return Settle, NotCalled(f.Now, f.Off)
 	case f.IsSuspended:
 		return Settle, NotCalled(f.Now, "the device or its tenant is suspended")
-	case f.Number == "":
-		return Settle, NotCalled(f.Now, "its configuration has no wakeNumber")
 	case mayHaveWoken && f.LastHeard.Before(last.Time) && f.Now.Sub(last.Time).Abs() < sharedFor:
 		return Settle, last
 	case f.Device.On(f.Today) >= f.Limits.PerDevice:

@@ -25,6 +25,8 @@ func TestDecide(t *testing.T) {
 		"ended":                    {func(f *Facts) { f.IsWaiting = false }, Drop, ""},
 		"awake":                    {func(f *Facts) { f.Listens = true }, Keep, ""},
 		"off":                      {func(f *Facts) { f.Off = "waking is paused" }, Settle, "because waking is paused"},
+		"awake and off":            {func(f *Facts) { f.Listens, f.Off = true, "waking is paused" }, Settle, "because waking is paused"},
+		"awake without a number":   {func(f *Facts) { f.Listens, f.Number = true, "" }, Settle, "no wakeNumber"},
 		"suspended":                {func(f *Facts) { f.IsSuspended = true }, Settle, "suspended"},
 		"no number":                {func(f *Facts) { f.Number = "" }, Settle, "no wakeNumber"},
 		"device at its limit":      {func(f *Facts) { f.Device.Count = Count{today, 2} }, Settle, "it has reached"},

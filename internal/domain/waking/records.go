@@ -110,13 +110,13 @@ func ReadStatus(state wire.Reader, e ids.Endpoint, op ids.Operation) (status *pl
 	return status, err
 }
 
-// IsObsolete reports whether a record is a status whose operation has ended, or holds the calls of a device before
+// IsObsolete reports whether a record is a status whose operation is deleted, or holds the calls of a device before
 // yesterday. Requests are never obsolete, because their lane deletes them.
 func IsObsolete(state wire.Reader, shard ids.Shard, key, value []byte, today Day) (bool, error) {
 	switch key[0] {
 	case KindStatus:
-		_, isActive, err := state.Get(shard, wire.ClassActive, key[1:], nil)
-		return err == nil && !isActive, err
+		_, exists, err := state.Get(shard, wire.ClassOperation, key[min(9, len(key)):], nil)
+		return err == nil && !exists, err
 	case KindDevice:
 		var d Device
 		err := decode(value, &d)

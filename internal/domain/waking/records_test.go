@@ -37,8 +37,8 @@ func TestRecordsOfACall(t *testing.T) {
 		}
 	}
 	const status = "7300000000000000010000000000000002 \x01"
-	active := wire.DeviceOperationKey(r.Endpoint, r.Operation)
-	apply(func(b *wire.Batch) { b.Put(wire.ClassActive, active, nil) })
+	operation := wire.OperationKey(r.Operation)
+	apply(func(b *wire.Batch) { b.Put(wire.ClassOperation, operation, nil) })
 	apply(r.Queue)
 	expect(10, "717400010000000000000002 \x00\x00\x00\x00\x00\x00\x00\x01", status+`{"state":"REQUESTED"}`)
 	if got, err := waking.ParseRequest(r.Key(), wire.EndpointKey(ids.Endpoint(1))); err != nil || got != r {
@@ -49,6 +49,6 @@ func TestRecordsOfACall(t *testing.T) {
 	apply(func(b *wire.Batch) { r.RecordCall(b, device) })
 	expect(11, "64000000000000000174 \x01"+`{"day":10,"calls":1,"last":{"state":"WOKEN"},"callee":7}`, status+`{"state":"WOKEN"}`)
 	expect(12, status+`{"state":"WOKEN"}`)
-	apply(func(b *wire.Batch) { b.Delete(wire.ClassActive, active) })
+	apply(func(b *wire.Batch) { b.Delete(wire.ClassOperation, operation) })
 	expect(12)
 }

@@ -115,7 +115,7 @@ var kinds = []*kind{
 	{
 		name: "waking", noun: "webhook for waking", single: true, path: wakeup.Path,
 		fields: "url method headers contentType body secrets ca allowUnencrypted perDevice perDay paused",
-		status: "state pauseReason secretNames callsToday", texts: "body",
+		status: "state pauseReason secretNames callsToday failedToday lastFailure", texts: "body",
 		load: loadWaking, fromAPI: wakingFromAPI, prepare: prepareWaking, save: saveWaking, remove: removeWaking,
 	},
 	{ // before the rules, so that the alarms of new rules are forwarded

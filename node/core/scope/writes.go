@@ -62,6 +62,9 @@ func checkOperation(n *platform.NewOperation) error {
 	forbid := func(what string) error {
 		return api.Refuse(api.ErrForbidden, "A user who is limited to device groups cannot %s.", what)
 	}
+	if n.Fragments.Wakes() {
+		return forbid("wake devices. Send the command without waking")
+	}
 	if others := n.Fragments.Without("c8y_Command", "description", platform.ExpiresAtFragment); len(others) > 0 || n.Text == "" {
 		return forbid("create operations with other fields than c8y_Command, description, dormouse_ExpiresAt and retry")
 	}

@@ -53,7 +53,7 @@ var Bounds = map[wire.Class]Bound{
 	wire.ClassLock:        {ByAge, "swept after expiry, and limited to 65 536 locks"},
 	wire.ClassDeletion:    {ByUser, "one record of at most 128 ended keys per endpoint name that a tenant has deleted"},
 	wire.ClassRealtime:    {ByAge, "swept after expiry, and limited to 256 sessions per user"},
-	wire.ClassWake:        {ByAge, "two records per unfinished operation that wakes its device, and one per device that was called; a daily sweep removes the rest"},
+	wire.ClassWake:        {ByAge, "up to two records per stored operation that wakes its device, and one per device that was called; a daily sweep removes the rest"},
 
 	wire.ClassByDevice:       {AsIndex, "one entry per operation"},
 	wire.ClassOwned:          {AsIndex, "one entry per managed object, operation or credential record"},

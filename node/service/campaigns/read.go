@@ -185,6 +185,9 @@ func (s *Service) show(j *Job) platform.BulkOperation {
 	if at := b.ExpiresAt(); !at.IsZero() && j.Step() == Creating && rampSeconds >= at.Sub(timing.Max(j.Start, j.Created)).Seconds() {
 		b.Warnings = append(b.Warnings, "At this rate, the bulk operation expires before it has reached all devices.")
 	}
+	if !b.Details.Finished && platform.PrototypeWakes(j.Prototype) {
+		b.Warnings = append(b.Warnings, s.wakeCosts.WarnOfFailures(s.store.Tenant)...)
+	}
 	if len(j.Counts.Reasons) > 0 {
 		b.Details.Reasons = map[string]int64{}
 	}

@@ -17,6 +17,8 @@ type WakeCosts interface {
 	CountNumbers(ctx context.Context, tenant string, devices []ids.Object) (int64, error)
 	// DescribeBudget says in a sentence how many calls the tenant has left.
 	DescribeBudget(tenant string) (string, error)
+	// WarnOfFailures returns a warning if any of the tenant's calls have failed today.
+	WarnOfFailures(tenant string) []string
 }
 
 // confirmWake rejects a prototype that wakes devices, unless the sender of the request has accepted the calls. The

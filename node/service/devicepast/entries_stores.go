@@ -10,10 +10,12 @@ import (
 	"time"
 
 	"dormouse/actors/lifecycle"
+	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/diary"
+	"dormouse/internal/domain/waking"
 	"dormouse/internal/util/human"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
@@ -72,6 +74,9 @@ func operationEntry(op *platform.Operation) platform.TimelineEntry {
 		detail = status.Text
 	}
 	e.Text = withDetail(subject+" "+outcomes[op.Status], strings.TrimSuffix(human.Clip(detail, maxDetail), "."))
+	if call := waking.StatusOf(op); call != nil {
+		e.Text += " " + call.Describe(operations.FormatTime)
+	}
 	return e
 }
 

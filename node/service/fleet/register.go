@@ -145,7 +145,7 @@ func (f *Fleet) ForeseesRejection(d *provision.Device) (bool, error) {
 func (v view) provisioned(id ids.Object) (p endpoint.Provision, r records, found bool, err error) {
 	r, found, err = v.records(id.Endpoint())
 	if err != nil || !found {
-		return p, r, false, err
+		return p, records{}, false, err
 	}
 	value, found, err := v.get(v.env.Shards.OfObject(id), wire.ClassProvision, wire.EndpointKey(r.ID))
 	if err != nil || !found {
@@ -175,7 +175,12 @@ func asObject(d provision.Device, r *records) provision.Device {
 // requireProvisioned is provisioned for a device that an operator must have registered.
 func (v view) requireProvisioned(id ids.Object) (endpoint.Provision, records, error) {
 	p, r, found, err := v.provisioned(id)
-	if err == nil && !found {
+	switch {
+	case err != nil || found:
+	case r.Record.Name != "" && r.Contact.Gateway == 0:
+		err = api.Refuse(api.ErrNotFound, "There is no device configuration for %q, because it has registered without being added. "+
+			"Add it under that name first, for example with dormouse devices add. It keeps its ID and its data.", r.Record.Name)
+	default:
 		err = api.Refuse(api.ErrNotFound, "There is no device configuration for a device with ID %s.", id)
 	}
 	return p, r, err
@@ -237,6 +242,9 @@ func (v view) eachRegistration(ctx context.Context, from ids.Object, expected in
 
 // ChangeRegistration implements api.Devices.
 func (f *Fleet) ChangeRegistration(ctx context.Context, id ids.Object, change []byte) (api.Registration, error) {
+	if err := f.checkWakeNumber(change); err != nil {
+		return api.Registration{}, err
+	}
 	err := changeRegistration.Do(ctx, f, changeRegistrationArgs{ID: id, Change: change, Call: f.NewCall(), Consent: credentials.ConsentOf(ctx)})
 	if err != nil {
 		return api.Registration{}, credentials.AskForConsent(err)

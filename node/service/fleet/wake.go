@@ -3,6 +3,7 @@ package fleet
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -59,6 +60,18 @@ func (f *Fleet) requestWake(e ids.Endpoint, submit *endpoint.Submit) {
 	}
 }
 
+// checkWakeNumber rejects a change of a device configuration that sets wakeNumber while the device's leader may be a
+// node of the last release, which would ignore the field.
+func (f *Fleet) checkWakeNumber(change []byte) error {
+	fields, _ := platform.ParseFragments(change) // the leader rejects invalid JSON
+	for _, field := range fields {
+		if strings.EqualFold(field.Name, "wakeNumber") && string(field.Raw) != "null" && string(field.Raw) != `""` {
+			return format.Require(f.env.FormatLevel(), format.Eighth, "set wakeNumber")
+		}
+	}
+	return nil
+}
+
 // WakeSubject describes an operation and its device for the decision whether to wake the device.
 func (f *Fleet) WakeSubject(id ids.Operation, now time.Time) (s waking.Subject, err error) {
 	op, err := f.stored(id)
@@ -93,16 +106,27 @@ func (f *Fleet) CountWakeNumbers(ctx context.Context, devices []ids.Object) (cou
 	return count, err
 }
 
-// addWakeStatus adds the progress of waking the device to the explanation of why an operation is pending.
+// addWakeStatus adds the progress of waking the device to the explanation of why an operation is pending. Any other
+// operation gets a field for it.
 func (v view) addWakeStatus(p *platform.Operation, r *records, now time.Time) error {
-	if p.Waiting == nil || !p.Fragments.Wakes() {
+	if !p.Fragments.Wakes() {
 		return nil
 	}
 	stored, err := waking.ReadStatus(v.state, r.ID, p.ID)
 	if err != nil || stored == nil {
 		return err
 	}
-	p.Waiting.Wake = new(waking.Current(*stored, now, r.Contact.LastContact))
-	p.Waiting.Text += " " + p.Waiting.Wake.Describe(formatMinute)
+	status := waking.Current(*stored, now, r.Contact.LastContact)
+	switch {
+	case p.Waiting == nil && status.State == platform.WakeRequested: // the device has needed no call
+	case p.Waiting == nil:
+		p.Fragments = p.Fragments.With(waking.StatusFragment, platform.Encode(status))
+	case status.State == platform.WakeAccepted: // the call matters more than the next check-in
+		p.Waiting.Wake = &status
+		p.Waiting.Text = status.Describe(formatMinute) + " " + p.Waiting.Text
+	default:
+		p.Waiting.Wake = &status
+		p.Waiting.Text += " " + status.Describe(formatMinute)
+	}
 	return nil
 }

@@ -27,6 +27,8 @@ type Status struct {
 	PauseReason string   `json:"pauseReason,omitempty"`
 	SecretNames []string `json:"secretNames,omitempty"`
 	CallsToday  int      `json:"callsToday,omitempty"`
+	FailedToday int      `json:"failedToday,omitempty"`
+	LastFailure string   `json:"lastFailure,omitempty"` // the time and the error of today's last failed call
 }
 
 // Settings is the API's form of a tenant's webhook.

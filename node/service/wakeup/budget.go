@@ -26,7 +26,18 @@ const countsAtOnce = 4
 
 func countKey(tenant string) []byte { return []byte(tenant + "\x00waking calls\x00today") }
 
-func readCount(g *system.Group, tenant string) (c waking.Count, err error) {
+// tenantCount is the stored count of a tenant's calls, with the failures among them.
+type tenantCount struct {
+	waking.Count
+	Failed      int           `json:"failed,omitempty"`
+	LastFailure platform.Wake `json:"lastFailure,omitzero"`
+}
+
+func putCount(b *wire.Batch, tenant string, c tenantCount) {
+	b.Put(wire.ClassDefinition, countKey(tenant), append([]byte(countHead), platform.Encode(c)...))
+}
+
+func readCount(g *system.Group, tenant string) (c tenantCount, err error) {
 	value, found, err := g.Get(wire.ClassDefinition, countKey(tenant))
 	if found && (len(value) < len(countHead) || json.Unmarshal(value[len(countHead):], &c) != nil) {
 		err = fmt.Errorf("wakeup: cannot decode the stored count of calls: %w", wire.ErrFields)
@@ -65,11 +76,57 @@ func (s *Service) countAtLeader(ctx context.Context, at owner.Here, _ *access.Pr
 		today := s.today()
 		isGranted = err == nil && d.Revision == a.Revision && count.On(today) < d.Record.PerDay
 		if isGranted {
-			c.Batch.Put(wire.ClassDefinition, countKey(a.Tenant), append([]byte(countHead), platform.Encode(count.Add(today))...))
+			if count.On(today) == 0 { // the failures belong to an earlier day
+				count = tenantCount{}
+			}
+			count.Count = count.Add(today)
+			putCount(&c.Batch, a.Tenant, count)
 		}
 		return err
 	})
 	return isGranted && err == nil, err
+}
+
+type failureArgs struct {
+	Tenant string        `json:"tenant"`
+	Call   platform.Wake `json:"call"`
+}
+
+// countFailure may be repeated, because nothing is decided by the number of failures.
+var countFailure = system.NewMethod("countWakeFailure", owner.Again, (*Service).countFailureAtLeader)
+
+// noteFailure counts a call that the provider has not accepted.
+func (s *Service) noteFailure(ctx context.Context, a failureArgs) error {
+	select {
+	case s.counting <- struct{}{}:
+		defer func() { <-s.counting }()
+		_, err := countFailure.Call(ctx, s, nil, a)
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (s *Service) countFailureAtLeader(ctx context.Context, at owner.Here, _ *access.Principal, a *failureArgs) (isCounted bool, err error) {
+	err = s.o.Group.Turn(ctx, at, nil, func(c *system.Change) error {
+		count, err := readCount(c.Group, a.Tenant)
+		isCounted = err == nil && count.Failed < count.Calls // a removed tenant has no calls
+		if isCounted {
+			putCount(&c.Batch, a.Tenant, tenantCount{count.Count, count.Failed + 1, a.Call})
+		}
+		return err
+	})
+	return isCounted && err == nil, err
+}
+
+// WarnOfFailures implements campaigns.WakeCosts.
+func (s *Service) WarnOfFailures(tenant string) []string {
+	shown, err := s.Get(access.Named(tenant))
+	if err != nil || shown.FailedToday == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("Waking has failed for %d of the tenant's %s today. The last failure was at %s.",
+		shown.FailedToday, human.Count(int64(shown.CallsToday), "call"), shown.LastFailure)}
 }
 
 // CountNumbers implements campaigns.WakeCosts.

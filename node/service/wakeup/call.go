@@ -65,7 +65,11 @@ func (w *worker) call(ctx context.Context, r waking.Request) error {
 	device.Last.State, device.Last.Reason = w.send(request)
 	b = new(wire.Batch)
 	r.RecordCall(b, device)
-	return w.commit(ctx, b)
+	err = w.commit(ctx, b)
+	if err != nil || device.Last.State == platform.WakeAccepted {
+		return err
+	}
+	return w.noteFailure(ctx, failureArgs{tenant, device.Last})
 }
 
 // prepare returns the HTTP request that wakes a device. The text of an error is a reason for the operation's status.

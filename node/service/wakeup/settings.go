@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode"
 
+	"dormouse/actors/operations"
 	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/waking"
@@ -74,6 +75,10 @@ func (s *Service) Get(tenant string) (Settings, error) {
 func (s *Service) show(tenant string, r *record) (Settings, error) {
 	count, err := readCount(s.o.Group, tenant)
 	status := Status{State: On, SecretNames: r.SecretNames(), CallsToday: count.On(s.today())}
+	if status.CallsToday > 0 && count.Failed > 0 {
+		status.FailedToday = count.Failed
+		status.LastFailure = operations.FormatTime(count.LastFailure.Time) + ": " + count.LastFailure.Reason
+	}
 	if r.URL == "" {
 		status.State = Off
 	} else if r.Paused {

@@ -116,6 +116,9 @@ func postedSecrets(v *web.Visit, names []string) map[string]string {
 	}
 	for pair := range strings.FieldsSeq(typed) {
 		name, value, _ := strings.Cut(pair, "=")
+		if !slices.Contains(names, name) { // this may be a secret without its name, which the form's command must not show
+			name = "UNKNOWN"
+		}
 		secrets[name] = value
 	}
 	return secrets

@@ -173,10 +173,23 @@ func (c *APIChange) Curl(v *Visit) string {
 	_ = json.Unmarshal([]byte(words.EncodeJSON(c.Body)), &body) // every request is a JSON object
 	for name := range body {
 		if slices.Contains(c.Secrets, name) {
-			body[name] = json.RawMessage(`"..."`) // too short for a password, so the API rejects the command until it is edited
+			body[name] = blankSecret(body[name])
 		}
 	}
 	return line + " \\\n  -H 'Content-Type: application/json' -d " + SingleQuoted(words.EncodeJSON(body))
+}
+
+// blankSecret replaces a password, or each value in an object of secrets, by a text that is too short. The API therefore
+// rejects the command until it is edited.
+func blankSecret(value json.RawMessage) json.RawMessage {
+	var byName map[string]string
+	if json.Unmarshal(value, &byName) != nil || byName == nil {
+		return json.RawMessage(`"..."`)
+	}
+	for name := range byName {
+		byName[name] = ""
+	}
+	return json.RawMessage(words.EncodeJSON(byName))
 }
 
 // ParseWhole parses a whole number that is not negative. It accepts spaces between digits, because pages write large

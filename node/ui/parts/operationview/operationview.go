@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/waking"
 	"dormouse/internal/util/human"
 	"dormouse/node/client"
 	"dormouse/node/core/scope"
@@ -67,7 +68,11 @@ func New(o *Operation, c words.Clock) View {
 		view.Cancellable = true
 		view.Says = describeWaiting(o, c)
 		view.More = describeQueuePosition(o.Waiting)
-		if o.Waiting != nil && o.Waiting.Wake != nil {
+		switch {
+		case o.Waiting == nil || o.Waiting.Wake == nil:
+		case o.Waiting.Wake.State == platform.WakeAccepted:
+			view.Says = web.Phrase{Before: o.Waiting.Wake.Describe(c.Stamp)}
+		default:
 			view.More += " " + o.Waiting.Wake.Describe(c.Stamp)
 		}
 	case "EXECUTING":
@@ -86,6 +91,9 @@ func New(o *Operation, c words.Clock) View {
 			view.State.Kind = "idle"
 			view.State.Word = "Cancelled"
 		}
+	}
+	if call := waking.ParseStatus(o.Members[waking.StatusFragment]); call != nil {
+		view.More += " " + call.Describe(c.Stamp)
 	}
 	if at := o.ExpiresAt(); !at.IsZero() && !o.Ended() {
 		view.More += " It expires on " + c.Stamp(at) + "."
