@@ -58,7 +58,7 @@ func showNew(v *web.Visit) (web.View, error) {
 // postedDefinition returns the API request for the fields of definitionInputs.
 func postedDefinition(v *web.Visit) (schedules.Change, error) {
 	if web.MustWarn(v, view.UnknownHazard) && !web.WantsCommand(v) {
-		return schedules.Change{}, web.InvalidField("text", "Nothing has been saved yet. "+web.HazardWarning(v, view.UnknownHazard)+
+		return schedules.Change{}, web.InvalidField("text", "%s", "Nothing has been saved yet. "+web.HazardWarning(v, view.UnknownHazard)+
 			" To send this to all selected devices in every run, save again.")
 	}
 	groups, err := web.ChosenGroups(v, "", "group")
