@@ -58,7 +58,7 @@ func (s *site) getTimeline(r *http.Request, source TimelineSource, id ids.Object
 	if err != nil {
 		return answer{}, err
 	}
-	viewer := devicepast.Viewer{User: callerOf(r), Operations: s.in(r), Telemetry: s.telemetry(r), Audit: s.auditOf(r)}
+	viewer := devicepast.Viewer{User: callerOf(r), Inventory: s.in(r), Operations: s.in(r), Telemetry: s.telemetry(r), Audit: s.auditOf(r)}
 	timeline, err := source.Timeline(r.Context(), viewer, query)
 	return jsonAnswer("", timeline, err)
 }

@@ -127,7 +127,7 @@ func (a *App) listServices() serviceList {
 		a.newOperationStore(bulkService),
 		{Name: "columns of the device list", Routes: admin.ResourceRoutes(func(tenant string) api.ResourceFinder { return a.fleet.In(access.Stored(tenant)) })},
 		{Name: "traffic", Run: a.sampleStrayRecords, Routes: admin.TrafficRoutes(func(tenant string) traffic.Source { return a.fleet.In(access.Stored(tenant)) })},
-		a.newDevicePast(),
+		a.newDevicePast(bulkService),
 		{Name: "map", Routes: admin.MapRoutes(func(tenant string) geo.Source { return a.fleet.In(access.Stored(tenant)) })},
 		{Name: "device groups", Routes: admin.DeviceGroupRoutes(func(tenant string) groups.TableStore { return a.fleet.In(access.Stored(tenant)) })},
 		a.newSchedules(bulkService),

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -32,6 +33,11 @@ func countEntries(timeline platform.DeviceTimeline) map[string]uint64 {
 		counts[cmp.Or(e.Cause, e.Kind)] += max(e.Count, 1)
 	}
 	return counts
+}
+
+// lastingGaps omits the gap for repeated rejections, which depends on how often a device has retransmitted.
+func lastingGaps(timeline platform.DeviceTimeline) []platform.TimelineGap {
+	return slices.DeleteFunc(slices.Clone(timeline.Gaps), func(g platform.TimelineGap) bool { return strings.Contains(g.Text, "the newest rejections") })
 }
 
 // awaitTimeline waits until a device's timeline has at least the given counts, and returns it.
@@ -79,15 +85,19 @@ func TestATimelineShowsWhatItsReaderMaySee(t *testing.T) {
 	t.Parallel() // it waits more than it works
 	n := start(t, settings(t.TempDir()), app.Options{})
 	c := caller{t, n.api}
-	_, want := prepareEventfulMeter(t, n)
+	id, want := prepareEventfulMeter(t, n)
 	check(t, n.api.Provision("meter", "meter", mouseKey))
 	if unprovisioned(t, n, "meter").handshake(secure.Options{Key: []byte("another")}) == nil {
 		t.Fatal("the device comes in with another key")
 	}
 	want["wrong_key"] = 1
 	want[platform.TimelineChange]++
-	if timeline := awaitTimeline(t, n.api, "meter", want); len(timeline.Gaps) != 0 {
-		t.Errorf("the gaps are %+v", timeline.Gaps)
+	group := c.post(platform.ObjectsPath, `{"name":"South","c8y_IsDeviceGroup":{}}`)
+	c.do(http.MethodPost, platform.ObjectsPath+"/"+group+"/childAssets", fmt.Sprintf(`{"managedObject":{"id":"%s"}}`, id.Object()))
+	want[platform.TimelineChange]++
+	timeline := awaitTimeline(t, n.api, "meter", want)
+	if len(lastingGaps(timeline)) != 0 || !strings.Contains(fmt.Sprint(timeline), `added the device to the group "South".`) {
+		t.Errorf("the timeline is %+v", timeline)
 	}
 
 	var token struct{ Token string }
@@ -95,7 +105,7 @@ func TestATimelineShowsWhatItsReaderMaySee(t *testing.T) {
 	path := platform.DeviceAddress("meter", "timeline")
 	few := must[platform.DeviceTimeline](t)(apptest.Decode[platform.DeviceTimeline](c.do(http.MethodGet, path, "", "Authorization", "Bearer "+token.Token)))
 	counts := countEntries(few)
-	if len(few.Gaps) != 3 || counts["wrong_key"] == 0 || counts[platform.TimelineCommand]+counts[platform.TimelineAlarm]+counts[platform.TimelineChange] != 0 {
+	if len(lastingGaps(few)) != 3 || counts["wrong_key"] == 0 || counts[platform.TimelineCommand]+counts[platform.TimelineAlarm]+counts[platform.TimelineChange] != 0 {
 		t.Errorf("with inventory:read, the timeline is %+v", few)
 	}
 	if strings.Contains(fmt.Sprint(few), "127.0.0.1") {

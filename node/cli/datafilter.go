@@ -108,7 +108,7 @@ func (d *dataFilter) timeRange(now time.Time) (q url.Values, err error) {
 		case t.Year() < 1970: // the API treats the zero time as no limit
 			return nil, wrong("the time %q is not valid: it must not be before 1970", end.text)
 		case !previous.Before(t):
-			return nil, wrong("--since must be earlier than --until")
+			return nil, wrong("--since must be earlier than --until. A date means the start of that day, so to include a day, give the next day as --until")
 		}
 		previous = t
 		q.Set(end.parameter, string(platform.AppendTime(nil, t)))

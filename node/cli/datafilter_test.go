@@ -160,3 +160,11 @@ func TestAlarmIDsMayBeginWithDashes(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEmptyRangeSaysHowToSelectADay(t *testing.T) {
+	line := strings.Fields("devices timeline meter --since=2027-01-05 --until=2027-01-05")
+	status, _, told := runAgainst(t, func(_ http.ResponseWriter, r *http.Request) { t.Errorf("asked for %s", r.URL) }, line...)
+	if status != Usage || !strings.Contains(told, "give the next day as --until") {
+		t.Errorf("status %d, %s", status, told)
+	}
+}

@@ -96,12 +96,22 @@ func TestASilenceIsReportedOnlyIfNothingExplainsIt(t *testing.T) {
 			r.device.Tallies.Add(diary.Once(diary.Resumption, hour(140)))
 		}, []string{"suspension 105", "suspension 140"}},
 		"an outage": {func(r *records) {
-			addOutages(&r.shard, endpoint.Outages{{Begin: hour(120), End: hour(126)}}, hour(200))
+			addOutages(&r.shard, endpoint.Outages{{Begin: hour(120), End: hour(126)}})
 		}, []string{"outage 120"}},
 		"a restore": {func(r *records) {
 			r.shard.Add(diary.Period{Kind: diary.Restored, Begin: hour(110), End: hour(130)})
-			addOutages(&r.shard, endpoint.Outages{{Begin: hour(110), End: hour(131)}}, hour(200))
+			addOutages(&r.shard, endpoint.Outages{{Begin: hour(110), End: hour(131)}})
 		}, []string{"outage 130", "restored 110-130"}},
+		"an upgrade just after the device was added": {func(r *records) {
+			var s shared
+			s.lastBelowLevel.Store(monday.Add(36 * time.Second).UnixMilli())
+			r.shard = diary.Shard{}
+			s.beginDiary(&r.shard, monday.Add(40*time.Second))
+		}, []string{"silence 100", "not_recorded 0-0.01"}},
+		"the first device of a shard": {func(r *records) {
+			r.shard = diary.Shard{}
+			new(shared).beginDiary(&r.shard, monday.Add(40*time.Second))
+		}, []string{"silence 100"}},
 		"an upgrade": {func(r *records) { r.shard.Since = hour(140) }, []string{"not_recorded 0-140"}},
 		"a move":     {func(r *records) { r.device.TrimBefore(hour(140)) }, []string{"not_recorded 0-140"}},
 	} {
@@ -120,7 +130,7 @@ func TestOutagesKeepTheirTimesWhenTheShardMergesThem(t *testing.T) {
 	for n := range 2 * endpoint.MaxOutages {
 		served.Mark(hour(2 * n))
 		served.Note(hour(2*n + 1))
-		addOutages(&r.shard, served.Outages, hour(2*n+1))
+		addOutages(&r.shard, served.Outages)
 		want = append(want, fmt.Sprint("outage ", 2*n))
 	}
 	if got := outline(r); !slices.Equal(got, want) {
@@ -135,6 +145,66 @@ func TestIsAbout(t *testing.T) {
 	} {
 		if got := isAbout(&access.Entry{What: what}, "42", []string{"42", "meter"}); got != want {
 			t.Errorf("%s: %t", what, got)
+		}
+	}
+}
+
+func TestASilenceBeginsAtTheEndOfTheLastHeardHour(t *testing.T) {
+	r := &records{created: monday, shard: diary.Shard{Since: monday}, contact: endpoint.Contact{LastContact: monday, Lifetime: 20}}
+	r.device.AddHeard(monday)
+	for after, want := range map[time.Duration]int{8 * time.Minute: 0, time.Hour + 25*time.Second: 0, time.Hour + 26*time.Second: 1} {
+		b := &builder{Query: Query{From: monday, To: hour(2)}, now: monday.Add(after)}
+		b.addSilences(r)
+		if len(b.entries) != want {
+			t.Errorf("after %s, the silences are %+v", after, b.entries)
+		}
+	}
+}
+
+func TestRejectionsThatAreNotStoredYetLeaveAGap(t *testing.T) {
+	r := NewRejections(1)
+	var stored diary.Tallies
+	for second := range 3600 {
+		now := monday.Add(time.Duration(second) * time.Second)
+		if second < 1800 {
+			r.Count(now, "", 7, "wrong_key")
+		}
+		for _, args := range r.takeDue(now) {
+			stored.Add(args.Devices[0].Tallies[0])
+		}
+		b := &builder{Query: Query{From: now.Add(-time.Minute), To: now.Add(time.Second)}, now: now}
+		b.addDiaries(&records{device: diary.Device{Tallies: stored}, created: monday}, nil)
+		isHeld := len(r.devices[rejectedDevice{ID: 7}].tallies) > 0
+		if isHeld && len(b.gaps) != 1 || second > 2400 && len(b.gaps) != 0 {
+			t.Fatalf("after %d s, the gaps are %+v", second, b.gaps)
+		}
+	}
+}
+
+func TestACommandNamesItsSender(t *testing.T) {
+	inBulk := platform.Fragments{}.With("bulkOperationId", []byte("7"))
+	for want, op := range map[string]platform.Operation{
+		`An operation succeeded.`:                                       {},
+		`The command "read /3" from north/ann succeeded.`:               {Text: "read /3", Creator: "north/ann"},
+		`The command "read /3" from schedule 7 of north/ann succeeded.`: {Text: "read /3", Creator: "north/ann", Fragments: inBulk},
+	} {
+		op.Status = platform.Successful
+		if got := operationEntry(&op, func(id int64) string { return fmt.Sprint("schedule ", id) }).Text; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestAChangeNamesTheParentOrChild(t *testing.T) {
+	for want, e := range map[string]access.Entry{
+		"ann added the device to object 7.":     {Activity: "child.added", What: "/7/childAssets", After: []byte(`{"managedObject":{"id":"42"}}`)},
+		"ann added object 8 to the device.":     {Activity: "child.added", What: "/42/childDevices", After: []byte(`{"managedObject":{"id":"8"}}`)},
+		"ann removed the device from object 7.": {Activity: "child.removed", What: "/7/childAssets/42"},
+	} {
+		e.Actor = "ann"
+		e.What = platform.ObjectsPath + e.What
+		if got := describeChange(&e, 42, func(id ids.Object) string { return "object " + id.String() }); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -3,12 +3,14 @@ package devicepast
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -31,12 +33,14 @@ var changePhrases = map[string]string{
 	"credentials.rotated": "began a rotation of the device's key",
 	"credentials.retired": "retired the device's old key",
 	"credentials.removed": "removed the device's key",
-	"child.added":         "added the device to a group or another parent, or gave it a child",
-	"child.removed":       "removed the device from a group or another parent, or removed its child",
+	"child.added":         "changed the device's parents or children",
 }
 
+// linkSentences describe the activities that concern a parent and a child. Their arguments are the user, the child and the parent.
+var linkSentences = map[string]string{"child.added": "%s added %s to %s.", "child.removed": "%s removed %s from %s."}
+
 // addChanges adds the entries of the audit log that name the device.
-func (b *builder) addChanges(v Viewer, name string) error {
+func (b *builder) addChanges(v Viewer, name string, objectName func(ids.Object) string) error {
 	id := b.Device.String()
 	names := slices.Compact([]string{id, name, url.PathEscape(name)})
 	count := 0
@@ -50,7 +54,7 @@ func (b *builder) addChanges(v Viewer, name string) error {
 			b.addCutGap(span{b.From, at}, "changes")
 			return false
 		}
-		b.add(span{at, at}, platform.TimelineEntry{Kind: platform.TimelineChange, Text: describeChange(e), ID: e.ID.String(), User: e.Actor})
+		b.add(span{at, at}, platform.TimelineEntry{Kind: platform.TimelineChange, Text: describeChange(e, b.Device, objectName), ID: e.ID.String(), User: e.Actor})
 		return true
 	})
 	if !trimmed.IsZero() {
@@ -75,7 +79,17 @@ func isAbout(e *access.Entry, id string, names []string) bool {
 }
 
 // describeChange names a change and the fields that it has affected. It never shows their values, which may be secret.
-func describeChange(e *access.Entry) string {
+func describeChange(e *access.Entry, device ids.Object, objectName func(ids.Object) string) string {
+	parent, child, isLink := parseLink(e)
+	if isLink {
+		name := func(id ids.Object) string {
+			if id == device {
+				return "the device"
+			}
+			return objectName(id)
+		}
+		return fmt.Sprintf(linkSentences[e.Activity], e.Actor, name(child), name(parent))
+	}
 	var after map[string]json.RawMessage
 	_ = json.Unmarshal(e.After, &after) // many entries have no object
 	phrase, isKnown := changePhrases[e.Activity]
@@ -90,4 +104,20 @@ func describeChange(e *access.Entry) string {
 		detail = strings.Join(fields, ", ")
 	}
 	return withDetail(e.Actor+" "+phrase, detail)
+}
+
+// parseLink returns the parent and the child that an audit entry has linked or separated, if it names both.
+func parseLink(e *access.Entry) (parent, child ids.Object, isLink bool) {
+	path := strings.Split(strings.TrimPrefix(e.What, platform.ObjectsPath+"/"), "/") // parent, relation and perhaps child
+	if linkSentences[e.Activity] == "" || len(path) < 2 {
+		return 0, 0, false
+	}
+	var after struct{ ManagedObject struct{ ID string } }
+	_ = json.Unmarshal(e.After, &after) // a removal has no object
+	if len(path) > 2 {
+		after.ManagedObject.ID = path[2]
+	}
+	parent, parentErr := ids.ParseObject(path[0])
+	child, childErr := ids.ParseObject(after.ManagedObject.ID)
+	return parent, child, parentErr == nil && childErr == nil
 }

@@ -20,8 +20,6 @@ const (
 	// once in loopInterval.
 	loopRegisters = 10
 	loopInterval  = 30 * time.Minute
-	// startAllowance is how long after its first device was added a shard may begin its diary.
-	startAllowance = time.Minute
 )
 
 // addDiaries adds the contents of the diaries, together with the lifecycle events that their counts do not cover.
@@ -36,10 +34,24 @@ func (b *builder) addDiaries(r *records, events []lifecycle.Event) {
 	}
 	b.addPeriods(r)
 	b.addSilences(r)
+	b.addHeldRejectionsGap(r.device.Tallies)
 	since := r.completeSince(b.now)
-	if since.Sub(r.created) > startAllowance || r.device.Since.After(r.created) {
+	if since.After(r.created) {
 		b.addGap(span{r.created, since}, platform.GapNotRecorded,
 			"The hours in which the device was heard, the daily counts and the outages are not kept for this time.")
+	}
+}
+
+// addHeldRejectionsGap adds a gap for the last minutes if the device is being rejected repeatedly, because any node may
+// hold counts that it has not stored yet. The newest stored rejection can be two pauses old: it has waited for one, and
+// the next write follows after another.
+func (b *builder) addHeldRejectionsGap(tallies diary.Tallies) {
+	for _, t := range slices.Backward(tallies) {
+		if t.Kind == diary.Rejection && t.Count > 1 && b.now.Sub(t.Last) <= 2*maxPause {
+			text := "The server has rejected the device repeatedly, and the newest rejections can take " + human.Duration(maxPause) + " to appear. "
+			b.addGap(span{timing.Max(t.First, b.now.Add(-maxPause)), b.now}, platform.GapNotRecorded, text+refusals.Explain(t.Cause))
+			return
+		}
 	}
 }
 

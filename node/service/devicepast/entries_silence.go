@@ -22,7 +22,7 @@ func (b *builder) addSilences(r *records) {
 		return
 	}
 	since := r.completeSince(b.now)
-	if len(hours) > 0 && since.Sub(r.created) <= startAllowance {
+	if len(hours) > 0 && !since.After(r.created) {
 		since = hours[0] // a new device is not silent before its first message
 	}
 	explained := append(explainedSpans(r, hours, b.now), span{b.now, b.now})

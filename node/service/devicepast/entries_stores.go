@@ -37,7 +37,7 @@ func (b *builder) addCutGap(s span, entries string) {
 
 // addOperations adds the device's commands and firmware updates. An operation lasts from its creation to its end, so those
 // that were created up to diary.Retention before the range are read too.
-func (b *builder) addOperations(ctx context.Context, store api.Control) error {
+func (b *builder) addOperations(ctx context.Context, store api.Control, originName func(int64) string) error {
 	filter := api.OperationFilter{Device: b.Device, HasDevice: true, From: b.From.Add(-diary.Retention), To: b.To, Revert: true}
 	list, err := store.Operations(ctx, filter, api.Page{Size: maxPerKind, MaxBytes: maxOperationBytes})
 	for i := range list.Items {
@@ -46,7 +46,7 @@ func (b *builder) addOperations(ctx context.Context, store api.Control) error {
 		if op.Status == platform.Pending || op.Status == platform.Executing {
 			s.end = timing.Max(b.now, op.Created)
 		}
-		b.add(s, operationEntry(op))
+		b.add(s, operationEntry(op, originName))
 	}
 	if n := len(list.Items); n > 0 && list.Cursor != "" {
 		b.addCutGap(span{filter.From, list.Items[n-1].Created}, "commands")
@@ -58,7 +58,23 @@ var outcomes = map[platform.Status]string{
 	platform.Pending: "is waiting", platform.Executing: "is running", platform.Successful: "succeeded", platform.Failed: "failed",
 }
 
-func operationEntry(op *platform.Operation) platform.TimelineEntry {
+// describeSender returns the words that say who has sent an operation, with a leading space, or "" if that is not known.
+func describeSender(op *platform.Operation, originName func(int64) string) string {
+	bulk, isBulk, err := op.Fragments.Int("bulkOperationId")
+	var senders []string
+	if isBulk && err == nil {
+		senders = append(senders, originName(bulk))
+	}
+	if op.Creator != "" {
+		senders = append(senders, op.Creator)
+	}
+	if len(senders) == 0 {
+		return ""
+	}
+	return " from " + strings.Join(senders, " of ")
+}
+
+func operationEntry(op *platform.Operation, originName func(int64) string) platform.TimelineEntry {
 	e := platform.TimelineEntry{Kind: platform.TimelineCommand, ID: op.ID.String(), User: op.Creator}
 	subject := "An operation"
 	if op.Text != "" {
@@ -73,7 +89,7 @@ func operationEntry(op *platform.Operation) platform.TimelineEntry {
 	if detail == "" {
 		detail = status.Text
 	}
-	e.Text = withDetail(subject+" "+outcomes[op.Status], strings.TrimSuffix(human.Clip(detail, maxDetail), "."))
+	e.Text = withDetail(subject+describeSender(op, originName)+" "+outcomes[op.Status], strings.TrimSuffix(human.Clip(detail, maxDetail), "."))
 	if call := waking.StatusOf(op); call != nil {
 		e.Text += " " + call.Describe(operations.FormatTime)
 	}

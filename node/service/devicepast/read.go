@@ -24,6 +24,7 @@ const DefaultRange = 30 * 24 * time.Hour
 // Viewer is the user who reads a timeline, with the stores as that user may see them.
 type Viewer struct {
 	User       *access.Principal
+	Inventory  api.Inventory
 	Operations api.Control
 	Telemetry  api.Telemetry
 	Audit      api.Access
@@ -73,10 +74,10 @@ func (s *Service) Timeline(ctx context.Context, v Viewer, q Query) (platform.Dev
 	}
 	b.addDiaries(&r, events)
 	if err == nil && b.permits(v.User, access.OperationRead, "Commands and firmware updates") {
-		err = b.addOperations(ctx, v.Operations)
+		err = b.addOperations(ctx, v.Operations, s.originNames(v.User))
 	}
 	if err == nil && b.permits(v.User, access.AuditRead, "Users' changes") {
-		err = b.addChanges(v, r.name)
+		err = b.addChanges(v, r.name, objectNames(ctx, v.Inventory))
 	}
 	return b.timeline(), err
 }
@@ -102,7 +103,8 @@ func (s *Service) read(id ids.Endpoint, now time.Time) (r records, err error) {
 		return r, err
 	}
 	served.Note(now) // a new leader stores an outage with its first mark
-	addOutages(&r.shard, served.Outages, now)
+	s.beginDiary(&r.shard, now)
+	addOutages(&r.shard, served.Outages)
 	err = wire.EachRecord(s.state, shard, wire.ClassEvent, wire.EndpointKey(id), func(_, value []byte) error {
 		event, err := lifecycle.Parse(value)
 		r.rings = append(r.rings, event)

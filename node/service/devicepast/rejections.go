@@ -164,7 +164,7 @@ func (r *Rejections) putBack(args *rejectionsArgs) {
 func (s *Service) storeRejections(ctx context.Context) {
 	for range timing.Ticks(ctx.Done(), storeEvery) {
 		due := s.rejections.takeDue(time.Now())
-		if len(due) > 0 && s.keepsDiaries() {
+		if s.keepsDiaries() && len(due) > 0 {
 			s.storeRound(ctx, due)
 		}
 	}

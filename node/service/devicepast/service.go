@@ -7,6 +7,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -14,6 +15,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/diary"
+	"dormouse/internal/util/timing"
 	"dormouse/node/core/owner"
 )
 
@@ -22,6 +24,8 @@ const (
 	checkEvery = time.Minute
 	// beginWithin is how often it checks whether a shard without a diary needs one.
 	beginWithin = 5 * time.Second
+	// startAllowance is how long after its first device was added a shard may begin its diary.
+	startAllowance = time.Minute
 	// copyEvery is the time between two copies of the hours in which a shard's devices were heard. A contact record keeps
 	// an hour for at least 23 hours, so a copy may take three.
 	copyEvery = 20 * time.Hour
@@ -40,18 +44,24 @@ type Retention interface {
 	CompleteSince(tenant string, device ids.Object, now time.Time) (time.Time, error)
 }
 
+// Origins describes the bulk operation with an ID in a tenant, such as `the schedule "nightly"`. It returns api.ErrNotFound if
+// that has been deleted.
+type Origins func(tenant string, bulkOperation int64) (string, error)
+
 type shared struct {
-	door       *owner.Door
-	state      endpoint.State
-	retention  Retention
-	rejections *Rejections
-	runner     *owner.Runner
-	locks      []sync.Mutex // each guards the diary of one shard from its read to the commit of a change
+	door           *owner.Door
+	state          endpoint.State
+	retention      Retention
+	rejections     *Rejections
+	origins        Origins
+	lastBelowLevel atomic.Int64 // when this node last saw a format level without diaries, in Unix milliseconds
+	runner         *owner.Runner
+	locks          []sync.Mutex // each guards the diary of one shard from its read to the commit of a change
 }
 
 // New returns the service of the management tenant. state must be able to read all shards.
-func New(door *owner.Door, state endpoint.State, retention Retention, rejections *Rejections) *Service {
-	s := &Service{shared: &shared{door: door, state: state, retention: retention, rejections: rejections}}
+func New(door *owner.Door, state endpoint.State, retention Retention, rejections *Rejections, origins Origins) *Service {
+	s := &Service{shared: &shared{door: door, state: state, retention: retention, rejections: rejections, origins: origins}}
 	s.locks = make([]sync.Mutex, door.Env.Shards)
 	s.runner = door.NewRunner("cannot update the timelines of devices", s.keepShard)
 	return s
@@ -71,7 +81,22 @@ func (s *Service) Run(ctx context.Context) {
 	all.Wait()
 }
 
-func (s *Service) keepsDiaries() bool { return s.door.Env.FormatLevel() >= format.Eighth }
+// keepsDiaries reports whether the format level has diaries, and notes the time if it does not.
+func (s *Service) keepsDiaries() bool {
+	if s.door.Env.FormatLevel() >= format.Eighth {
+		return true
+	}
+	s.lastBelowLevel.Store(s.door.Env.RecordTime(time.Now()).UnixMilli())
+	return false
+}
+
+// beginDiary sets the beginning of a shard's diary if it is new. The diary covers the shard's first device from the moment at
+// which that was added, but never the time before the upgrade was finalized.
+func (s *shared) beginDiary(d *diary.Shard, now time.Time) {
+	if d.Since.IsZero() {
+		d.Since = timing.Max(now.Add(-startAllowance), time.UnixMilli(s.lastBelowLevel.Load()))
+	}
+}
 
 // keepShard is the owner.Job that records a shard's outages, and copies the hours of its devices when that is due.
 func (s *Service) keepShard(ctx context.Context, at owner.Here) (next time.Time, err error) {
@@ -103,7 +128,8 @@ func (s *Service) changeShardDiary(ctx context.Context, at owner.Here, change fu
 	}
 	before := d.Append(nil)
 	now := env.RecordTime(time.Now())
-	addOutages(&d, served.Outages, now)
+	s.beginDiary(&d, now)
+	addOutages(&d, served.Outages)
 	change(&d)
 	d.Expire(env.MaintenanceTime(now).Add(-diary.Retention), now)
 	after := d.Append(nil)
@@ -121,11 +147,8 @@ func (s *Service) changeShardDiary(ctx context.Context, at owner.Here, change fu
 	})
 }
 
-// addOutages adds the outages that a shard remembers to its diary, which has room for more of them. A new diary begins now.
-func addOutages(d *diary.Shard, outages endpoint.Outages, now time.Time) {
-	if d.Since.IsZero() {
-		d.Since = now
-	}
+// addOutages adds the outages that a shard remembers to its diary, which has room for more of them.
+func addOutages(d *diary.Shard, outages endpoint.Outages) {
 	if len(outages) == endpoint.MaxOutages {
 		d.AddMergedOutages(outages[0].End)
 		outages = outages[1:]

@@ -12,6 +12,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
+	"dormouse/node/service/campaigns"
 )
 
 const (
@@ -191,6 +192,6 @@ func (p *plan) request(name string, now time.Time) platform.BulkRequest {
 		operation.ExpiresAt = now.Add(p.expiresAfter)
 	}
 	return platform.BulkRequest{
-		Selection: p.selection, Prototype: platform.Encode(operation), Ramp: new(p.spacing.Seconds()), Note: new("Schedule " + name),
+		Selection: p.selection, Prototype: platform.Encode(operation), Ramp: new(p.spacing.Seconds()), Note: new(campaigns.RunNotePrefix + name),
 	}
 }

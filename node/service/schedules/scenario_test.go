@@ -241,3 +241,13 @@ func TestRejectedDefinitions(t *testing.T) {
 		}
 	})
 }
+
+func TestARunNamesItsSchedule(t *testing.T) {
+	scenario(t, func(w *world) {
+		w.create(nightly("*"))
+		origin, err := w.bulk.Origin(w.runNow().BulkOperation)
+		if err != nil || origin != `the schedule "night"` {
+			t.Errorf("the origin is %s: %v", origin, err)
+		}
+	})
+}

@@ -78,3 +78,13 @@ func TestAttributesOnAPhone(t *testing.T) {
 		t.Errorf("the tab Location lacks the position: %s", text)
 	}
 }
+
+func TestAllTabsOfADeviceAreInSight(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	n.store(t, http.MethodPost, platform.RegistrationsPath, fields{"endpointId": "meter-1", "securityMode": "NO_SEC"})
+	w := open(t, n, size{width: 1200, height: 800})
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit("/ui/e/meter-1")
+	w.until("all tabs in sight", `(e => e.scrollWidth <= e.clientWidth)(document.querySelector("nav.tabs[aria-label=Device]"))`)
+}
