@@ -45,15 +45,16 @@ func (s *site) overviewRoutes(upkeep api.Upkeep) []route {
 
 var (
 	overviewSchema = schemaOf[api.Overview]("Overview", notes{
-		"approximate":          "True if a problem may affect more devices than its count shows.",
-		"checkIns":             "The number of devices that check in per hour: 12 hours up to and including the current hour, and the next 12 hours.",
-		"halfAwakeBy":          "By this time, half of the sleeping devices will have checked in.",
-		"operations":           "Counts of operations. Included only if the caller may read operations.",
-		"operations.open":      "The number of unfinished operations, by the state of their device.",
-		"operations.halfOutBy": "By this time, half of the operations for sleeping devices will have been sent.",
-		"operations.done":      "The number of successful operations among those created in the last 24 hours.",
-		"operations.more":      "True if there are more successful and failed operations than were counted.",
-		"blockedSchedules":     "The schedules that are not paused, and cannot start their runs. Included only if the caller may read operations.",
+		"approximate":             "True if a problem may affect more devices than its count shows.",
+		"checkIns":                "The number of devices that check in per hour: 12 hours up to and including the current hour, and the next 12 hours.",
+		"halfAwakeBy":             "By this time, half of the sleeping devices will have checked in.",
+		"operations":              "Counts of operations. Included only if the caller may read operations.",
+		"operations.open":         "The number of unfinished operations, by the state of their device.",
+		"operations.halfOutBy":    "By this time, half of the operations for sleeping devices will have been sent.",
+		"operations.done":         "The number of successful operations among those created in the last 24 hours.",
+		"operations.more":         "True if there are more successful and failed operations than were counted.",
+		"blockedSchedules":        "The schedules that are blocked, or that a restore has paused. Included only if the caller may read operations.",
+		"blockedSchedules.partly": "True if the runs start, but end before they have reached all devices.",
 
 		"fullHandshakes":                 "The devices that make a full DTLS or TLS handshake on more than half of their wake-ups. Omitted if there are none.",
 		"fullHandshakes.devices":         "Up to 20 of these devices, by descending percentage and then by name.",

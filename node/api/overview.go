@@ -34,10 +34,19 @@ type Overview struct {
 	BlockedSchedules []BlockedSchedule `json:"blockedSchedules,omitempty"`
 }
 
-// BlockedSchedule is a schedule of recurring commands that is not paused, and yet cannot start its runs.
+// BlockedSchedule is a schedule of recurring commands that no user has paused, and that does not do its work.
 type BlockedSchedule struct {
 	Name   string `json:"name"`
 	Reason string `json:"reason"`
+	Partly bool   `json:"partly,omitempty"` // its runs start, but end before they have reached all devices
+}
+
+// Effect completes a sentence that begins with the schedule's name.
+func (s BlockedSchedule) Effect() string {
+	if s.Partly {
+		return "does not reach all of its devices"
+	}
+	return "starts no runs"
 }
 
 // FullHandshakes lists the devices that make a full DTLS or TLS handshake on more than half of their wake-ups.

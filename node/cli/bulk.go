@@ -281,6 +281,9 @@ func (b *bulkCommand) print(op *platform.BulkOperation) error {
 	d := &op.Details
 	fmt.Fprintf(b.Out, "%s: %s\n", op.GeneralStatus, shown(op.Summary()))
 	fmt.Fprintf(b.Out, "%d in all: %d successful, %d failed, %d executing, %d pending\n", p.All, p.Successful, p.Failed, p.Executing, p.Pending)
+	if op.Note != "" {
+		fmt.Fprintf(b.Out, "note: %s\n", printable(op.Note))
+	}
 	if at := op.ExpiresAt(); !at.IsZero() {
 		fmt.Fprintf(b.Out, "expiry: %s\n", at.UTC().Format(time.RFC3339))
 	}
@@ -297,11 +300,14 @@ func (b *bulkCommand) print(op *platform.BulkOperation) error {
 }
 
 func (b *bulkCommand) list() error {
-	const head = "ID\tSTART\tSTATUS\tALL\tSUCCESSFUL\tFAILED\tOPERATION"
+	const head = "ID\tSTART\tSTATUS\tALL\tSUCCESSFUL\tFAILED\tOPERATION\tNOTE"
 	query := url.Values{"withDeleted": {"true"}, "revert": {"true"}}
 	return filteredTable(b.invocation, platform.BulkOperationsPath, query, platform.BulkOperationsList, head, all, func(op platform.BulkOperation) []string {
 		n := &op.Progress
-		return []string{fmt.Sprint(op.ID), op.Start.Format(time.RFC3339), op.GeneralStatus, fmt.Sprint(n.All), fmt.Sprint(n.Successful), fmt.Sprint(n.Failed), shown(op.Summary())}
+		return []string{
+			fmt.Sprint(op.ID), op.Start.Format(time.RFC3339), op.GeneralStatus, fmt.Sprint(n.All), fmt.Sprint(n.Successful), fmt.Sprint(n.Failed),
+			shown(op.Summary()), orNone(printable(op.Note)),
+		}
 	})
 }
 

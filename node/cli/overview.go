@@ -67,7 +67,7 @@ func (inv *invocation) overview(asJSON bool) error {
 		unread = fmt.Errorf("the alarms cannot be read: %w", unread)
 	}
 	for _, s := range o.BlockedSchedules {
-		summary += fmt.Sprintf("The schedule %s starts no runs. %s\n", shown(s.Name), printable(s.Reason))
+		summary += fmt.Sprintf("The schedule %s %s. %s\n", shown(s.Name), s.Effect(), printable(s.Reason))
 	}
 	_, err = fmt.Fprint(inv.Out, summary)
 	problemsErr := inv.printProblems(o.Problems)

@@ -183,7 +183,7 @@ func (s *schedulesCommand) show() error {
 		next = append(next, runTime(t))
 	}
 	err := s.printFacts([][]string{
-		{"name", one.Name}, {"command", strings.ReplaceAll(one.Command, "\n", "; ")}, {"group", one.Group}, {"filter", one.Filter},
+		{"name", one.Name}, {"command", strings.ReplaceAll(one.Command, "\n", "; ")}, {"group", cmp.Or(one.GroupPath, one.Group)}, {"filter", one.Filter},
 		{"cron", one.Cron}, {"time zone", one.TimeZone}, {"max delay", one.MaxDelay},
 		{"expires after", cmp.Or(one.ExpiresAfter, "the time until the next run")}, {"spacing", one.Spacing},
 		{"editor", one.Editor}, {"state", one.State}, {"reason", one.Reason}, {"next runs", strings.Join(next, ", ")},

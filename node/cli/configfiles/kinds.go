@@ -142,7 +142,7 @@ var kinds = []*kind{
 	{
 		name: "schedules", noun: "schedule", path: schedules.Path, list: "schedules",
 		fields: "name command group filter cron timeZone maxDelay expiresAfter spacing paused",
-		status: "state reason editor nextRuns lastRun warnings",
+		status: "state reason groupPath editor nextRuns lastRun warnings",
 		texts:  "name command group filter cron timeZone maxDelay expiresAfter spacing",
 		load:   loadSchedules, fromAPI: omitNotPaused, references: translateSchedule, prepare: prepareSchedule, review: reviewSchedules,
 	},

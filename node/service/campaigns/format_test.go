@@ -56,8 +56,8 @@ func TestArgumentsAreGolden(t *testing.T) {
 	for want, args := range map[string]any{
 		`{"shard":3,"job":7,"devices":[5]}`:                                       DeviceArgs{Address: to, Devices: []ids.Object{5}},
 		`{"shard":3,"job":7,"after":5,"limit":9,"states":[4],"stored":true}`:      listArgs{to, 5, 9, []State{Failed}, true, false},
-		`{"shard":3,"job":7,"limit":9,"operation":{"device":0,"text":"read /3"}}`: startArgs{to, 0, 9, platform.NewOperation{Text: "read /3"}, nil},
-		`{"shard":3,"job":7,"cancel":true}`:                                       stopArgs{to, true},
+		`{"shard":3,"job":7,"limit":9,"operation":{"device":0,"text":"read /3"}}`: startArgs{to, 0, 9, platform.NewOperation{Text: "read /3"}, nil, false},
+		`{"shard":3,"job":7,"cancel":true}`:                                       stopArgs{to, true, false},
 		`{"shard":3,"job":7,"request":{"ramp":2},"by":"t/u"}`:                     RequestArgs{Address: to, Request: platform.BulkRequest{Ramp: new(2.0)}, By: "t/u"},
 	} {
 		if got, err := owner.Encode(nil, args); err != nil || string(got) != want+"\n" {

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// minRamp is the minimum average interval between two operations that a job creates.
-	minRamp = time.Millisecond
+	// MinRamp is the minimum average interval between two operations that a job creates.
+	MinRamp = time.Millisecond
 	// batchTime is how far ahead of schedule a job may create operations, so that several operations
 	// share one commit.
 	batchTime = 100 * time.Millisecond
@@ -141,14 +141,19 @@ func (j *Job) TakeBatch(now time.Time) int {
 	if j.Step() != Creating || now.Before(j.NextBatch()) {
 		return 0
 	}
-	if expiry := platform.PrototypeExpiry(j.Prototype); !expiry.IsZero() && !now.Before(expiry) {
+	if j.hasExpired(now) {
 		j.Due = now
 		return expiredBatch
 	}
-	ramp := max(time.Duration(j.Ramp*float64(time.Second)), minRamp)
+	ramp := max(time.Duration(j.Ramp*float64(time.Second)), MinRamp)
 	n := max(batchTime/ramp, 1)
 	j.Due = now.Add(n * ramp)
 	return int(n)
+}
+
+func (j *Job) hasExpired(now time.Time) bool {
+	expiry := platform.PrototypeExpiry(j.Prototype)
+	return !expiry.IsZero() && !now.Before(expiry)
 }
 
 // Apply updates a bulk operation from an API request. It copies those of the following fields that the
@@ -191,8 +196,6 @@ func (j *Job) GeneralStatus() string {
 		return platform.BulkCanceled
 	case j.Stop == SelectionFailed, over && failures:
 		return platform.BulkFailed
-	case over && j.Stop == Superseded && j.Counts.Of[Skipped] > 0:
-		return platform.BulkCanceled
 	case over:
 		return platform.BulkSuccessful
 	case !j.Begun():

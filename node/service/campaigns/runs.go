@@ -27,6 +27,12 @@ const KeptRuns = 30
 
 const stillExecuting = "the device was still executing the command of an earlier run"
 
+// notReached is the reason why a device fails if its run expires or is superseded before the device's turn.
+const notReached = "the run ended before it reached the device"
+
+// Unreached returns the number of devices that a run had not reached when it ended.
+func (j *Job) Unreached() int64 { return j.Counts.Reasons[notReached] }
+
 // RunOf identifies a run.
 type RunOf struct {
 	Schedule int64 `json:"schedule,string"` // the ID of the schedule, which is never 0

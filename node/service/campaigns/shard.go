@@ -94,6 +94,8 @@ type startArgs struct {
 	Operation platform.NewOperation `json:"operation"`
 	// EarlierRuns lists the runs of the same schedule that may still have an open operation for a device.
 	EarlierRuns []int64 `json:"earlierRuns,omitempty"`
+	// RunHasExpired makes the devices fail without an operation.
+	RunHasExpired bool `json:"runHasExpired,omitempty"`
 }
 
 // startTargets advances a bulk operation in one shard. It creates the operations for the next a.Limit devices
@@ -108,11 +110,23 @@ func (s *Service) startTargets(ctx context.Context, at owner.Here, a *startArgs)
 	for _, t := range targets {
 		devices = append(devices, t.Device)
 	}
+	if a.RunHasExpired {
+		return devices, p.endPlanned(ctx, targets, Failed, notReached)
+	}
 	err = s.store.HoldTargets(ctx, at, func(ctx context.Context) error {
 		return InParallel(targets, devicesAtOnce, func(i int, _ target) error { return p.start(ctx, &targets[i], a.Operation, a.EarlierRuns) })
 	})
 	refused := slices.DeleteFunc(targets, func(t target) bool { return t.State == Planned })
 	return devices, errors.Join(err, p.compareAndSetStates(ctx, Planned, refused))
+}
+
+// endPlanned gives a final state to devices that have no operation.
+func (p part) endPlanned(ctx context.Context, list []target, state State, reason string) error {
+	for i := range list {
+		list[i].State = state
+		list[i].Reason = reason
+	}
+	return p.compareAndSetStates(ctx, Planned, list)
 }
 
 // start creates the operation for one device of a bulk operation. It modifies the device's record t only if
@@ -185,7 +199,8 @@ func (s *Service) countTargets(ctx context.Context, at owner.Here, a *Address) (
 
 type stopArgs struct {
 	Address
-	Cancel bool `json:"cancel,omitempty"` // also cancel PENDING operations and firmware updates
+	Cancel     bool `json:"cancel,omitempty"`     // also cancel PENDING operations and firmware updates
+	Superseded bool `json:"superseded,omitempty"` // the devices without an operation fail, as they do when a run expires
 }
 
 // stopTargets stops a bulk operation in one shard, by marking the devices that have no operation yet as
@@ -198,10 +213,10 @@ func (s *Service) stopTargets(ctx context.Context, at owner.Here, a *stopArgs) e
 	}
 	err := p.forEachChunk(ctx, 0, func(list []target) (bool, error) {
 		list = slices.DeleteFunc(list, func(t target) bool { return t.State != Planned })
-		for i := range list {
-			list[i].State = Skipped
+		if a.Superseded {
+			return true, p.endPlanned(ctx, list, Failed, notReached)
 		}
-		return true, p.compareAndSetStates(ctx, Planned, list)
+		return true, p.endPlanned(ctx, list, Skipped, "")
 	})
 	if err != nil || !a.Cancel {
 		return err

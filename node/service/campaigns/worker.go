@@ -99,7 +99,9 @@ func (w *worker) selectDevices(ctx context.Context, j *Job) error {
 }
 
 func (w *worker) stop(ctx context.Context, j *Job) error {
-	_, err := CallEach(ctx, w.Service, stopTargets, w.shardsOf(j), func(shard ids.Shard) stopArgs { return stopArgs{AddressTo(shard, w.ID), j.Stop.cancels()} })
+	_, err := CallEach(ctx, w.Service, stopTargets, w.shardsOf(j), func(shard ids.Shard) stopArgs {
+		return stopArgs{AddressTo(shard, w.ID), j.Stop.cancels(), j.Stop == Superseded}
+	})
 	if err == nil && j.Retired {
 		_, err = CallEach(ctx, w.Service, deleteOperations, w.shardsOf(j), j.In)
 	}
@@ -134,7 +136,11 @@ func (w *worker) endStep(ctx context.Context, before *Job) error {
 // across all shards.
 func (w *worker) createBatch(ctx context.Context) error {
 	var left int
-	j, err := w.store.ChangeJob(ctx, w.At, w.ID, func(now time.Time, j *Job) { left = j.TakeBatch(now) })
+	var runHasExpired bool
+	j, err := w.store.ChangeJob(ctx, w.At, w.ID, func(now time.Time, j *Job) {
+		left = j.TakeBatch(now)
+		runHasExpired = j.Run.Schedule != 0 && j.hasExpired(now)
+	})
 	if err != nil || left == 0 {
 		return err
 	}
@@ -145,7 +151,7 @@ func (w *worker) createBatch(ctx context.Context) error {
 	n.Creator = j.Creator
 	n.Fragments = n.Fragments.With("bulkOperationId", strconv.AppendInt(nil, j.ID, 10))
 	for _, shard := range w.shardsAfter(j, w.after) {
-		started, err := startTargets.Call(ctx, w.Service, startArgs{AddressTo(shard, w.ID), w.after, left, n, w.earlierRuns})
+		started, err := startTargets.Call(ctx, w.Service, startArgs{AddressTo(shard, w.ID), w.after, left, n, w.earlierRuns, runHasExpired})
 		if err != nil {
 			return err
 		}

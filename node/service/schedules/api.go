@@ -35,12 +35,13 @@ const (
 
 // Status holds the fields of a schedule that the server sets.
 type Status struct {
-	State    string      `json:"state,omitempty"`
-	Reason   string      `json:"reason,omitempty"` // why the schedule is paused or blocked
-	Editor   string      `json:"editor,omitempty"`
-	NextRuns []time.Time `json:"nextRuns,omitempty"`
-	LastRun  *Run        `json:"lastRun,omitempty"`
-	Warnings []string    `json:"warnings,omitempty"`
+	State     string      `json:"state,omitempty"`
+	Reason    string      `json:"reason,omitempty"` // why the schedule is paused or blocked
+	GroupPath string      `json:"groupPath,omitempty"`
+	Editor    string      `json:"editor,omitempty"`
+	NextRuns  []time.Time `json:"nextRuns,omitempty"`
+	LastRun   *Run        `json:"lastRun,omitempty"`
+	Warnings  []string    `json:"warnings,omitempty"`
 }
 
 // Schedule is a schedule as the API shows it.

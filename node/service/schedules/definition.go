@@ -30,8 +30,9 @@ var kind = system.NewKind[record]("schedule", ChangePermissions, maxSchedules, n
 type record struct {
 	ID int64 `json:"id,string"` // random, so that a new schedule does not inherit the runs of a removed one
 	Definition
-	Editor      editor `json:"editor"`
-	PauseReason string `json:"pauseReason,omitempty"`
+	Groups      []savedGroup `json:"groups,omitempty"`
+	Editor      editor       `json:"editor"`
+	PauseReason string       `json:"pauseReason,omitempty"`
 	// Since is when the schedule was created, resumed, or given other times. No run that was due earlier starts.
 	Since   time.Time   `json:"since"`
 	Restore restoreMark `json:"restore,omitzero"`
@@ -52,6 +53,8 @@ type restoreMark struct {
 	Since  time.Time `json:"since"` // the record's Since in the backup
 }
 
+const pausedByRestore = "The server was restored from a backup."
+
 // PauseRestored takes a wire.ClassDefinition record from a backup, and returns its value with the schedule paused. It
 // returns nil if the record is not a schedule or is already paused.
 func PauseRestored(key, value []byte) ([]byte, error) {
@@ -59,7 +62,7 @@ func PauseRestored(key, value []byte) ([]byte, error) {
 		if r.isPaused() {
 			return false
 		}
-		r.PauseReason = "The server was restored from a backup."
+		r.PauseReason = pausedByRestore
 		r.Restore = restoreMark{r.Restore.Number + 1, r.Since}
 		return true
 	})

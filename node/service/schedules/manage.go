@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"math"
 	mathrand "math/rand/v2"
+	"slices"
 
 	"dormouse/actors/changelog"
 	"dormouse/actors/command"
@@ -74,7 +75,7 @@ func (s *Service) Update(ctx context.Context, by *access.Principal, name string,
 }
 
 // edit applies a request to d, validates the result, and makes the caller the editor. It checks the command against the
-// devices only if one of the two changes, so that the times of a schedule can be changed although its group is gone.
+// devices only if one of the two changes. The times of a schedule can be changed although its group is gone.
 func (s *Service) edit(ctx context.Context, by *access.Principal, d *definition, c *Change, review Review) (warnings []string, err error) {
 	r := &d.Record
 	before := r.Definition
@@ -88,17 +89,24 @@ func (s *Service) edit(ctx context.Context, by *access.Principal, d *definition,
 		return nil, err
 	}
 	r.Editor = editor{by.Home, by.User, user.Created}
-	if r.Command == before.Command && r.Group == before.Group && r.Filter == before.Filter {
-		return nil, nil
-	}
-	obstacle, err := s.newGroupChecker(ctx, d.tenant).obstacle(&p)
+	isUnchanged := r.Command == before.Command && r.Group == before.Group && r.Filter == before.Filter
+	named, err := s.newGroupChecker(ctx, d.tenant).identify(&p)
+	obstacle, err := asObstacle(err)
 	switch {
 	case err != nil:
 		return nil, err
+	case obstacle != "" && isUnchanged:
+		return nil, nil
 	case obstacle != "" && r.Group != "":
 		return nil, invalid("group", "%s", obstacle)
 	case obstacle != "":
 		return nil, invalid("filter", "%s", obstacle)
+	}
+	isUnchanged = isUnchanged && slices.EqualFunc(r.Groups, named, savedGroup.isSameAs)
+	r.Groups = named
+	err = s.checkSpacing(ctx, d.tenant, &p)
+	if err != nil || isUnchanged {
+		return nil, err
 	}
 	prototype := p.request(d.Name, s.now()).Prototype
 	_, err = s.bulk(d.tenant).Store().CheckOperation(ctx, prototype, func(sample campaigns.Selector) error { return sample.Run(ctx, &p.selection) })

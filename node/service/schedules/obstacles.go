@@ -4,14 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 
-	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/campaigns"
-	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/service/groups"
 )
 
 // An obstacle is a sentence that says why a schedule cannot start its runs. It is empty if there is none.
@@ -56,40 +52,6 @@ func (s *Service) editorObstacle(d *definition) (string, error) {
 	return fmt.Sprintf("The schedule's last editor, %s, %s. Save the schedule to run it with your own rights.", e, problem), nil
 }
 
-// groupChecker checks the groups of one tenant's schedules. It reads the tenant's groups at most once.
-type groupChecker struct {
-	ctx  context.Context
-	jobs *campaigns.Store
-	tree func() (groups.Tree, error)
-}
-
-func (s *Service) newGroupChecker(ctx context.Context, tenant string) groupChecker {
-	jobs := s.bulk(tenant).Store()
-	return groupChecker{ctx, jobs, sync.OnceValues(func() (groups.Tree, error) { return jobs.Fleet().GroupTree(ctx) })}
-}
-
-// obstacle checks that every group which the schedule includes or excludes exists.
-func (c groupChecker) obstacle(p *plan) (string, error) {
-	if id := p.selection.Group; id != 0 {
-		_, err := c.jobs.ReadGroup(c.ctx, id)
-		if errors.Is(err, api.ErrUnprocessable) {
-			return fmt.Sprintf("The group %s does not exist.", id), nil
-		}
-		return "", err
-	}
-	parsed, err := rollout.ParseFilter(p.selection.Filter)
-	if err != nil || !parsed.Needs().Has(search.Group) {
-		return "", err
-	}
-	tree, err := c.tree()
-	if err != nil {
-		return "", err
-	}
-	parsed.Purpose = search.ToAct
-	_, err = tree.Resolve(&parsed)
-	return asObstacle(err)
-}
-
 // asObstacle separates a rejection, which it returns as an obstacle, from a temporary failure.
 func asObstacle(err error) (string, error) {
 	if sentence, isRefusal := campaigns.IsRefusal(err); isRefusal {
@@ -104,11 +66,12 @@ func (s *Service) obstacleOf(d *definition, p *plan, groups groupChecker) (strin
 	if obstacle != "" || err != nil {
 		return obstacle, err
 	}
-	return groups.obstacle(p)
+	return groups.obstacle(&d.Record, p)
 }
 
-// Blocked returns the schedules of a tenant that are not paused, and cannot start their runs. It leaves out a schedule
-// that it cannot check, because the overview must work while a part of the cluster does not.
+// Blocked returns the schedules of a tenant that cannot start their runs, that a restore has paused, or whose runs do not
+// reach all devices. It leaves out a schedule that it cannot check, because the overview must work while a part of the
+// cluster does not.
 func (s *Service) Blocked(ctx context.Context, tenant string) (blocked []api.BlockedSchedule, err error) {
 	list, err := s.definitions(tenant)
 	ctx, cancel := context.WithTimeout(ctx, showTimeout)
@@ -116,11 +79,20 @@ func (s *Service) Blocked(ctx context.Context, tenant string) (blocked []api.Blo
 	groups := s.newGroupChecker(ctx, tenant)
 	for _, d := range list {
 		p, parseErr := d.Record.parse()
+		if d.Record.PauseReason == pausedByRestore {
+			blocked = append(blocked, api.BlockedSchedule{Name: d.Name, Reason: "The restore from a backup has paused it. Resume it when it should run again."})
+		}
 		if d.Record.isPaused() || parseErr != nil {
 			continue
 		}
-		if obstacle, _ := s.obstacleOf(&d, &p, groups); obstacle != "" {
-			blocked = append(blocked, api.BlockedSchedule{Name: d.Name, Reason: obstacle})
+		one := api.BlockedSchedule{Name: d.Name}
+		one.Reason, _ = s.obstacleOf(&d, &p, groups)
+		if one.Reason == "" && ctx.Err() == nil {
+			one.Partly = true
+			one.Reason, _ = s.historyOf(&d).shortfall()
+		}
+		if one.Reason != "" {
+			blocked = append(blocked, one)
 		}
 	}
 	return blocked, err

@@ -191,8 +191,8 @@ func TestNoRunStartsWithoutRightsOrGroups(t *testing.T) {
 		"single sign-on":       changeEditor(func(u *access.User) { u.Identity.Subject = "ann" }),
 		"been removed":         changeEditor(func(u *access.User) { u.Created = time.Now() }),
 		"has been removed":     func(w *world, _, _ ids.Object) { w.editor.Store(nil) },
-		`"North" does not`:     func(w *world, north, _ ids.Object) { w.removeGroup(north) },
-		`"Tests" does not`:     func(w *world, _, tests ids.Object) { w.removeGroup(tests) },
+		`"North" has been`:     func(w *world, north, _ ids.Object) { w.removeGroup(north) },
+		`"Tests" has been`:     func(w *world, _, tests ids.Object) { w.removeGroup(tests) },
 	} {
 		scenario(t, func(w *world) {
 			north := w.addGroup("North", w.addMeter("a"))
@@ -214,6 +214,79 @@ func TestNoRunStartsWithoutRightsOrGroups(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestANewGroupDoesNotReplaceARemovedOne(t *testing.T) {
+	for _, filter := range []string{"", "group:North/Ex", "-group:Ex", "group:E*"} {
+		scenario(t, func(w *world) {
+			id, err := w.node.Fleet.EnsureGroup(w.Context(), "North/Ex")
+			w.ok(err)
+			c := nightly(filter)
+			wantPath := ""
+			if filter == "" {
+				c.Group = new(id.String())
+				wantPath = "North/Ex"
+			}
+			w.create(c)
+			w.removeGroup(id)
+			w.update(schedules.Change{}) // saving while the group is missing does not forget it
+			pass(time.Minute)
+			_, err = w.node.Fleet.EnsureGroup(w.Context(), "North/Ex")
+			w.ok(err)
+			if s := w.get(); s.State != schedules.Blocked || !strings.Contains(s.Reason, `"North/Ex"`) || s.GroupPath != wantPath || s.NextRuns != nil {
+				t.Errorf("%q: with the new group, the schedule is %+v", filter, s)
+			}
+			w.update(schedules.Change{})
+			if s := w.get(); s.State != schedules.Active {
+				t.Errorf("%q: after saving, the schedule is %+v", filter, s)
+			}
+		})
+	}
+}
+
+func TestRunsThatEndBeforeTheirLastDevice(t *testing.T) {
+	for _, expiresAfter := range []string{"1h", "55s"} { // the next run or the expiry ends the run
+		scenario(t, func(w *world) {
+			w.addMeter("a")
+			w.addMeter("b")
+			c := nightly("*")
+			c.Cron = new("* * * * *")
+			c.Spacing = new("50s")
+			c.ExpiresAfter = &expiresAfter
+			w.create(c)
+			w.addMeter("c")
+			_, err := w.schedules.Update(w.Context(), ann, "night", c, accept)
+			if !errors.Is(err, api.ErrUnprocessable) || !strings.Contains(err.Error(), "only 2 devices") {
+				t.Errorf("saving the schedule for three devices returns %v", err)
+			}
+			pass(150 * time.Second)
+			runs := w.runs()
+			if n := runs[len(runs)-1].Devices; n.Failed != 3 || n.Skipped != 0 {
+				t.Errorf("%s: the first run has the counts %+v", expiresAfter, n)
+			}
+			const want = "Run 1 ended before it had reached 1 of its 3 devices."
+			blocked, err := w.schedules.Blocked(w.Context(), tenant)
+			if err != nil || len(blocked) != 1 || !blocked[0].Partly || !strings.Contains(blocked[0].Reason, want) {
+				t.Errorf("%s: the overview has %+v: %v", expiresAfter, blocked, err)
+			}
+			if warnings := w.get().Warnings; !strings.Contains(strings.Join(warnings, " "), want) {
+				t.Errorf("%s: the warnings are %q", expiresAfter, warnings)
+			}
+		})
+	}
+}
+
+func TestTheOverviewNamesASchedulePausedByARestore(t *testing.T) {
+	scenario(t, func(w *world) {
+		w.create(nightly("*"))
+		w.stop()
+		w.install(w.node.Store.Clone())
+		w.start()
+		blocked, err := w.schedules.Blocked(w.Context(), tenant)
+		if err != nil || len(blocked) != 1 || !strings.Contains(blocked[0].Reason, "restore") {
+			t.Errorf("the overview has %+v: %v", blocked, err)
+		}
+	})
 }
 
 func TestRejectedDefinitions(t *testing.T) {

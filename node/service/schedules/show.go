@@ -64,6 +64,9 @@ func (s *Service) show(ctx context.Context, tenant string, defined ...definition
 		*one = Schedule{Name: d.Name, Definition: d.Record.Definition, Paused: d.Record.isPaused()}
 		one.Command = command.Blank(one.Command, s.door.Env.ModelOf(access.Stored(tenant))) // a resource may have become secret
 		one.Editor = d.Record.Editor.String()
+		if d.Record.Group != "" && len(d.Record.Groups) > 0 {
+			one.GroupPath = groups.path(d.Record.Groups[0])
+		}
 		stateErr := s.addState(one, &d, &when, groups)
 		runsErr := s.addRuns(ctx, one, &d, &when)
 		if err := cmp.Or(stateErr, runsErr); err != nil {
@@ -91,18 +94,25 @@ func (s *Service) addState(one *Schedule, d *definition, when *plan, groups grou
 	return err
 }
 
-// addRuns adds the next runs, in the schedule's time zone, and the last run.
+// addRuns adds the next runs, in the schedule's time zone, the last run, and a warning if runs end too early.
 func (s *Service) addRuns(ctx context.Context, one *Schedule, d *definition, when *plan) error {
 	if ctx.Err() != nil {
 		return api.Refuse(api.ErrBusy, "The cluster has not responded in time.")
 	}
 	h := s.historyOf(d)
 	p, _, err := h.readProgress()
-	for due := p.nextDue(when.calendar, s.now()); !one.Paused && !due.IsZero() && len(one.NextRuns) < shownNextRuns; due = p.nextDue(when.calendar, due) {
+	for due := p.nextDue(when.calendar, s.now()); one.State == Active && !due.IsZero() && len(one.NextRuns) < shownNextRuns; due = p.nextDue(when.calendar, due) {
 		one.NextRuns = append(one.NextRuns, due.In(when.zone))
 	}
 	if err != nil {
 		return err
+	}
+	warning, err := h.shortfall()
+	if err != nil {
+		return err
+	}
+	if warning != "" {
+		one.Warnings = append(one.Warnings, warning)
 	}
 	last, err := h.readRuns(math.MaxInt64, 1)
 	if err != nil || len(last) == 0 {

@@ -85,7 +85,7 @@ func (s *Service) readCurrent(ctx context.Context, tenant, name string) (*curren
 // checkGroups sets the obstacle of a schedule that has lost a group, unless it has another obstacle.
 func (s *Service) checkGroups(ctx context.Context, c *current) (err error) {
 	if c.obstacle == "" {
-		c.obstacle, err = s.newGroupChecker(ctx, c.tenant).obstacle(&c.plan)
+		c.obstacle, err = s.newGroupChecker(ctx, c.tenant).obstacle(&c.Record, &c.plan)
 	}
 	return err
 }

@@ -38,12 +38,12 @@ func (p *overviewPage) readReports(v *web.Visit) error {
 	return err
 }
 
-// addBlockedSchedules adds a problem for each schedule that cannot start its runs, and provides a headline.
+// addBlockedSchedules adds a problem for each schedule that does not do its work, and provides a headline.
 func (p *overviewPage) addBlockedSchedules(blocked []api.BlockedSchedule) {
 	for _, s := range blocked {
-		p.failingDeliveries = words.Count(int64(len(blocked)), "schedule") + " cannot run"
+		p.failingDeliveries = words.Count(int64(len(blocked)), "schedule") + human.OneOrMany(int64(len(blocked)), " needs", " need") + " attention"
 		p.Problems = append(p.Problems, fleetview.ProblemRow{
-			State: web.Look{Icon: "s-failed", Kind: "bad"}, Count: "1", Title: "The schedule " + s.Name + " starts no runs", Text: s.Reason,
+			State: web.Look{Icon: "s-failed", Kind: "bad"}, Count: "1", Title: "The schedule " + s.Name + " " + s.Effect(), Text: s.Reason,
 			Button: "Show", Address: web.Root + "schedules/" + url.PathEscape(s.Name),
 		})
 	}

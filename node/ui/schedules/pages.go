@@ -29,6 +29,7 @@ type scheduleView struct {
 	Address string
 	Look    web.Look
 	Next    []string // in the schedule's time zone
+	Last    string   // the result of the last run
 }
 
 func newScheduleView(s *schedules.Schedule) scheduleView {
@@ -38,7 +39,18 @@ func newScheduleView(s *schedules.Schedule) scheduleView {
 	for _, t := range s.NextRuns {
 		view.Next = append(view.Next, t.Format(timeLayout))
 	}
+	if s.LastRun != nil {
+		view.Last = view.resultOf(*s.LastRun)
+	}
 	return view
+}
+
+// resultOf summarizes a run. It omits the reason if the page already shows it as the reason for the schedule's state.
+func (s *scheduleView) resultOf(run schedules.Run) string {
+	if run.Reason == s.Reason {
+		run.Reason = ""
+	}
+	return run.Summary()
 }
 
 func pageOf(name string) string { return web.Root + "schedules/" + url.PathEscape(name) }
@@ -99,7 +111,7 @@ func (p *schedulePage) readRuns(v *web.Visit) error {
 	err := v.Get(schedules.RunsAddress(p.Name), query, &page)
 	zone := web.LoadZone(p.TimeZone)
 	for _, run := range page.Items {
-		p.Runs = append(p.Runs, runView{run.Number, run.BulkOperation, run.Time().In(zone).Format(timeLayout), run.StartedBy, run.Summary()})
+		p.Runs = append(p.Runs, runView{run.Number, run.BulkOperation, run.Time().In(zone).Format(timeLayout), run.StartedBy, p.resultOf(run)})
 	}
 	if len(p.Runs) == runsPerPage && p.Runs[runsPerPage-1].Number > 1 {
 		p.Earlier = p.Address + "?before=" + strconv.FormatInt(p.Runs[runsPerPage-1].Number, 10)
