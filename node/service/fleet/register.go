@@ -177,7 +177,7 @@ func (v view) requireProvisioned(id ids.Object) (endpoint.Provision, records, er
 	p, r, found, err := v.provisioned(id)
 	switch {
 	case err != nil || found:
-	case r.Record.Name != "" && r.Contact.Gateway == 0:
+	case r.Record != nil && r.Contact.Gateway == 0:
 		err = api.Refuse(api.ErrNotFound, "There is no device configuration for %q, because it has registered without being added. "+
 			"Add it under that name first, for example with dormouse devices add. It keeps its ID and its data.", r.Record.Name)
 	default:
