@@ -69,7 +69,7 @@ func loadPast(t testing.TB, dir string, end time.Time, age time.Duration) map[st
 func (p *past) ingest(s *store.Store, kept *wire.Batch) error {
 	var b wire.Batch
 	b.Append(kept)
-	for _, put := range []func(*wire.Batch){p.putRows, p.putChunks, p.putReports, p.putRegisters, p.putOperations} {
+	for _, put := range []func(*wire.Batch){p.putRows, p.putChunks, p.putReports, p.putRegisters, p.putOperations, markIndexComplete} {
 		put(&b)
 		err := b.Each(func(w wire.Write) error { // it does not visit the entries that are appended
 			history.PutTimelineEntry(&b, w.Class, w.Key, w.Value)
@@ -81,6 +81,13 @@ func (p *past) ingest(s *store.Store, kept *wire.Batch) error {
 		b.Reset()
 	}
 	return nil
+}
+
+// markIndexComplete records that every event and alarm has its entry in the time index.
+func markIndexComplete(b *wire.Batch) {
+	history.MarkTimelineStarted(b)
+	history.MarkTimelineComplete(b, wire.ClassReport)
+	history.MarkTimelineComplete(b, wire.ClassEvent)
 }
 
 func keyOf(device ids.Endpoint, ms int64) series.Key {
