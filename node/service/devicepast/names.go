@@ -22,13 +22,23 @@ func (s *Service) originNames(user *access.Principal) func(int64) string {
 	})
 }
 
-// objectNames returns a function that describes a managed object by its current name, or by its ID if no name can be read.
+// maxObjectNames limits the names that one timeline looks up, because each lookup can take calls to other nodes.
+const maxObjectNames = 12
+
+// objectNames returns a function that describes a managed object by its current name. It gives only the ID if no name can
+// be read, or once it has looked up maxObjectNames objects.
 func objectNames(ctx context.Context, inventory api.Inventory) func(ids.Object) string {
+	lookups := 0
 	return remember(func(id ids.Object) string {
+		byID := "the object " + id.String()
+		lookups++
+		if lookups > maxObjectNames {
+			return byID
+		}
 		m, err := inventory.Object(ctx, id)
 		switch {
 		case err != nil || m.Name == "":
-			return "the object " + id.String()
+			return byID
 		case m.Has("c8y_IsDeviceGroup"):
 			return fmt.Sprintf("the group %q", human.Clip(m.Name, maxDetail))
 		}
