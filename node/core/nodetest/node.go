@@ -93,13 +93,7 @@ func (n *Node) Do(id ids.Shard, turn func(time.Time, *endpoint.Shard, *endpoint.
 	if err != nil {
 		return err
 	}
-	run := func() {
-		var fx endpoint.Effects
-		err := n.runTurn(shard, turn, &fx)
-		for _, reply := range fx.Replies {
-			reply(err)
-		}
-	}
+	run := func() { n.runTurn(shard, turn) }
 	n.mu.Lock()
 	asynchronous := n.queueEnd != nil
 	if asynchronous {
@@ -112,16 +106,19 @@ func (n *Node) Do(id ids.Shard, turn func(time.Time, *endpoint.Shard, *endpoint.
 	return nil
 }
 
-// runTurn calls turn with exclusive access to the shard, and commits the resulting batch.
-func (n *Node) runTurn(s *endpoint.Shard, turn func(time.Time, *endpoint.Shard, *endpoint.Effects), fx *endpoint.Effects) error {
+// runTurn calls turn, commits the resulting batch and calls the replies, all with exclusive access to the shard.
+func (n *Node) runTurn(s *endpoint.Shard, turn func(time.Time, *endpoint.Shard, *endpoint.Effects)) {
 	n.turns.Lock()
 	defer n.turns.Unlock()
 	now := n.Now()
-	turn(now, s, fx)
+	var fx endpoint.Effects
+	turn(now, s, &fx)
 	s.FinishBatch(&fx.Batch, now)
 	err := n.commit(s.ID, &fx.Batch)
 	s.SettleLog(&fx.Batch, err)
-	return err
+	for _, reply := range fx.Replies {
+		reply(err)
+	}
 }
 
 // Restart discards the in-memory state of all shards, which simulates a change of leader.

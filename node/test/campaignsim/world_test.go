@@ -42,7 +42,7 @@ type world struct {
 	mu      sync.Mutex // held during each turn of a node and each step of a device; guards what follows
 	random  *rand.Rand
 	over    bool
-	replies []func() // are called once mu is free
+	replies []func() // are called at the end of locked
 	meters  map[string]*meter
 	faults  float64 // the share of turns that lose their write or their answer
 	writes  int     // batches with records of campaigns
@@ -75,12 +75,13 @@ func (w *world) end() {
 	}
 }
 
+// locked runs f, and then the replies of its commits. Like a shard's loop, it runs no other event beside a reply.
 func (w *world) locked(f func()) {
 	w.mu.Lock()
+	defer w.mu.Unlock()
 	f()
 	replies := w.replies
 	w.replies = nil
-	w.mu.Unlock()
 	for _, reply := range replies {
 		reply()
 	}
