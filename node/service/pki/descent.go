@@ -13,9 +13,10 @@ import (
 )
 
 // A trusted CA whose issuer is unknown may be below any other CA. Its devices need not send the certificates that
-// would show this, so a request needs a confirmation if it makes such a CA admit devices while another CA is revoked.
+// would show this, so a request needs a confirmation if it makes such a CA admit devices while another CA is revoked or
+// disabled.
 
-// UnknownIssuerEffect is the code of the effect that a CA admits devices although it may be below a revoked CA.
+// UnknownIssuerEffect is the code of the effect that a CA admits devices although it may be below a revoked or disabled CA.
 const UnknownIssuerEffect = "unknown-issuer"
 
 // confirmRevocation asks for consent if the entries and edits revoke a CA, and spare a trusted CA that may be below it.
@@ -31,25 +32,34 @@ func (t *tenantTrust) confirmRevocation(ctx context.Context, entries []entry, ed
 	if err != nil {
 		return err
 	}
-	before := t.allRevokedCAs()
-	newlyRevoked := slices.DeleteFunc(after.allRevokedCAs(), func(c *x509.Certificate) bool {
-		return slices.ContainsFunc(before, func(old *x509.Certificate) bool { return identityOf(old) == identityOf(c) })
-	})
+	newlyRevoked := withoutCAs(after.allRevokedCAs(), t.allRevokedCAs())
 	spared := after.possiblyBelow(after.unlinked(), newlyRevoked)
 	return api.RequireConfirmation(ctx, unknownIssuerEffects(spared,
 		"First add the missing intermediate CAs to the trusted CAs, or revoke each named CA that is below the CA that you are revoking.")...)
 }
 
-// confirmAdmission asks for consent if edits that add or enable trusted certificates could let the devices of a revoked
-// CA in.
-func (t *tenantTrust) confirmAdmission(ctx context.Context, edits []system.Edit) error {
+// withoutCAs deletes the certificates from list whose CA also has a certificate in others.
+func withoutCAs(list, others []*x509.Certificate) []*x509.Certificate {
+	return slices.DeleteFunc(list, func(c *x509.Certificate) bool {
+		return slices.ContainsFunc(others, func(other *x509.Certificate) bool { return identityOf(other) == identityOf(c) })
+	})
+}
+
+// confirmChange asks for consent if edits that add, enable or disable trusted certificates could let the devices of a
+// revoked or disabled CA in.
+func (t *tenantTrust) confirmChange(ctx context.Context, edits []system.Edit) error {
 	after, err := t.after(edits, t.revoked)
 	if err != nil {
 		return err
 	}
 	admitted := slices.DeleteFunc(after.unlinked(), func(a *authority) bool { return t.valid[a.id()].lastsBeyond(time.Now()) })
-	effects := unknownIssuerEffects(after.possiblyBelow(admitted, after.allRevokedCAs()),
-		"To settle this, add the missing CAs of the chain in the same request.")
+	doubtful := after.possiblyBelow(admitted, slices.Concat(after.allRevokedCAs(), after.disabledCAs()))
+	advice := "To settle this, add the missing CAs of the chain in the same request."
+	if len(doubtful) == 0 {
+		doubtful = after.possiblyBelow(after.unlinked(), t.lockedOutBy(after))
+		advice = "First add the missing intermediate CAs to the trusted CAs, or disable each named CA that is below the CA that you are disabling."
+	}
+	effects := unknownIssuerEffects(doubtful, advice)
 	renewed := slices.DeleteFunc(slices.Clone(after.authorities), func(a *authority) bool { return a.revoked || !t.isRemembered(a.cert) })
 	if len(renewed) > 0 {
 		effects = append(effects, platform.Effect{
@@ -68,7 +78,7 @@ func unknownIssuerEffects(authorities []*authority, advice string) []platform.Ef
 	}
 	return []platform.Effect{{
 		Code: UnknownIssuerEffect, Counts: map[string]int64{"authorities": int64(len(authorities))},
-		Message: fmt.Sprintf("The devices of %s would be accepted, although they may be below a revoked CA. "+
+		Message: fmt.Sprintf("The devices of %s would be accepted, although they may be below a revoked or disabled CA. "+
 			"The server cannot tell, because the issuer is not among the trusted CAs. %s", namesOf(authorities), advice),
 	}}
 }
@@ -93,6 +103,25 @@ func (t *tenantTrust) allRevokedCAs() []*x509.Certificate {
 		}
 	}
 	return all
+}
+
+// disabledCAs returns the certificates of the trusted CAs that have no enabled certificate.
+func (t *tenantTrust) disabledCAs() (found []*x509.Certificate) {
+	for _, a := range t.authorities {
+		enabled := t.find(a.identity, func(other *authority) bool { return other.disabledBy == nil })
+		if enabled == nil {
+			found = append(found, a.cert)
+		}
+	}
+	return found
+}
+
+// lockedOutBy returns the CAs that were trusted in t, directly or through their issuer, and are disabled in after. A
+// CA of a new hierarchy that is added in the disabled state is not among them, because nobody means to lock it out.
+func (t *tenantTrust) lockedOutBy(after *tenantTrust) []*x509.Certificate {
+	return slices.DeleteFunc(withoutCAs(after.disabledCAs(), t.disabledCAs()), func(c *x509.Certificate) bool {
+		return len(t.certificatesOf(identityOf(c))) == 0 && findIssuer(c, t.certificates) == nil
+	})
 }
 
 // possiblyBelow returns those of the unlinked CAs that may be below one of the upper CAs.

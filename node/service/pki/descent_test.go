@@ -54,6 +54,23 @@ func TestARevocationSparesNoLowerCAInSilence(t *testing.T) {
 	}
 }
 
+func TestDisablingSparesNoLowerCAInSilence(t *testing.T) {
+	disable := pki.Change{Status: new(pki.Disabled)}
+	f := newFamily(t, day, day, day)
+	lowest := pkitest.NewCA("Lowest", f.middle)
+	f.trust("acme", lowest)
+	f.must(f.addBundle(t.Context(), pki.Disabled, pkitest.NewCA("Staged", nil)))
+	f.wantEffect(f.update("acme", f.root, disable), pki.UnknownIssuerEffect, "Lowest")
+	f.want(atServer, chain(f.root.Issue("a")), "in as a")
+
+	f.disable("acme", lowest)
+	f.disable("acme", f.root)
+	f.wantEffect(f.update("acme", lowest, pki.Change{Status: new(pki.Enabled)}), pki.UnknownIssuerEffect, "Lowest")
+	f.trust("acme", f.middle)
+	f.must(f.update("acme", lowest, pki.Change{Status: new(pki.Enabled)}))
+	f.want(atServer, chain(lowest.Issue("a")), "unknown_ca for acme")
+}
+
 func TestASparedCAStillRejectsAChainThatLeadsToTheRevokedRoot(t *testing.T) {
 	f := newFamily(t, day, day, day)
 	lowest := pkitest.NewCA("Lowest", f.middle)

@@ -286,7 +286,7 @@ func (s *Service) change(ctx context.Context, by *access.Principal, fingerprint 
 
 // admit commits edits that add or change trusted certificates, once the sender has confirmed any harmful effect.
 func (s *Service) admit(ctx context.Context, by *access.Principal, t *tenantTrust, edits []system.Edit) error {
-	err := t.confirmAdmission(ctx, edits)
+	err := t.confirmChange(ctx, edits)
 	if err != nil {
 		return err
 	}
