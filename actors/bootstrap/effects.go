@@ -22,6 +22,8 @@ type Effects struct {
 	Result *Result
 	// Disclosed names the keys of the current configuration that may reach the device from now on.
 	Disclosed Disclosure
+	// SendsSecurity means that Sends contains an instance of the Security object, which holds the keys.
+	SendsSecurity bool
 
 	// Wake is when the session wants a Tick while it is in memory, zero for never.
 	Wake time.Time

@@ -38,6 +38,7 @@ func (s *Session) packRequested(now time.Time, d *Datagram, fx *Effects) {
 		return
 	}
 	fx.Disclosed = ServerKeys
+	fx.SendsSecurity = true
 	a = exchange.Slice(m, a, min(blockSize(d.Sealed), exchange.BlockSizeWithin(s.MaxMessage)))
 	s.answer(d, a, fx)
 	if !again && a.Code == coap.Content {

@@ -69,7 +69,8 @@ func (s *Session) makePlan() {
 
 // ask starts the request of the step. That it may have left is durable before it does.
 func (s *Session) ask(now time.Time, fx *Effects) {
-	request, err := s.compose(&s.plan.steps[s.r.Step])
+	t := &s.plan.steps[s.r.Step]
+	request, err := s.compose(t)
 	if err != nil {
 		s.fail(now, err.Error(), fx)
 		return
@@ -79,6 +80,9 @@ func (s *Session) ask(now time.Time, fx *Effects) {
 	}
 	if request.Method == coap.POST && s.r.Resets == 0 {
 		s.finishSent = now
+	}
+	if t.method == coap.PUT && t.path.Object() == objectSecurity {
+		fx.SendsSecurity = true
 	}
 	out := s.exchanges.StartRequest(now, s.client, &s.request, s.env.Random())
 	s.r.Token, s.r.Request = string(s.request.Token), s.client.MessageID()

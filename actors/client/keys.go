@@ -31,14 +31,14 @@ func (c *Client) withNewKeys(stored *bootstrap.Config) (*bootstrap.Config, error
 func (a *account) followKeys(now time.Time, fx *endpoint.Effects) {
 	disclosed := a.own.Disclosed
 	result := a.own.Result
+	if disclosed != bootstrap.NoKeys {
+		a.endpoint.OfferSecrets(now, a.mayGoElsewhere, fx)
+	}
+	if a.mayGoElsewhere && a.own.SendsSecurity {
+		a.endpoint.NoteUnseenDelivery(now, fx)
+	}
 	if disclosed == bootstrap.NoKeys && result == nil {
 		return
-	}
-	if disclosed != bootstrap.NoKeys {
-		a.endpoint.OfferSecrets(now, fx)
-	}
-	if a.mayGoElsewhere && result != nil && result.Reason == "" {
-		a.endpoint.NoteUnseenDelivery(now, fx)
 	}
 	a.endpoint.ChangeKeyRing(func(r *keyring.Ring) {
 		if disclosed != bootstrap.NoKeys {

@@ -25,7 +25,7 @@ func (c *Client) withGate(stored *bootstrap.Config) (*bootstrap.Config, error) {
 	c.bootstrap.mayGoElsewhere = stored.MayGoElsewhere
 	var delivered time.Time
 	last := c.bootstrap.session.Last()
-	if stored.MayGoElsewhere && last != nil && last.Reason == "" {
+	if stored.MayGoElsewhere && last != nil && len(last.Security) > 0 {
 		delivered = last.At
 	}
 	config := *stored

@@ -1,11 +1,14 @@
 package client
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
+	"dormouse/codec/coap"
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
@@ -79,6 +82,89 @@ func TestRepeatedBootstrapsDoNotKeepTheKeyOfAnotherServerAvailable(t *testing.T)
 		d.wantOpen(false, "with the permission that only undoes a restore")
 		d.permit(keyring.PlainOnce)
 	}
+}
+
+// bootstrapsUntil begins a bootstrap in which the device falls silent at the first request with the given method whose
+// path has the given prefix.
+func (d *plainDevice) bootstrapsUntil(method coap.Code, prefix string) {
+	d.t.Helper()
+	isReached := func(s endpoint.Send) bool {
+		var m coap.Message
+		d.check(coap.Parse(s.Payload, &m))
+		return m.Code == method && strings.HasPrefix(strings.TrimPrefix(m.Path(), "/"), prefix)
+	}
+	d.intercept = func(ev endpoint.Event, fx *endpoint.Effects) bool {
+		d.c.Handle(d.now, ev, fx)
+		d.deaf = d.deaf || slices.ContainsFunc(fx.Sends, isReached)
+		return true
+	}
+	d.wantOpen(true, "before the interrupted bootstrap")
+	if !d.deaf {
+		d.t.Fatalf("the request was not sent: %q", d.asked)
+	}
+	d.advance(time.Hour)
+	d.intercept = nil
+	d.deaf = false
+}
+
+func TestTheDayOfAnUnseenKeyBeginsWhenTheKeyIsSent(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		level  format.Level
+		uri    string
+		method coap.Code
+		path   string
+		closes bool
+	}{
+		{"no response to Discover", format.Eighth, "coaps://other", coap.GET, "", false},
+		{"no response to Delete", format.Eighth, "coaps://other", coap.DELETE, "", false},
+		{"no response to the key", format.Eighth, "coaps://other", coap.PUT, "0/", true},
+		{"no response to Finish", format.Eighth, "coaps://other", coap.POST, "bs", true},
+		{"no response to Discover at level 7", format.Seventh, "coaps://other", coap.GET, "", false},
+		{"no response to Finish at level 7", format.Seventh, "coaps://other", coap.POST, "bs", true},
+		{"no response to the key of this server", format.Eighth, "coaps://h:5784", coap.PUT, "0/", false},
+		{"no response to Finish for this server", format.Eighth, "coaps://h:5784", coap.POST, "bs", false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			configuration := generatedKey
+			configuration.ServerURI = c.uri
+			d := newPlainDevice(t, c.level, configuration)
+			d.bootstrapsUntil(c.method, c.path)
+			d.advance(keyring.UnseenUseTime)
+			d.wantOpen(!c.closes, "a day later")
+		})
+	}
+}
+
+func TestAllowedBootstrapThatFailsEarlyDoesNotLeaveAnUnseenKeyAvailable(t *testing.T) {
+	configuration := generatedKey
+	configuration.ServerURI = "coaps://other"
+	d := newPlainDevice(t, format.Eighth, configuration)
+	d.wantOpen(true, "at first")
+	d.advance(year)
+	d.permit(keyring.PlainOnce)
+	d.bootstrapsUntil(coap.GET, "")
+	d.advance(keyring.UnseenUseTime)
+	d.wantOpen(false, "a day after the allowed bootstrap")
+}
+
+func TestBootstrapPackBeginsTheDayOfAnUnseenKey(t *testing.T) {
+	configuration := generatedKey
+	configuration.ServerURI = "coaps://other"
+	d := newPlainDevice(t, format.Eighth, configuration)
+	d.path.Listener = wire.BootstrapListener
+	m := &coap.Message{Code: coap.GET, MessageID: 1000, Token: []byte{1}}
+	m.AddPath("bspack")
+	m.AddString(coap.OptUriQuery, "ep="+testName)
+	m.AddString(coap.OptUriQuery, "acc=</0/0>")
+	d.says(m)
+	if !slices.Equal(d.asked, []string{coap.Content.String()}) {
+		t.Fatalf("the client has heard %q", d.asked)
+	}
+	d.advance(keyring.UnseenUseTime - time.Hour)
+	d.wantOpen(true, "within the day")
+	d.advance(time.Hour)
+	d.wantOpen(false, "a day after the Bootstrap-Pack")
 }
 
 func TestImportedKeyThatWasUsedKeepsPlainBootstrapClosed(t *testing.T) {

@@ -97,13 +97,13 @@ func (e *Endpoint) IsPlainBootstrapOpen(now, delivered time.Time) bool {
 	return p.Gate.IsOpen(now, u)
 }
 
-// OfferSecrets records that a bootstrap may give the device its secrets from now on. It must be called inside
-// Endpoint.Transact.
-func (e *Endpoint) OfferSecrets(now time.Time, fx *Effects) {
-	e.changeGate(func(g *keyring.PlainGate) { g.Offer(now, e.secretUsage()) }, fx)
+// OfferSecrets records that a bootstrap may give the device its secrets from now on. For mayStayUnseen, see
+// keyring.PlainGate.Offer. The method must be called inside Endpoint.Transact.
+func (e *Endpoint) OfferSecrets(now time.Time, mayStayUnseen bool, fx *Effects) {
+	e.changeGate(func(g *keyring.PlainGate) { g.Offer(now, e.secretUsage(), mayStayUnseen) }, fx)
 }
 
-// NoteUnseenDelivery records a finished bootstrap whose secrets this cluster may never see in use. It must be called
+// NoteUnseenDelivery records that secrets are being sent whose use this cluster may never see. It must be called
 // inside Endpoint.Transact.
 func (e *Endpoint) NoteUnseenDelivery(now time.Time, fx *Effects) {
 	e.changeGate(func(g *keyring.PlainGate) { g.DeliverUnseen(now) }, fx)

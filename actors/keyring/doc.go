@@ -41,5 +41,5 @@
 //
 // The use of a key is derived from records that the device has anyway, so the gate itself holds only the operator's
 // decisions and the time of the last disclosure. Where those records cannot show the use, the gate presumes it: a day
-// after a bootstrap for other servers, after the import of a used key, and after a restore.
+// after sending keys for other servers, after the import of a used key, and after a restore.
 package keyring

@@ -15,7 +15,7 @@ const (
 	PlainTriggerTime = 10 * time.Minute
 	// PlainAllowedTime is how long a device has for beginning the one bootstrap that an operator has allowed.
 	PlainAllowedTime = 24 * time.Hour
-	// UnseenUseTime is how long after a finished bootstrap a key counts as used, if this cluster may never see its use.
+	// UnseenUseTime is how long after it was first sent a key counts as used, if this cluster may never see its use.
 	UnseenUseTime = 24 * time.Hour
 )
 
@@ -48,7 +48,7 @@ type PlainUsage struct {
 	Proven time.Time // the newest handshake, or other evidence that the secrets work
 	Heard  time.Time // the newest message
 
-	// Delivered is the end of the last bootstrap, if it has succeeded and this cluster may never see the secrets in use.
+	// Delivered is the end of the last bootstrap, if the device has accepted secrets whose use this cluster may never see.
 	// It stands in for PlainGate.UsedFrom after a bootstrap below format level 8.
 	Delivered time.Time
 }
@@ -110,10 +110,14 @@ func (g *PlainGate) awaitsUse(u PlainUsage) bool {
 }
 
 // Offer records that a plain bootstrap begins. A bootstrap during PlainRetryTime does not keep the gate open for longer.
-func (g *PlainGate) Offer(now time.Time, u PlainUsage) {
+// The argument mayStayUnseen says that this cluster may never see the secrets in use.
+func (g *PlainGate) Offer(now time.Time, u PlainUsage, mayStayUnseen bool) {
 	if g.isAllowed(now) {
 		g.IsInDoubt = false
 		g.UsedFrom = time.Time{}
+		if mayStayUnseen { // the device may go on with the secrets that it has, if this bootstrap fails
+			g.DeliverUnseen(now)
+		}
 	}
 	if g.isAllowed(now) || g.awaitsUse(u) {
 		g.WasTried = false
@@ -123,8 +127,8 @@ func (g *PlainGate) Offer(now time.Time, u PlainUsage) {
 	}
 }
 
-// DeliverUnseen records a finished bootstrap whose secrets this cluster may never see in use. A repeated bootstrap does
-// not keep the gate open for longer.
+// DeliverUnseen records that secrets are being sent whose use this cluster may never see. The response does not matter,
+// because it can be lost and is not authenticated. A repeated bootstrap does not keep the gate open for longer.
 func (g *PlainGate) DeliverUnseen(now time.Time) {
 	if g.UsedFrom.IsZero() {
 		g.UsedFrom = now.Add(UnseenUseTime)
