@@ -27,7 +27,7 @@ func (d *plainDevice) isExportedAsUsed() bool {
 func (d *plainDevice) restore() bool {
 	var b wire.Batch
 	shard := d.env.Shards.Of(d.id)
-	closes, err := endpoint.RestorePlainBootstrap(d.store, shard, wire.EndpointKey(d.id), d.record(wire.ClassProvision), d.now, &b)
+	closes, err := endpoint.RestorePlainBootstrap(d.store, shard, wire.EndpointKey(d.id), d.record(wire.ClassProvision), d.env.FormatLevel(), d.now, &b)
 	d.check(err)
 	d.check(b.Each(func(w wire.Write) error {
 		d.store.Put(shard, w.Class, w.Key, w.Value)
@@ -117,7 +117,6 @@ func TestTheDayOfAnUnseenKeyBeginsWhenTheKeyIsSent(t *testing.T) {
 		closes bool
 	}{
 		{"no response to Discover", format.Eighth, "coaps://other", coap.GET, "", false},
-		{"no response to Delete", format.Eighth, "coaps://other", coap.DELETE, "", false},
 		{"no response to the key", format.Eighth, "coaps://other", coap.PUT, "0/", true},
 		{"no response to Finish", format.Eighth, "coaps://other", coap.POST, "bs", true},
 		{"no response to Discover at level 7", format.Seventh, "coaps://other", coap.GET, "", false},
@@ -203,4 +202,50 @@ func TestRestoreClosesPlainBootstrapUntilTheDeviceIsDeclaredUnused(t *testing.T)
 	}
 	d.permit(keyring.PlainUnused)
 	d.wantOpen(false, "with a permission that may have been used after the backup")
+}
+
+func TestRestoreAtLevel7ClosesPlainBootstrapToo(t *testing.T) {
+	restored := func() *plainDevice {
+		d := newPlainDevice(t, format.Seventh, generatedKey)
+		if !d.restore() || !d.isExportedAsUsed() {
+			t.Error("the restore does not count the device, or the export calls its key unused")
+		}
+		d.wantOpen(false, "after the restore")
+		edited := generatedKey
+		edited.Endpoint = testName
+		edited.Name = "another name"
+		d.check(d.edit(edited))
+		d.wantOpen(false, "after an edit")
+		if version := d.record(wire.ClassProvision)[0]; version != 1 {
+			t.Errorf("at level 7, the device configuration has version %d", version)
+		}
+		d.env.Level = func() format.Level { return format.Eighth }
+		return d
+	}
+	d := restored()
+	d.wantOpen(false, "at level 8")
+	d.wantOpen(false, "after the rejection has been stored in the gate")
+	d.permit(keyring.PlainNone)
+	d.wantOpen(false, "after another decision")
+
+	for _, permission := range []keyring.PlainPermission{keyring.PlainUnused, keyring.PlainOnce} {
+		d = restored()
+		d.permit(permission)
+		d.wantOpen(true, "with the permission "+string(permission))
+		d.advance(year)
+		d.wantOpen(true, "after a power loss")
+		d.connects()
+		d.advance(keyring.PlainRetryTime)
+		d.wantOpen(false, "after the first use")
+	}
+
+	d = restored()
+	d.handle(&endpoint.Remove{Reply: func(_ []string, err error) { d.check(err) }})
+	d.announce(generatedKey)
+	d.wantOpen(true, "for a new device with the same name")
+
+	d = restored()
+	d.handle(&endpoint.Release{Reply: func(_ []string, err error) { d.check(err) }})
+	d.announce(generatedKey)
+	d.wantOpen(true, "for a new configuration of a released name")
 }

@@ -57,7 +57,8 @@ func (e *Endpoint) checkPlainBootstrap(now time.Time) error {
 		return nil
 	}
 	_, hasBootstrapped, err := e.shard.state().Get(e.shard.ID, wire.ClassBootstrap, wire.EndpointKey(e.id), nil)
-	if err == nil && p.Gate.MayBeUsed(e.secretUsage(), hasBootstrapped) {
+	gate := e.gateOf(p)
+	if err == nil && gate.MayBeUsed(e.secretUsage(), hasBootstrapped) {
 		return ErrPlainBootstrapCloses
 	}
 	return err
@@ -78,9 +79,11 @@ func (e *Endpoint) changeGate(change func(*keyring.PlainGate), fx *Effects) {
 	if old == nil || e.shard.Env.FormatLevel() < format.Eighth && old.Gate.IsZero() { // a new leader may not know the level yet
 		return
 	}
+	before := e.gateOf(old)
 	p := *old
+	p.Gate = before
 	change(&p.Gate)
-	if p.Gate != old.Gate {
+	if p.Gate != before {
 		e.storeProvision(&p, fx)
 	}
 }
@@ -94,7 +97,8 @@ func (e *Endpoint) IsPlainBootstrapOpen(now, delivered time.Time) bool {
 	}
 	u := e.secretUsage()
 	u.Delivered = delivered
-	return p.Gate.IsOpen(now, u)
+	gate := e.gateOf(p)
+	return gate.IsOpen(now, u)
 }
 
 // OfferSecrets records that a bootstrap may give the device its secrets from now on. For mayStayUnseen, see

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dormouse/actors/keyring"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/traffic"
@@ -71,13 +72,19 @@ func (p *Provision) MayHaveUsedKey(s State, shard ids.Shard, id ids.Endpoint) (b
 	if err != nil {
 		return false, err
 	}
+	gate, err := p.readGate(s, shard, wire.EndpointKey(id))
+	if err != nil {
+		return false, err
+	}
 	_, hasBootstrapped, err := s.Get(shard, wire.ClassBootstrap, wire.EndpointKey(id), nil)
-	return p.Gate.MayBeUsed(u, hasBootstrapped), err
+	return gate.MayBeUsed(u, hasBootstrapped), err
 }
 
 // RestorePlainBootstrap applies keyring.PlainGate.Restored to a device configuration from a backup, and returns its
-// result. It requires format level 8.
-func RestorePlainBootstrap(s State, shard ids.Shard, key, record []byte, now time.Time, b *wire.Batch) (closes bool, err error) {
+// result.
+func RestorePlainBootstrap(
+	s State, shard ids.Shard, key, record []byte, level format.Level, now time.Time, b *wire.Batch,
+) (closes bool, err error) {
 	p, err := ParseProvision(record)
 	if err != nil || !keyring.ExposesSecrets(&p.Device) {
 		return false, err
@@ -88,7 +95,11 @@ func RestorePlainBootstrap(s State, shard ids.Shard, key, record []byte, now tim
 	}
 	before := p.Gate
 	closes = p.Gate.Restored(now, u)
-	if p.Gate != before {
+	switch {
+	case p.Gate == before:
+	case level < format.Eighth && before.IsZero():
+		b.Put(wire.ClassMeta, doubtKey(key), nil)
+	default:
 		b.Put(wire.ClassProvision, key, p.Append(nil))
 	}
 	return closes, nil

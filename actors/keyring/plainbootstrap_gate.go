@@ -167,6 +167,9 @@ func (g *PlainGate) Permit(now time.Time, p PlainPermission) {
 	case PlainAlways:
 		g.IsAlwaysOpen = true
 	case PlainUnused:
+		if g.IsInDoubt && g.AllowedUntil.IsZero() {
+			g.AllowedUntil = now.Add(-PlainAllowedTime) // a gate that is zero would not record the decision
+		}
 		g.IsInDoubt = false
 	case PlainNone:
 		g.IsAlwaysOpen = false

@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
 	"dormouse/actors/session"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/traffic"
@@ -291,12 +290,12 @@ func (r *restore) dropBootstrapSession(shard ids.Shard, key, value []byte) error
 }
 
 // closePlainBootstrap keeps the unencrypted bootstrap from giving away a key that the device has begun to use after the
-// backup. Below format level 8 this can be neither stored nor undone.
+// backup.
 func (r *restore) closePlainBootstrap(shard ids.Shard, key, value []byte) error {
-	if r.keepsKeyUse || r.level() < format.Eighth {
+	if r.keepsKeyUse {
 		return nil
 	}
-	closes, err := endpoint.RestorePlainBootstrap(r.store, shard, key, value, r.Now, r.batch(shard))
+	closes, err := endpoint.RestorePlainBootstrap(r.store, shard, key, value, r.level(), r.Now, r.batch(shard))
 	if closes {
 		r.counts.PlainBootstrapsClosed++
 	}

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"bytes"
 	"testing"
 
 	"dormouse/actors/endpoint"
@@ -10,16 +11,21 @@ import (
 )
 
 func TestRestoreClosesAPlainBootstrapThatWasOpenInTheBackup(t *testing.T) {
-	for level, want := range map[format.Level]int{format.Seventh: 0, format.Eighth: 1} {
+	for _, level := range []format.Level{format.Seventh, format.Eighth} {
 		p := newPair(t)
 		p.level = level
 		configuration := endpoint.Provision{Serial: 1, Device: provision.Device{Endpoint: "meter", Mode: provision.PSKGenerated}}
 		configuration.SealKeys(testRing, deviceKey, &configuration.Device)
-		p.put(0, wire.ClassProvision, deviceKey, configuration.Append(nil))
+		stored := configuration.Append(nil)
+		p.put(0, wire.ClassProvision, deviceKey, stored)
 		get, counts := p.restored(t, RestoreOptions{})
-		gate := must(endpoint.ParseProvision(get(0, wire.ClassProvision, deviceKey))).Gate
-		if counts.PlainBootstrapsClosed != want || gate.IsInDoubt != (want == 1) {
+		record := get(0, wire.ClassProvision, deviceKey)
+		gate := must(endpoint.ParseProvision(record)).Gate
+		if counts.PlainBootstrapsClosed != 1 || gate.IsInDoubt != (level == format.Eighth) {
 			t.Errorf("level %d: %d bootstraps were closed, and the gate is %+v", level, counts.PlainBootstrapsClosed, gate)
+		}
+		if level == format.Seventh && !bytes.Equal(record, stored) {
+			t.Errorf("at level 7, the restore has changed the device configuration to %x", record)
 		}
 	}
 }
