@@ -1,0 +1,158 @@
+package readingfile
+
+import (
+	"bytes"
+
+	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/encoding"
+	"github.com/parquet-go/parquet-go/encoding/rle"
+	"github.com/parquet-go/parquet-go/format"
+)
+
+var levelEncoding = &rle.Encoding{BitWidth: 1}
+
+// cellBytes is an upper bound for the memory that one decoded value needs, apart from its text.
+const cellBytes = 24
+
+// decoder decodes the first count values of a page. Its result does not refer to data.
+type decoder[T any] func(e encoding.Encoding, data []byte, count int) ([]T, error)
+
+// column reads the cells of one column. A nil column stands for one that the file lacks, and all its cells are null.
+type column[T any] struct {
+	file       *pageFile
+	chunks     []chunkPlace // one for each row group that has not been begun
+	isOptional bool
+	decode     decoder[T]
+
+	at         pageCursor
+	dictionary []T
+
+	// These fields describe the rest of the current page.
+	left    int
+	levels  []byte
+	values  []T
+	indexes []int32 // into the dictionary; a page has either values or indexes
+
+	dictionaryBytes, pageBytes int
+}
+
+// beginGroup moves to the next row group.
+func (c *column[T]) beginGroup() (err error) {
+	if c == nil {
+		return nil
+	}
+	if c.left != 0 {
+		return errDamaged
+	}
+	c.at, err = c.file.cursorAt(c.chunks[0])
+	c.chunks = c.chunks[1:]
+	c.dictionary = nil
+	return err
+}
+
+// next stores the next cell in *cell. It stores the zero value for a null.
+func (c *column[T]) next(cell *T) (isNull bool, err error) {
+	var zero T
+	*cell = zero
+	if c == nil {
+		return true, nil
+	}
+	for c.left == 0 {
+		err = c.readPage()
+		if err != nil {
+			return true, err
+		}
+	}
+	c.left--
+	if c.isOptional {
+		isNull = c.levels[0] == 0
+		c.levels = c.levels[1:]
+	}
+	switch {
+	case isNull:
+	case len(c.values) > 0:
+		*cell = c.values[0]
+		c.values = c.values[1:]
+	default:
+		*cell = c.dictionary[c.indexes[0]]
+		c.indexes = c.indexes[1:]
+	}
+	return isNull, nil
+}
+
+// readPage reads and decodes the next page, which may be the dictionary.
+func (c *column[T]) readPage() (err error) {
+	defer catchDamage(&err)
+	c.levels, c.values, c.indexes = nil, nil, nil
+	p, err := c.file.next(&c.at, c.isOptional)
+	if err != nil {
+		return err
+	}
+	account := &c.pageBytes
+	if p.isDictionary {
+		account = &c.dictionaryBytes
+	}
+	err = c.file.hold(account, len(p.values)+p.count*cellBytes)
+	if err != nil {
+		return err
+	}
+	if p.isDictionary {
+		c.dictionary, err = c.decodeValues(&p, p.count)
+		return err
+	}
+	present := p.count
+	if c.isOptional {
+		c.levels, err = decodeLevels(&p)
+		present -= bytes.Count(c.levels, []byte{0})
+	}
+	switch {
+	case err != nil || present == 0:
+	case p.encoding == format.PlainDictionary || p.encoding == format.RLEDictionary:
+		c.indexes, err = decodeIndexes(&p, present, len(c.dictionary))
+	default:
+		c.values, err = c.decodeValues(&p, present)
+	}
+	c.left = p.count
+	return err
+}
+
+func (c *column[T]) decodeValues(p *page, count int) ([]T, error) {
+	err := p.checkCount()
+	if err != nil {
+		return nil, err
+	}
+	values, err := c.decode(parquet.LookupEncoding(p.encoding), p.values, count)
+	if err != nil || len(values) != count {
+		return nil, errDamaged
+	}
+	return values, nil
+}
+
+func decodeLevels(p *page) ([]byte, error) {
+	err := checkRuns(p.levels, 1, p.count)
+	if err != nil {
+		return nil, err
+	}
+	levels, err := levelEncoding.DecodeLevels(nil, p.levels)
+	if err != nil || len(levels) < p.count {
+		return nil, errDamaged
+	}
+	return levels[:p.count], nil
+}
+
+func decodeIndexes(p *page, count, dictionarySize int) ([]int32, error) {
+	err := p.checkCount()
+	if err != nil {
+		return nil, err
+	}
+	indexes, err := parquet.RLEDictionary.DecodeInt32(make([]int32, 0, count), p.values)
+	if err != nil || len(indexes) < count {
+		return nil, errDamaged
+	}
+	for _, i := range indexes[:count] {
+		if i < 0 || int(i) >= dictionarySize {
+			return nil, errDamaged
+		}
+	}
+	return indexes[:count], nil
+}

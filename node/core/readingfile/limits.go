@@ -1,0 +1,53 @@
+package readingfile
+
+import (
+	"errors"
+	"fmt"
+)
+
+// These limits bound the memory and the time that a file can cost its reader.
+const (
+	maxFooterBytes = 16 << 20
+	maxHeaderBytes = 64 << 10 // of a page
+	maxListItems   = 1 << 20  // in all lists of the footer together
+	maxNesting     = 16       // of the footer's structures
+	maxPageBytes   = 32 << 20
+	maxPageValues  = 2 << 20
+	// maxHeldBytes limits the decoded pages and dictionaries of all columns together.
+	maxHeldBytes = 128 << 20
+
+	// A file may have freeRows rows and expand to freeBytes, plus an allowance for each of its bytes. The allowances
+	// are above what Writer achieves for rows that are all the same.
+	freeRows     = 1 << 20
+	rowsPerByte  = 64
+	freeBytes    = 64 << 20
+	bytesPerByte = 2000
+)
+
+var (
+	// ErrFormat is wrapped by the errors for a file that is damaged, is not a Parquet file of readings, or uses a part
+	// of Parquet that the reader does not support.
+	ErrFormat = errors.New("the Parquet file cannot be read")
+	// ErrTooLarge is wrapped by the errors for a file that exceeds a limit.
+	ErrTooLarge = errors.New("the Parquet file expands too much")
+
+	errDamaged   = unreadable("it is damaged or incomplete")
+	errExpansion = tooLarge("its content is more than %d times as large as the file", bytesPerByte)
+)
+
+func unreadable(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrFormat, fmt.Sprintf(format, args...))
+}
+
+func tooLarge(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrTooLarge, fmt.Sprintf(format, args...))
+}
+
+// catchDamage turns a panic into errDamaged. The library's decoders index their input without checking its length.
+// It must be deferred.
+func catchDamage(err *error) {
+	cause := recover()
+	if cause != nil {
+		*err = errDamaged
+	}
+}

@@ -1,0 +1,66 @@
+// Package readingfile defines the rows of exported readings, and writes and reads them as Parquet files.
+//
+// Both directions stream, so their memory does not depend on the number of rows. The reader also accepts a file that
+// another program, such as DuckDB or pandas, has rewritten. The library parquet-go allocates whatever a file's headers
+// ask for, so the reader walks the pages itself, and lets the library decode only what it has checked against limits.
+package readingfile
+
+import (
+	"math"
+	"strconv"
+
+	"dormouse/codec/series"
+)
+
+// These are the names of the columns, which are the same in CSV and in Parquet.
+const (
+	ColumnTime       = "time"
+	ColumnSource     = "source"
+	ColumnDeviceName = "device_name"
+	ColumnSeries     = "fragment.series"
+	ColumnValue      = "value"
+	ColumnUnit       = "unit"
+	ColumnEndpoint   = "endpoint"
+	ColumnType       = "type"
+	// ColumnExactValue exists only in Parquet. It is null unless the double in ColumnValue is a rounded form of the
+	// stored number, such as a counter above 2^53. It then holds the number as text.
+	ColumnExactValue = "exact_value"
+)
+
+// Columns returns the names of the columns that both CSV and Parquet have, in their order.
+func Columns() []string {
+	return []string{ColumnTime, ColumnSource, ColumnDeviceName, ColumnSeries, ColumnValue, ColumnUnit, ColumnEndpoint, ColumnType}
+}
+
+// Row is one reading: the value of one series of one device at one time. Rows can be compared with ==.
+type Row struct {
+	Time       int64  // Unix milliseconds
+	Source     string // the ID of the device's managed object
+	DeviceName string
+	Series     string // has the form "fragment.series"
+	Value      series.Number
+	Unit       string
+	Endpoint   string // empty if the source is not an LwM2M device
+	Type       string // the type of the measurement
+}
+
+// numberOf returns the shortest decimal that rounds to v. It fails if v is not finite.
+func numberOf(v float64) (series.Number, error) {
+	switch {
+	case math.Abs(v) < 1<<53 && v == math.Trunc(v):
+		return series.Int(int64(v)), nil
+	case float64(float32(v)) == v: // series.Float would drop the digits that 32 bits do not need
+		return series.ParseNumber(strconv.FormatFloat(v, 'e', -1, 64))
+	}
+	return series.Float(v)
+}
+
+// splitNumber returns the double that is nearest to n, and also the text of n if the double does not identify n.
+func splitNumber(n series.Number) (nearest float64, exact string) {
+	nearest = n.Float64()
+	restored, err := numberOf(nearest)
+	if err != nil || restored != n {
+		exact = n.String()
+	}
+	return nearest, exact
+}

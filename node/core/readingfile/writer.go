@@ -1,0 +1,112 @@
+package readingfile
+
+import (
+	"io"
+
+	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/compress/zstd"
+)
+
+// MediaType is the media type of a Parquet file.
+const MediaType = "application/vnd.apache.parquet"
+
+const (
+	// batchRows is the number of rows that are passed to the library at once.
+	batchRows = 1024
+	// A row group stays in memory until it has groupRows rows, or until its dictionaries may hold groupText bytes.
+	groupRows = 128 << 10
+	groupText = 8 << 20
+)
+
+var compression = &zstd.Codec{Level: zstd.SpeedFastest}
+
+// storedRow is a Row with the types that it has in the file.
+type storedRow struct {
+	Time       int64   `parquet:"time,timestamp(millisecond:utc),delta"`
+	Source     string  `parquet:"source,dict"`
+	DeviceName string  `parquet:"device_name,dict"`
+	Series     string  `parquet:"fragment.series,dict"`
+	Value      float64 `parquet:"value"`
+	Unit       string  `parquet:"unit,dict"`
+	Endpoint   string  `parquet:"endpoint,dict"`
+	Type       string  `parquet:"type,dict"`
+	ExactValue string  `parquet:"exact_value,optional,plain"`
+}
+
+// Writer writes readings to a Parquet file, in the order in which it gets them.
+type Writer struct {
+	file     *fileWriter[storedRow]
+	previous Row
+}
+
+// NewWriter returns a Writer that writes to w. It writes nothing before a row group is full or Close is called.
+func NewWriter(w io.Writer) *Writer { return &Writer{file: newFileWriter[storedRow](w)} }
+
+// Write adds a row. The caller may reuse r afterwards.
+func (w *Writer) Write(r *Row) error {
+	stored := storedRow{
+		Time: r.Time, Source: r.Source, DeviceName: r.DeviceName, Series: r.Series, Unit: r.Unit, Endpoint: r.Endpoint, Type: r.Type,
+	}
+	stored.Value, stored.ExactValue = splitNumber(r.Value)
+	text := r.newText(&w.previous)
+	w.previous = *r
+	return w.file.add(stored, text)
+}
+
+// Close completes the file, which cannot be read before that. It does not close the underlying writer.
+func (w *Writer) Close() error { return w.file.close() }
+
+// newText returns the most bytes that r adds to the dictionary of one column, if it follows the row previous.
+func (r *Row) newText(previous *Row) int {
+	size := func(text, before string) int {
+		if text == before {
+			return 0
+		}
+		return len(text)
+	}
+	return max(size(r.Source, previous.Source), size(r.DeviceName, previous.DeviceName), size(r.Series, previous.Series),
+		size(r.Unit, previous.Unit), size(r.Endpoint, previous.Endpoint), size(r.Type, previous.Type))
+}
+
+// fileWriter writes rows of the type T in batches, and divides them into row groups.
+type fileWriter[T any] struct {
+	file       *parquet.GenericWriter[T]
+	batch      []T
+	rows, text int // of the current row group
+}
+
+func newFileWriter[T any](w io.Writer) *fileWriter[T] {
+	return &fileWriter[T]{file: parquet.NewGenericWriter[T](w, parquet.Compression(compression))}
+}
+
+// add adds a row that may add text bytes to a dictionary.
+func (w *fileWriter[T]) add(row T, text int) error {
+	w.batch = append(w.batch, row)
+	w.rows++
+	w.text += text
+	isGroupFull := w.rows == groupRows || w.text >= groupText
+	if len(w.batch) < batchRows && !isGroupFull {
+		return nil
+	}
+	err := w.writeBatch()
+	if err != nil || !isGroupFull {
+		return err
+	}
+	w.rows = 0
+	w.text = 0
+	return w.file.Flush()
+}
+
+func (w *fileWriter[T]) writeBatch() error {
+	_, err := w.file.Write(w.batch)
+	w.batch = w.batch[:0]
+	return err
+}
+
+func (w *fileWriter[T]) close() error {
+	err := w.writeBatch()
+	if err != nil {
+		return err
+	}
+	return w.file.Close()
+}
