@@ -252,13 +252,13 @@ func (e *Endpoint) storeDecodedReports(now time.Time, r *history.Recorder, a *de
 			Other: x.Others(name, fragments),
 		}
 	}
-	if _, err := r.MeasureEvery(all, b); err != nil {
+	if _, err := r.MeasureEvery(all, b); isFailure(err) {
 		return err
 	}
 	for i := range a.Events {
 		x := &a.Events[i]
 		event := &series.Event{Report: reportOf(now, x.Type, x.Text, x.Other)}
-		if _, _, err := r.Happened(x.Time, false, event, b); err != nil {
+		if _, _, err := r.Happened(x.Time, false, event, b); isFailure(err) {
 			return err
 		}
 	}
@@ -286,12 +286,15 @@ func (e *Endpoint) storeDecodedReports(now time.Time, r *history.Recorder, a *de
 				Report: reportOf(now, x.Type, x.Text, x.Other), Severity: x.Severity, Status: x.Status, Count: 1,
 			}, b)
 		}
-		if err != nil {
+		if isFailure(err) {
 			return err
 		}
 	}
 	return nil
 }
+
+// isFailure reports whether a recorder has failed, rather than stored an item or discarded an erased one.
+func isFailure(err error) bool { return err != nil && !errors.Is(err, history.ErrErased) }
 
 func reportOf(now time.Time, kind, text string, other platform.Fragments) series.Report {
 	r := series.Report{Type: kind, Text: text, Created: now, Updated: now}

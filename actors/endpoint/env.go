@@ -335,6 +335,9 @@ func NewShard(env *Env, id ids.Shard) (*Shard, error) {
 		return s, err
 	}
 	s.SetHoursCopied(shardDiary.HoursCopied)
+	if err := s.Data().LoadCutoffs(); err != nil {
+		return s, err
+	}
 	return s, s.Log.Load(env.State, id)
 }
 

@@ -46,8 +46,13 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 		return nil
 	case !e.known:
 		e.conn().ForbidResumption(fx)
-		err = e.moveCredentials(now, from, ev.Tenant, fx)
+		var cutoff wire.Batch
+		err = moveCutoff(e, now, from, ev.Tenant, &cutoff)
 		if err == nil {
+			err = e.moveCredentials(now, from, ev.Tenant, fx)
+		}
+		if err == nil {
+			fx.Batch.Append(&cutoff)
 			e.restartDiary(now, fx)
 		}
 		return err
@@ -70,6 +75,9 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	recorder, err := e.writeAlso(now, ev.Tenant, ev.Also, &batch)
 	if err == nil {
 		err = e.dropRecords(&batch, wire.ClassRelation, wire.ClassExternal)
+	}
+	if err == nil {
+		err = moveCutoff(e, now, from, ev.Tenant, &batch)
 	}
 	oldModel := e.shard.Env.ModelOf(from)
 	if err == nil {

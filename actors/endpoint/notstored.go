@@ -33,6 +33,7 @@ func (r *refusals) count(err error) error {
 	// ErrTime is not expected here, because a mapping never produces a time that cannot be stored.
 	case errors.Is(err, history.ErrMany), errors.Is(err, history.ErrTime):
 		r.ofOneTime++
+	case errors.Is(err, history.ErrErased): // the recorder has counted it
 	default:
 		return err
 	}

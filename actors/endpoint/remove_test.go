@@ -27,6 +27,7 @@ func TestEveryClassIsThoughtOf(t *testing.T) {
 		wire.ClassHandshakes: "deleted after the session has ended",
 		wire.ClassTimeline:   "the shell deletes the entries of deleted records", wire.ClassOperationIndex: "a sweep deletes the entries of deleted operations",
 		wire.ClassDiary:     "deleted through the shard",
+		wire.ClassCutoff:    "outlives the device",
 		wire.ClassDeletion:  "outlives the device",
 		wire.ClassWake:      "a sweep deletes it, so that the limit of calls outlives the device",
 		wire.ClassCampaigns: "where the device leaves its campaigns",

@@ -152,7 +152,7 @@ func (w *world) commit(fx *Effects) {
 				w.ops = append(w.ops, id)
 			}
 		}
-		if wr.Class == wire.ClassDiary { // diary_test.go checks which events write it
+		if wr.Class == wire.ClassDiary || wr.Class == wire.ClassCutoff { // their own tests check which events write them
 			return nil
 		}
 		sign := map[wire.WriteKind]string{wire.Put: "+", wire.Delete: "-", wire.DeleteRange: "--"}[wr.Kind]

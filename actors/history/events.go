@@ -30,12 +30,16 @@ func (r *Recorder) Happened(at time.Time, stamped bool, e *series.Event, b *wire
 // RecordEvent writes an event from the device message m to b and returns its key. For a duplicate of a stored event, it
 // writes nothing and returns repeated=true.
 //
-// It returns ErrTime if the event's time is out of range, and ErrMany if too many events have the same time.
+// It returns ErrTime if the event's time is out of range, ErrErased if it lies before the device's cut-off, and ErrMany
+// if too many events have the same time.
 func (r *Recorder) RecordEvent(m *Message, e *Event, b *wire.Batch) (k series.Key, repeated bool, err error) {
 	m.begin(&r.mark)
 	ms := e.Time.UnixMilli()
 	if ms < 0 || ms > series.MaxTime {
 		return k, false, ErrTime
+	}
+	if err := r.admitReport(ms, b); err != nil {
+		return k, false, err
 	}
 	if _, err := r.Alarm(""); err != nil { // reserves the IDs of open alarms
 		return k, false, err

@@ -29,6 +29,9 @@ type Keeper struct {
 	next    int                      // the next tenant number to assign; 0 until determined
 	lists   shapeLists
 	scratch [512]byte // buffer shared by all recorders, which keep nothing in it between calls
+
+	// latestCutoffs has an upper bound of the cut-offs of each device that has one. It is nil until loaded.
+	latestCutoffs map[ids.Object]int64
 }
 
 // tenantPrefix is the key prefix of the wire.ClassMeta records that map a tenant's name to the 2-byte
@@ -165,12 +168,16 @@ func (k *Keeper) Recorder(tenant string, device ids.Object, m Mark, b *wire.Batc
 		return nil, err
 	}
 	p, err := k.Packer()
+	if err == nil {
+		err = k.LoadCutoffs()
+	}
 	if err != nil {
 		return nil, err
 	}
 	r := spareRecorders.Get().(*Recorder)
 	*r = Recorder{place: Place{k.State, k.Shard, t, device}, mark: m, packer: p, cachedAlarm: k.CachedAlarm, scratch: k.scratch[:0]}
 	r.lists = &k.lists
+	r.guard = cutoffGuard{tenant: tenant, until: k.LatestCutoff(device)}
 	r.pending.log = r.firstWrites[:0]
 	if !m.Checked {
 		if err := r.checkMark(b); err != nil {

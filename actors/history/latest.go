@@ -25,6 +25,9 @@ const maxLatestText = 60
 // RaiseByReading raises an alarm that was triggered by a resource value, at the given server time. If the triggering
 // reading is set, it is stored in the alarm's [LatestFragment] field.
 func (r *Recorder) RaiseByReading(at time.Time, a *series.Alarm, latest devicetype.Reading, b *wire.Batch) error {
+	if err := r.admitReport(at.UnixMilli(), b); err != nil {
+		return err
+	}
 	_, _, err := r.raise(at, false, a, latest, MaxAlarms, b)
 	return err
 }

@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"errors"
 	"math"
 	"slices"
 	"sync"
@@ -14,7 +15,7 @@ import (
 type Outcome struct {
 	Key      series.Key
 	Repeated bool  // the measurement is a duplicate of the one stored under Key
-	Refused  error // ErrTime or ErrMany if the measurement could not be stored
+	Refused  error // ErrTime, ErrMany or ErrErased if the measurement could not be stored
 }
 
 // entry holds a measurement and its bookkeeping while MeasureAll processes it.
@@ -46,13 +47,16 @@ func (r *Recorder) Measure(m *Measurement, b *wire.Batch) (k series.Key, repeate
 }
 
 // MeasureEvery writes measurements that an external system supplied to b, and returns their keys. It returns an error
-// if any measurement is rejected, and the caller must then discard b.
+// if any measurement is rejected, and the caller must then discard b. The exception is ErrErased, which
+// means that all other measurements were written.
 func (r *Recorder) MeasureEvery(all []Measurement, b *wire.Batch) ([]series.Key, error) {
 	keys := make([]series.Key, len(all))
 	var refused error
 	err := r.MeasureAll(&Message{}, all, b, func(i int, o Outcome) {
 		keys[i] = o.Key
-		refused = cmp.Or(refused, o.Refused)
+		if o.Refused != nil && (refused == nil || errors.Is(refused, ErrErased)) {
+			refused = o.Refused
+		}
 	})
 	// These measurements are not from the device's own messages, so move Mark.OwnFrom past them.
 	for _, k := range keys {
@@ -112,11 +116,12 @@ func (r *Recorder) MeasureAll(m *Message, all []Measurement, b *wire.Batch, done
 }
 
 // prepare converts measurements to their storage form, appends them to entries and returns the extended slice. A
-// measurement whose time is out of range is skipped and reported to the callback with ErrTime.
+// measurement whose time is out of range or erased is skipped, and reported to the callback.
 func (r *Recorder) prepare(entries []entry, all []Measurement, b *wire.Batch, done func(int, Outcome)) ([]entry, error) {
 	entries = slices.Grow(entries, len(all))
 	var shape *series.Shape // of the previous entry
 	var number uint32
+	discarded := 0
 	for i := range all {
 		m := &all[i]
 		ms := m.Time.UnixMilli()
@@ -124,8 +129,16 @@ func (r *Recorder) prepare(entries []entry, all []Measurement, b *wire.Batch, do
 			done(i, Outcome{Refused: ErrTime})
 			continue
 		}
+		isErased, err := r.IsErased(ms)
+		if err != nil {
+			return nil, err
+		}
+		if isErased {
+			discarded += max(1, len(m.Values))
+			done(i, Outcome{Refused: ErrErased})
+			continue
+		}
 		if shape == nil || !shape.Equal(&m.Shape) {
-			var err error
 			if number, err = r.shapeNumber(&m.Shape, b); err != nil {
 				return nil, err
 			}
@@ -140,7 +153,7 @@ func (r *Recorder) prepare(entries []entry, all []Measurement, b *wire.Batch, do
 		}
 		entries = append(entries, entry{Point: series.Point{Time: ms, Row: row}, index: i, stamped: m.Stamped, telling: !m.Unproven && (m.Stamped || row.Device != 0)})
 	}
-	return entries, nil
+	return entries, r.CountDiscarded(discarded, b)
 }
 
 // canSkipDuplicateSearch reports whether there is no need to search for a copy of measurement e that was stored under

@@ -41,6 +41,7 @@ type Recorder struct {
 	place  Place
 	mark   Mark
 	packer *Packer // the shard's packer, which knows which time buckets are closed
+	guard  cutoffGuard
 
 	shapes    []series.Shape // nil until loaded
 	lists     *shapeLists    // of the shard; may be nil

@@ -82,6 +82,9 @@ func (r *Recorder) OpenAlarms() ([]*series.Alarm, error) {
 // Set stamped to true if the time comes from the device's clock. An occurrence that is no newer than the open alarm is
 // then ignored as a duplicate, and Raise returns again=true.
 func (r *Recorder) Raise(at time.Time, stamped bool, a *series.Alarm, b *wire.Batch) (now *series.Alarm, again bool, err error) {
+	if err := r.admitReport(at.UnixMilli(), b); err != nil {
+		return nil, false, err
+	}
 	return r.raise(at, stamped, a, devicetype.Reading{}, MaxAlarms, b)
 }
 

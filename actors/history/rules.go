@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/alarmrule"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/devicetype"
 )
 
 // ErrOfRule is returned on an attempt to reopen a cleared alarm that an alarm rule raised. The rule
@@ -23,7 +24,7 @@ func (r *Recorder) ApplyRule(now time.Time, c *alarmrule.Change, b *wire.Batch) 
 	case open == nil:
 		a := series.Alarm{Report: series.Report{Created: now}}
 		c.Apply(now, &a)
-		_, _, err = r.Raise(now, false, &a, b)
+		_, _, err = r.raise(now, false, &a, devicetype.Reading{}, MaxAlarms, b)
 		return err
 	}
 	changed := *open

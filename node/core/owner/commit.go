@@ -19,3 +19,18 @@ func (h Here) Commit(ctx context.Context, b *wire.Batch) error {
 		return nil
 	})
 }
+
+// DeletePrefix deletes the shard's records of a class whose keys begin with prefix. It writes nothing if state has no
+// such record, because a deleted range slows down later reads.
+func (h Here) DeletePrefix(ctx context.Context, state wire.Scanner, class wire.Class, prefix []byte) error {
+	end := wire.PrefixEnd(prefix)
+	var b wire.Batch
+	err := state.Scan(h.Shard(), class, prefix, end, false, func(_, _ []byte) bool {
+		b.DeleteRange(class, prefix, end)
+		return false
+	})
+	if err != nil {
+		return err
+	}
+	return h.Commit(ctx, &b)
+}

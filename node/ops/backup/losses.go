@@ -78,6 +78,7 @@ var recordKinds = []recordKind{
 	{"devices and their registrations", deviceFirst, true, []wire.Class{wire.ClassRegistration, wire.ClassContact, wire.ClassGateway}},
 	{"device configurations and keys", deviceFirst, true, []wire.Class{wire.ClassCredentials, wire.ClassProvision, wire.ClassBootstrap}},
 	{"the replaced keys of deleted devices", noDevice, false, []wire.Class{wire.ClassDeletion}},
+	{"the times up to which devices have been erased", noDevice, false, []wire.Class{wire.ClassCutoff}},
 	{"requests to wake devices, and the counts of their calls", noDevice, false, []wire.Class{wire.ClassWake}},
 	{"DTLS sessions", deviceFirst, true, []wire.Class{wire.ClassSecret, wire.ClassSideSessions, wire.ClassResumption}},
 	{"connection histories", deviceFirst, false, []wire.Class{wire.ClassEvent, wire.ClassHandshakes, wire.ClassDiary}},

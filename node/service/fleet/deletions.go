@@ -32,16 +32,5 @@ func (f *Fleet) ForgetDeletions(ctx context.Context, tenant string) error {
 }
 
 func (f *Fleet) dropDeletions(ctx context.Context, at owner.Here, _ *dropDeletionsArgs) error {
-	from := wire.DeletionPrefix(f.whose.tenant)
-	to := wire.PrefixEnd(from)
-	var b wire.Batch
-	// A deleted range slows down later reads, so delete only one that has records.
-	err := f.env.State.Scan(at.Shard(), wire.ClassDeletion, from, to, false, func(_, _ []byte) bool {
-		b.DeleteRange(wire.ClassDeletion, from, to)
-		return false
-	})
-	if err != nil {
-		return err
-	}
-	return at.Commit(ctx, &b)
+	return at.DeletePrefix(ctx, f.env.State, wire.ClassDeletion, wire.DeletionPrefix(f.whose.tenant))
 }

@@ -126,6 +126,8 @@ func refusal(err error) error {
 	switch {
 	case errors.Is(err, history.ErrTime):
 		return api.Refuse(api.ErrUnprocessable, "The field \"time\" must be in the years 1970 to 4199.")
+	case errors.Is(err, history.ErrErased):
+		return api.Refuse(api.ErrUnprocessable, "The device's data of that time has been erased, and cannot be stored again.")
 	case errors.Is(err, history.ErrPacking):
 		return api.Refuse(api.ErrBusy, "The stored measurements of this shard are being compressed at the moment. Try again.")
 	case errors.Is(err, history.ErrMany):

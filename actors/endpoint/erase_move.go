@@ -1,0 +1,27 @@
+package endpoint
+
+import (
+	"cmp"
+	"time"
+
+	"dormouse/actors/history"
+	"dormouse/codec/format"
+	"dormouse/codec/wire"
+)
+
+// moveCutoff gives the device's cut-off to the tenant to which the device moves, and notes the tenant that it leaves.
+// That tenant keeps its own record, so that the erased data cannot return there either.
+func moveCutoff(e *Endpoint, now time.Time, from, to string, b *wire.Batch) error {
+	device := e.id.Object()
+	if !e.known && e.shard.Data().LatestCutoff(device) == 0 || e.shard.Env.FormatLevel() < format.Eighth {
+		return nil
+	}
+	old, oldErr := history.ReadCutoff(e.shard.state(), e.shard.ID, from, device)
+	c, err := history.ReadCutoff(e.shard.state(), e.shard.ID, to, device)
+	if err = cmp.Or(oldErr, err); err != nil {
+		return err
+	}
+	c.Endpoint = cmp.Or(e.reg().Name, old.Endpoint, c.Endpoint)
+	c.Inherit(e.shard.Env.RecordTime(now), from, &old)
+	return e.shard.Data().PutCutoff(to, device, &c, b)
+}

@@ -1,0 +1,18 @@
+package app
+
+import (
+	"dormouse/codec/wire"
+	"dormouse/node/admin"
+	"dormouse/node/api/access"
+	"dormouse/node/service/erasure"
+)
+
+// newErasure returns the service that erases the data of devices.
+func (a *App) newErasure() serviceEntry {
+	eraser := erasure.New(a.door, a.allShards())
+	return serviceEntry{
+		Name: "erasures", Methods: eraser, RemoveTenant: eraser.RemoveTenant,
+		Routes:  admin.ErasureRoutes(func(tenant string) admin.Eraser { return eraser.In(access.Stored(tenant)) }),
+		Records: records{wire.ClassCutoff: ofPast}, // a move also gives the new tenant a copy
+	}
+}
