@@ -270,7 +270,7 @@ func (s *site) updateAlarms(w http.ResponseWriter, r *http.Request, body []byte)
 		return answer{}, q.err
 	}
 	var changed int64
-	err = s.changeOnce(r, body, func() (err error) {
+	err = s.changeOnce(r, body, func(r *http.Request) (err error) {
 		changed, err = s.telemetry(r).UpdateAlarms(r.Context(), f, change.Status)
 		return err
 	})
@@ -292,5 +292,5 @@ func (s *site) deleteAlarms(_ http.ResponseWriter, r *http.Request) (answer, err
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	return answer{}, s.changeOnce(r, nil, func() error { return s.telemetry(r).DeleteAlarms(r.Context(), f) })
+	return answer{}, s.changeOnce(r, nil, func(r *http.Request) error { return s.telemetry(r).DeleteAlarms(r.Context(), f) })
 }

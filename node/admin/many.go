@@ -40,22 +40,24 @@ func requestKeyOf(r *http.Request, body []byte) (api.IdempotencyKey, error) {
 }
 
 // changeOnce calls change, unless a request with the same Idempotency-Key has been completed. The function change must
-// be able to continue the work of an interrupted request. A rejected request does not use up its key.
-func (s *site) changeOnce(r *http.Request, body []byte, change func() error) error {
+// be able to continue the work of an interrupted request. If it is rejected before it has used its argument for a call to
+// a shard's leader, then it has changed nothing, and the key is freed.
+func (s *site) changeOnce(r *http.Request, body []byte, change func(*http.Request) error) error {
 	key, err := requestKeyOf(r, body)
 	if err != nil {
 		return err
 	}
 	if key.IsZero() {
-		return change()
+		return change(r)
 	}
 	keys := s.requestKeys(r)
 	isCompleted, err := keys.BeginRequest(r.Context(), key)
 	if err != nil || isCompleted {
 		return err
 	}
-	err = change()
-	if api.IsClientError(err) {
+	watched, mayHaveChanged := owner.WatchCalls(r.Context())
+	err = change(r.WithContext(watched))
+	if api.IsClientError(err) && !mayHaveChanged() {
 		return cmp.Or(keys.ReleaseRequest(r.Context(), key), err)
 	}
 	if err != nil {

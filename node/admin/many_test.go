@@ -1,6 +1,7 @@
 package admin_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/api/access/accesstest"
 	"dormouse/node/service/fleet/fleettest"
@@ -78,6 +80,7 @@ func TestRepeatingARequestForManyMeasurements(t *testing.T) {
 		{"POST", platform.MeasurementsPath, a, "single", 201, 4},
 		{"POST", platform.MeasurementsPath, a, "single", 201, 4},
 		{"POST", platform.MeasurementsPath, b, "single", 422, 4},
+		{"DELETE", deletion + "&source=7", "", "deletion", 404, 4},
 		{"DELETE", deletion, "", "deletion", 204, 0},
 		{"POST", platform.MeasurementsPath, `{"measurements":[` + a + "," + unknown + "]}", "both", 422, 0},
 		{"POST", platform.MeasurementsPath, collection, "both", 201, 2},
@@ -108,6 +111,51 @@ func TestARejectedChangeOfManyItemsDoesNotUseUpItsKey(t *testing.T) {
 	w.want(422, "POST", path, referencesTo(b), key) // the rejection of another body has not released the key
 	if children := w.page(path, platform.ReferencesList).Items; len(children) != 1 {
 		t.Errorf("the parent has %d children, want 1", len(children))
+	}
+}
+
+// failingDeletions fails the deletions of measurements with the type "late" after they have had their effect, and those
+// with the type "early" before that. Each failure is the next error of a channel.
+type failingDeletions struct {
+	api.Telemetry
+	failures chan error
+}
+
+func (d failingDeletions) DeleteMeasurements(ctx context.Context, f api.MeasurementFilter) error {
+	switch f.Type {
+	case "early":
+		return <-d.failures
+	case "late":
+		return cmp.Or(d.Telemetry.DeleteMeasurements(ctx, f), <-d.failures)
+	}
+	return d.Telemetry.DeleteMeasurements(ctx, f)
+}
+
+func TestAKeyIsFreedOnlyIfNoAttemptMayHaveChangedAnything(t *testing.T) {
+	for name, c := range map[string]struct {
+		kind      string
+		failures  []error
+		corrected int // the status of another request with the same key
+	}{
+		"rejected at once":               {"early", []error{api.ErrLimit}, 204},
+		"rejected at once, twice":        {"early", []error{api.ErrLimit, api.ErrLimit}, 204},
+		"rejected midway":                {"late", []error{api.ErrLimit}, 422},
+		"interrupted, and then rejected": {"early", []error{api.ErrUnknown, api.ErrLimit}, 422},
+	} {
+		t.Run(name, func(t *testing.T) {
+			node, failures := fleettest.New(t), make(chan error, 1)
+			w := newWorldOn(t, node, func(o *admin.Options) {
+				o.Telemetry = func(tenant string) api.Telemetry { return failingDeletions{node.Telemetry(tenant), failures} }
+			})
+			const key = "Idempotency-Key: cleanup"
+			deletion := platform.MeasurementsPath + "?source=" + w.device("a")
+			for _, err := range c.failures {
+				failures <- err
+				verdict, _ := api.Judge(err)
+				w.want(verdict.Status, "DELETE", deletion+"&type="+c.kind, "", key)
+			}
+			w.want(c.corrected, "DELETE", deletion, "", key)
+		})
 	}
 }
 

@@ -196,7 +196,7 @@ func (s *site) deleteMeasurements(_ http.ResponseWriter, r *http.Request) (answe
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	return answer{}, s.changeOnce(r, nil, func() error { return s.telemetry(r).DeleteMeasurements(r.Context(), f) })
+	return answer{}, s.changeOnce(r, nil, func(r *http.Request) error { return s.telemetry(r).DeleteMeasurements(r.Context(), f) })
 }
 
 // unprocessable records an error with status 422, for a request that is well-formed but cannot be carried

@@ -135,7 +135,7 @@ func (s *site) deleteOperations(_ http.ResponseWriter, r *http.Request) (answer,
 	if len(statuses) == 0 {
 		statuses = []platform.Status{""}
 	}
-	return answer{}, s.changeOnce(r, nil, func() error {
+	return answer{}, s.changeOnce(r, nil, func(r *http.Request) error {
 		for _, one := range statuses { // DeleteOperations takes only one status
 			filter.Status, filter.Also = one, [3]platform.Status{}
 			if err := s.in(r).DeleteOperations(r.Context(), filter); err != nil {

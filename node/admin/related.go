@@ -89,7 +89,8 @@ func (s *site) addChildren(relation platform.Relation) handler {
 		if err != nil {
 			return answer{}, err
 		}
-		err = s.changeOnce(r, body, func() error {
+		// A rejected addition undoes its changes. It therefore uses the original request, whose calls do not use up the key.
+		err = s.changeOnce(r, body, func(*http.Request) error {
 			add := func() error { return s.addAllOrNone(r, id, relation, children) }
 			return s.regroupAndWarn(w, r, linkPlan(id, relation, false, children...), add)
 		})
@@ -191,16 +192,16 @@ func (s *site) removeChildren(relation platform.Relation) handler {
 		if _, err := s.in(r).Object(r.Context(), id); err != nil {
 			return answer{}, err
 		}
-		remove := func() error {
-			removed, err := s.in(r).RemoveChildren(r.Context(), id, relation, children)
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.Timeout)
-			defer cancel()
-			for _, child := range removed { // also if the request has failed after removing some
-				s.audit(r.WithContext(ctx), access.Record{Activity: childRemoved, What: r.URL.Path + "/" + child.String()})
+		return answer{signed: true}, s.changeOnce(r, body, func(watched *http.Request) error {
+			remove := func() error {
+				removed, err := s.in(r).RemoveChildren(watched.Context(), id, relation, children)
+				ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.Timeout)
+				defer cancel()
+				for _, child := range removed { // also if the request has failed after removing some
+					s.audit(r.WithContext(ctx), access.Record{Activity: childRemoved, What: r.URL.Path + "/" + child.String()})
+				}
+				return err
 			}
-			return err
-		}
-		return answer{signed: true}, s.changeOnce(r, body, func() error {
 			return s.regroupAndWarn(w, r, linkPlan(id, relation, true, children...), remove)
 		})
 	})

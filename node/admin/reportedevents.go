@@ -104,5 +104,5 @@ func (s *site) deleteEvents(_ http.ResponseWriter, r *http.Request) (answer, err
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	return answer{}, s.changeOnce(r, nil, func() error { return s.telemetry(r).DeleteEvents(r.Context(), f) })
+	return answer{}, s.changeOnce(r, nil, func(r *http.Request) error { return s.telemetry(r).DeleteEvents(r.Context(), f) })
 }

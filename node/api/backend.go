@@ -235,8 +235,8 @@ type RequestKeys interface {
 	BeginRequest(ctx context.Context, key IdempotencyKey) (isCompleted bool, err error)
 	// CompleteRequest notes that a request with the key has made all of its changes.
 	CompleteRequest(ctx context.Context, key IdempotencyKey) error
-	// ReleaseRequest frees the key of a rejected request, so that the corrected request can use it. The key of a completed
-	// request stays bound.
+	// ReleaseRequest frees the key of a request that was rejected without changing anything, so that the corrected request
+	// can use it. The key stays bound if the request is completed, or has begun more than once.
 	ReleaseRequest(ctx context.Context, key IdempotencyKey) error
 }
 

@@ -142,6 +142,7 @@ func (m *Method[S, A, R]) Call(ctx context.Context, s S, a A) (result R, err err
 	if !d.isShardOrSystem(shard) {
 		return result, api.Refuse(api.ErrNotFound, "No item with this ID exists.")
 	}
+	noteCall(ctx)
 	doubtful, err := d.Route(ctx, shard, Trip{
 		Repeat: m.tries.allowsRepeat(a),
 		Here: func(ctx context.Context) (err error) {

@@ -18,6 +18,7 @@ import (
 const (
 	requestBegun = iota
 	requestCompleted
+	requestRepeated // it has begun more than once, so one attempt cannot know whether the others have changed something
 )
 
 type requestArgs struct {
@@ -70,12 +71,15 @@ func (f *Fleet) noteRequest(ctx context.Context, at owner.Here, a *requestArgs) 
 	}
 	defer unlock()
 	state, found, err := f.used(at.Shard(), a.Key)
-	if err != nil || state == requestCompleted || found && !a.Completed {
+	switch {
+	case err != nil || state == requestCompleted:
 		return state == requestCompleted, err
-	}
-	state = requestBegun
-	if a.Completed {
+	case a.Completed:
 		state = requestCompleted
+	case found:
+		state = requestRepeated
+	default:
+		state = requestBegun
 	}
 	record := once(a.Key, f.env.RecordTime(time.Now()))
 	var b wire.Batch
@@ -83,7 +87,7 @@ func (f *Fleet) noteRequest(ctx context.Context, at owner.Here, a *requestArgs) 
 	return false, at.Commit(ctx, &b)
 }
 
-// releaseRequest deletes the record of a request that has begun, but is not completed.
+// releaseRequest deletes the record of a request that has begun only once, and is not completed.
 func (f *Fleet) releaseRequest(ctx context.Context, at owner.Here, a *requestArgs) error {
 	ctx, unlock, err := f.lockKey(ctx, a.Key)
 	if err != nil {
@@ -91,7 +95,7 @@ func (f *Fleet) releaseRequest(ctx context.Context, at owner.Here, a *requestArg
 	}
 	defer unlock()
 	state, found, err := f.used(at.Shard(), a.Key)
-	if err != nil || !found || state == requestCompleted {
+	if err != nil || !found || state != requestBegun {
 		return err
 	}
 	var b wire.Batch
