@@ -73,6 +73,15 @@ func (s *Store) viewOf(r reader) view { return view{r, &s.holes, s.holes.Load().
 // hasHole must be called after Pebble has chosen the tables to read, because a hole can appear until then.
 func (v view) hasHole(span keySpan) bool { return v.holes.Load().hides(span, v.generation) }
 
+// iterate opens an iterator over a span that has no hole.
+func (v view) iterate(span keySpan) (*pebble.Iterator, error) {
+	it, err := v.NewIter(&pebble.IterOptions{LowerBound: span.from, UpperBound: span.to})
+	if err == nil && v.hasHole(span) {
+		return nil, cmp.Or(it.Close(), errUnreadable)
+	}
+	return it, err
+}
+
 // Scan calls f for the records of a class in a shard whose key is at or above
 // from and below to, ascending, or descending with reverse, until f answers
 // false. An empty from or to is the first or the end of the class. Key (without
@@ -91,11 +100,7 @@ func (s *Store) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse
 }
 
 func scan(r view, shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
-	span := keySpan{appendKey(nil, shard, class, from), appendEnd(nil, shard, class, to)}
-	it, err := r.NewIter(&pebble.IterOptions{LowerBound: span.from, UpperBound: span.to})
-	if err == nil && r.hasHole(span) {
-		err = cmp.Or(it.Close(), errUnreadable)
-	}
+	it, err := r.iterate(keySpan{appendKey(nil, shard, class, from), appendEnd(nil, shard, class, to)})
 	if err == nil {
 		err = cmp.Or(walk(it, reverse, f), it.Close())
 	}

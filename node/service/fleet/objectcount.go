@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"dormouse/codec/ids"
-	"dormouse/codec/wire"
 	"dormouse/node/core/listing"
 	"dormouse/node/service/searchindex"
 )
@@ -52,7 +51,9 @@ func (t *turn) countShard(ctx context.Context) (isDone bool, err error) {
 // countObjects counts the tenant's objects in the shard.
 func (t *turn) countObjects(ctx context.Context) (count int64, err error) {
 	v := t.view
-	v.state = listing.Nearby(v.state, t.q.Shard, wire.ClassRegistration, wire.ClassObject)
+	cursor, done := listing.Cursor(v.state, t.q.Shard)
+	defer done()
+	v.state = cursor
 	err = t.each(ctx, func(id ids.Object) (more bool, err error) {
 		isOwn := t.counts
 		if !isOwn {

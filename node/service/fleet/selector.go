@@ -118,7 +118,10 @@ func (v view) turn(ctx context.Context, q Select) (Selected, error) {
 	if err := t.loadTableIfUseful(ctx); err != nil {
 		return Selected{}, err
 	}
-	t.state = listing.Nearby(t.state, q.Shard, wire.ClassRegistration, wire.ClassContact, wire.ClassObject, wire.ClassRelation)
+	cursor, done := listing.Cursor(t.state, q.Shard)
+	defer done()
+	t.state = cursor
+	t.Objects = slices.Grow(t.Objects, min(len(q.What.IDs), q.Limit))
 	err := t.each(ctx, func(id ids.Object) (more bool, err error) {
 		if t.spent() {
 			t.Next = id
