@@ -43,6 +43,21 @@ func (c *Collection) TotalPages() int64 {
 
 // AppendCollection appends the page.
 func AppendCollection(dst []byte, c *Collection) []byte {
+	dst = AppendCollectionStart(dst, c)
+	for i, item := range c.Items {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = append(dst, item...)
+	}
+	return append(dst, CollectionEnd...)
+}
+
+// CollectionEnd follows the last item of a page.
+const CollectionEnd = "]}"
+
+// AppendCollectionStart appends the part of a page that precedes its first item. It ignores c.Items.
+func AppendCollectionStart(dst []byte, c *Collection) []byte {
 	o := newObject(dst)
 	o.text("self", c.Self)
 	o.optional("next", c.Next)
@@ -58,8 +73,8 @@ func AppendCollection(dst []byte, c *Collection) []byte {
 		s.integer("totalElements", c.TotalElements)
 	}
 	o.buf = s.close()
-	o.array(c.Name, len(c.Items), func(i int) { o.buf = append(o.buf, c.Items[i]...) })
-	return o.close()
+	o.name(c.Name)
+	return append(o.buf, '[')
 }
 
 // MaxCollection is the size in bytes of the largest response that a client reads. A page can be larger than a request.

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"net/http"
@@ -116,25 +115,17 @@ func pageOf[T any](r *http.Request, name, media string, g paging, list api.List[
 		Name: name, Self: base + r.URL.RequestURI(), CurrentPage: g.number, PageSize: g.size,
 		WithPages: g.withPages, WithElements: g.withElements, TotalElements: list.Total,
 	}
-	var scratch []byte
-	size := 0
-	c.Items, err = renderItems(list, func(one *T) []byte {
-		scratch = item(scratch[:0], one, base)
-		size += len(scratch) + len(",")
-		return bytes.Clone(scratch)
-	})
-	if err != nil {
-		return answer{refusal: err}, nil
-	}
 	if list.Cursor != "" {
 		c.Next = linkTo(r, g.number+1, g.size, list.Cursor)
 	}
 	if g.number > 1 {
 		c.Prev = linkTo(r, g.number-1, g.size, "")
 	}
-	const otherFields = 256 // bytes, apart from the links
-	body := make([]byte, 0, size+len(c.Self)+len(c.Next)+len(c.Prev)+otherFields)
-	return answer{status: http.StatusOK, media: media, body: platform.AppendCollection(body, &c)}, nil
+	body, err := appendItems(platform.AppendCollectionStart(nil, &c), list, func(dst []byte, one *T) []byte { return item(dst, one, base) })
+	if err != nil {
+		return answer{refusal: err}, nil
+	}
+	return answer{status: http.StatusOK, media: media, body: append(body, platform.CollectionEnd...)}, nil
 }
 
 // linkTo is the request's own address with another page.

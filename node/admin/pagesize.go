@@ -1,7 +1,7 @@
 package admin
 
 import (
-	"encoding/json"
+	"slices"
 
 	"dormouse/node/api"
 )
@@ -31,23 +31,34 @@ func refusePage(bound, count, largest int) error {
 	return pageTooLarge{api.Refuse(api.ErrUnprocessable, "The requested page would be larger than %d MiB. Repeat the request with pageSize=%d.", bound>>20, fits), fits}
 }
 
-// renderItems encodes all items of a page with render. It returns a pageTooLarge error if the list was
+// sampledItems is the number of items from whose sizes the size of a page is estimated.
+const sampledItems = 16
+
+// appendItems appends all items of a page, separated by commas. It returns a pageTooLarge error if the list was
 // truncated, or if several items together exceed maxPageBytes. A page with a single item is never
 // rejected for its size.
-func renderItems[T any](list api.List[T], render func(*T) []byte) (items []json.RawMessage, err error) {
+func appendItems[T any](dst []byte, list api.List[T], render func(empty []byte, one *T) []byte) ([]byte, error) {
+	var item []byte
 	bytes := 0
 	largest := 0
 	for i := range list.Items {
-		item := render(&list.Items[i])
-		items = append(items, item)
+		if i == sampledItems { // a large page would otherwise be copied many times while it grows
+			expected := bytes / sampledItems * len(list.Items)
+			dst = slices.Grow(dst, min(expected+expected/8, maxPageBytes))
+		}
+		item = render(item[:0], &list.Items[i])
 		bytes += len(item)
 		largest = max(largest, len(item))
 		if bytes > maxPageBytes && len(list.Items) > 1 {
 			return nil, refusePage(maxPageBytes, i, largest)
 		}
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = append(dst, item...)
 	}
 	if list.Cut {
-		return nil, refusePage(maxPageBytes, len(items), largest)
+		return nil, refusePage(maxPageBytes, len(list.Items), largest)
 	}
-	return items, nil
+	return dst, nil
 }

@@ -43,9 +43,9 @@ func (q Query) AppendSortKeyOf(key []Value, o Object) []Value {
 // Compare orders two sort keys of the query: what is absent comes first, then
 // the kinds in their order. Objects that are alike have no order.
 func (q Query) Compare(a, b []Value) int {
-	for i, by := range q.order {
-		order := a[i].Compare(b[i])
-		if by.Descending {
+	for i := range q.order {
+		order := compareValues(&a[i], &b[i])
+		if q.order[i].Descending {
 			order = -order
 		}
 		if order != 0 {

@@ -121,7 +121,10 @@ func (v Value) each(rest Path, test func(Value) bool) bool {
 
 // Compare orders values of all kinds: by kind, then by what they say. Maps and
 // arrays are all alike.
-func (v Value) Compare(w Value) int {
+func (v Value) Compare(w Value) int { return compareValues(&v, &w) }
+
+// compareValues is Value.Compare without copying the values, which would take most of the time of sorting.
+func compareValues(v, w *Value) int {
 	if v.kind != w.kind {
 		return cmp.Compare(v.kind, w.kind)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
@@ -162,34 +163,45 @@ func SharedRequest(ctx context.Context) (s Shared, found bool) {
 // a single node.
 const maxShardsAtOnce, localShardsAtOnce = 64, 4
 
+// localGroup is the number of shards that a single node asks before it uses their results. It exceeds
+// localShardsAtOnce, because processors are idle while they wait for the last shard of a group.
+const localGroup = 16
+
 // AskInOrder calls ask for each shard, and passes the results to use in the order of the shards, until use returns false
 // or an error occurs. The first shard often fills a page, so it is asked alone. If state is a [Batcher], the others are
 // asked concurrently in growing groups. No call of ask overlaps a call of use, so ask may read what use writes.
 func AskInOrder[T any](state endpoint.State, shards []ids.Shard, ask func(ids.Shard) (T, error), use func(T) (more bool, err error)) error {
 	if _, isRemote := state.(Batcher); isRemote {
-		return askInGroups(maxShardsAtOnce, shards, ask, use)
+		return askInGroups(maxShardsAtOnce, maxShardsAtOnce, shards, ask, use)
 	}
-	return askInGroups(1, shards, ask, use)
+	return askInGroups(1, 1, shards, ask, use)
 }
 
 // AskAllInOrder is like AskInOrder for a list that needs all shards. It therefore asks local shards concurrently too.
 func AskAllInOrder[T any](state endpoint.State, shards []ids.Shard, ask func(ids.Shard) (T, error), use func(T) (more bool, err error)) error {
 	if _, isRemote := state.(Batcher); isRemote {
-		return askInGroups(maxShardsAtOnce, shards, ask, use)
+		return askInGroups(maxShardsAtOnce, maxShardsAtOnce, shards, ask, use)
 	}
-	return askInGroups(localShardsAtOnce, shards, ask, use)
+	return askInGroups(localGroup, localShardsAtOnce, shards, ask, use)
 }
 
-// askInGroups asks the first shard alone, and the others in growing groups of up to most shards.
-func askInGroups[T any](most int, shards []ids.Shard, ask func(ids.Shard) (T, error), use func(T) (more bool, err error)) error {
+// askInGroups asks the first shard alone, and the others in growing groups of up to most shards. At most atOnce calls of
+// ask run concurrently.
+func askInGroups[T any](most, atOnce int, shards []ids.Shard, ask func(ids.Shard) (T, error), use func(T) (more bool, err error)) error {
 	var results [maxShardsAtOnce]T
 	var errs [maxShardsAtOnce]error
 	for n := 1; len(shards) > 0; {
-		var others sync.WaitGroup
-		for i := 1; i < n; i++ {
-			others.Go(func() { results[i], errs[i] = ask(shards[i]) })
+		var taken atomic.Int64
+		work := func() {
+			for i := taken.Add(1) - 1; i < int64(n); i = taken.Add(1) - 1 {
+				results[i], errs[i] = ask(shards[i])
+			}
 		}
-		results[0], errs[0] = ask(shards[0])
+		var others sync.WaitGroup
+		for range min(n, atOnce) - 1 {
+			others.Go(work)
+		}
+		work()
 		others.Wait()
 		for i := range n {
 			if errs[i] != nil {

@@ -81,6 +81,9 @@ var (
 	endDeviceOperations    = string(raw(slices.DeleteFunc(platform.SupportedOperations(), func(name string) bool { return name == platform.FirmwareFragment })))
 )
 
+// usualFragmentBytes is enough for the fragments that the server generates for most devices.
+const usualFragmentBytes = 768
+
 // ownFragments returns the fragments of the device's managed object that the server generates, as
 // opposed to those that API clients store.
 func (d *Device) ownFragments() platform.Fragments {
@@ -91,14 +94,18 @@ func (d *Device) ownFragments() platform.Fragments {
 	} else if d.Record.TakesSoftware() {
 		supported = operationsWithSoftware
 	}
+	w := writer{buf: make([]byte, 0, usualFragmentBytes)}
 	own := platform.Fragments{
-		{Name: "c8y_IsDevice", Raw: json.RawMessage("{}")},
-		{Name: "lwm2mEndpoint", Raw: raw(d.Record.Name)},
-		{Name: "c8y_SupportedOperations", Raw: json.RawMessage(supported)},
-		{Name: "c8y_Availability", Raw: raw(Availability{status, Stamp(d.Contact.LastContact)})},
-		{Name: "c8y_RequiredAvailability", Raw: raw(RequiredAvailability{d.Record.RequiredMinutes()})},
-		{Name: "c8y_Connection", Raw: json.RawMessage(`{"status":"` + connection + `"}`)},
-		{Name: RegistrationFragment, Raw: d.Registration()},
+		{Name: "c8y_IsDevice", Raw: w.value(func() { w.literal("{}") })},
+		{Name: "lwm2mEndpoint", Raw: w.value(func() { w.text(d.Record.Name) })},
+		{Name: "c8y_SupportedOperations", Raw: w.value(func() { w.literal(supported) })},
+		{Name: "c8y_Availability", Raw: w.object(func() {
+			w.member("status").text(status)
+			w.member("lastMessage").time(d.Contact.LastContact)
+		})},
+		{Name: "c8y_RequiredAvailability", Raw: w.object(func() { w.member("responseInterval").integer(d.Record.RequiredMinutes()) })},
+		{Name: "c8y_Connection", Raw: w.object(func() { w.member("status").text(connection) })},
+		{Name: RegistrationFragment, Raw: d.writeRegistration(&w)},
 	}
 	if x := d.Record.EndDevice(); d.Contact.Gateway != 0 {
 		if !d.Record.Registered {
@@ -144,101 +151,6 @@ func SetAlarmCounts(m *platform.ManagedObject, counts [4]int) {
 	if counts != [4]int{} {
 		m.Fragments = m.Fragments.With(AlarmCountsFragment, fmt.Appendf(nil, `{"critical":%d,"major":%d,"minor":%d,"warning":%d}`, counts[0], counts[1], counts[2], counts[3]))
 	}
-}
-
-// registrationView is the JSON value of RegistrationFragment, which describes a device's LwM2M
-// registration.
-type registrationView struct {
-	Registered   bool              `json:"registered"`
-	Suspended    bool              `json:"suspended,omitempty"`
-	Location     string            `json:"location,omitempty"`
-	Version      string            `json:"lwm2mVersion,omitempty"`
-	Lifetime     int64             `json:"lifetime"`
-	Binding      string            `json:"bindingMode"`
-	QueueMode    bool              `json:"queueMode"`
-	SMS          string            `json:"smsNumber,omitempty"`
-	Profile      string            `json:"profileId,omitempty"`
-	Registration string            `json:"registrationTime,omitempty"`
-	Update       string            `json:"lastUpdate,omitempty"`
-	NextContact  string            `json:"nextContactExpected,omitempty"`
-	Expires      string            `json:"expires,omitempty"`
-	Address      string            `json:"address,omitempty"`
-	Security     string            `json:"securityMode,omitempty"` // empty for an end device behind a gateway
-	Session      bool              `json:"dtlsSession,omitempty"`  // a DTLS session exists, so the device needs no handshake
-	Disconnected string            `json:"disconnected,omitempty"` // a platform.Disconnection
-	Root         string            `json:"rootPath,omitempty"`
-	Formats      []uint16          `json:"contentFormats,omitempty"`
-	Objects      []string          `json:"objects"`
-	Observations []observationView `json:"observations,omitempty"`
-	Additional   map[string]string `json:"additionalAttributes,omitempty"`
-
-	// These times do not name the other device, which the reader may not be allowed to see.
-	InServiceSince string `json:"inServiceSince,omitempty"`
-	ReplacedAt     string `json:"replacedAt,omitempty"`
-}
-
-type observationView struct {
-	Paths     []string `json:"paths"`
-	Composite bool     `json:"composite,omitempty"`
-	Since     string   `json:"since,omitempty"`
-	Pending   bool     `json:"pending,omitempty"` // the device has not confirmed the observation, or may have lost it
-	Quiet     bool     `json:"quiet,omitempty"`
-}
-
-// Registration returns the JSON value of the device's RegistrationFragment, which describes its LwM2M
-// registration, objects and observations.
-func (d *Device) Registration() json.RawMessage {
-	reg := d.Record
-	c := &d.Contact
-	v := registrationView{
-		Registered: reg.Registered, Lifetime: reg.Lifetime,
-		Binding: reg.Binding, QueueMode: reg.Queue, SMS: reg.SMS, Profile: reg.Profile,
-		Registration: Stamp(reg.Since), Update: Stamp(c.LastUpdate),
-		Suspended: c.Suspended, Root: reg.Objects.Root, Objects: []string{},
-		Security: string(c.SecurityMode()), Session: d.Session, Disconnected: string(Disconnection(c)),
-		InServiceSince: Stamp(reg.Replacement().Previous.Time()), ReplacedAt: Stamp(reg.Replacement().Next.Time()),
-	}
-	if !reg.Version.IsZero() { // the version is zero if the device has never registered
-		v.Version = reg.Version.String()
-	}
-	if c.Path.Peer.IsValid() {
-		v.Address = c.Path.Peer.String()
-	}
-	if c.Gateway != 0 {
-		v.Security = ""
-	} else if reg.Registered {
-		v.Location = "/rd/" + reg.Location(d.ID).String()
-		v.NextContact = Stamp(endpoint.Expiry(c, 0))
-		v.Expires = Stamp(d.Expires)
-	}
-	for _, format := range reg.Objects.Formats {
-		v.Formats = append(v.Formats, uint16(format))
-	}
-	for _, o := range reg.Objects.Objects {
-		text := o.Path.String()
-		if !o.Version.IsZero() {
-			text += ";ver=" + o.Version.String()
-		}
-		v.Objects = append(v.Objects, text)
-	}
-	for i, o := range reg.Observations {
-		view := observationView{Composite: o.Composite, Since: Stamp(o.Since), Pending: o.Pending}
-		if i < len(d.Quiet) && d.Quiet[i] {
-			view.Pending = true
-			view.Quiet = true
-		}
-		for _, p := range o.Paths {
-			view.Paths = append(view.Paths, p.String())
-		}
-		v.Observations = append(v.Observations, view)
-	}
-	for _, p := range reg.Extra {
-		if v.Additional == nil {
-			v.Additional = map[string]string{}
-		}
-		v.Additional[p.Name] = p.Value
-	}
-	return raw(&v)
 }
 
 // Stamp formats a time as Cumulocity IoT does, in UTC with milliseconds. It returns "" for the zero

@@ -3,6 +3,7 @@ package fleet
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -76,12 +77,14 @@ func (w *walk) show(ctx context.Context, page []Rank, cursor func(Rank) string) 
 	for i, r := range page {
 		named.what.IDs[i] = r.ID
 	}
-	found := make(map[ids.Object]platform.ManagedObject, len(page))
+	found := make(map[ids.Object]*platform.ManagedObject, len(page))
 	bytes := 0
 	tooLarge := func() bool { return w.page.MaxBytes > 0 && bytes > w.page.MaxBytes && len(page) > 1 }
 	err := named.turns(ctx, Select{}, 0, func(q *Select) { q.Limit = len(page) }, func(s Selected) bool {
-		for _, m := range s.Objects {
-			found[m.ID], bytes = m, bytes+sizeOf(&m)
+		for i := range s.Objects {
+			m := &s.Objects[i]
+			found[m.ID] = m
+			bytes += sizeOf(m)
 		}
 		return !tooLarge()
 	})
@@ -93,9 +96,10 @@ func (w *walk) show(ctx context.Context, page []Rank, cursor func(Rank) string) 
 		w.list.Cursor, w.list.Cut = cursor(page[len(page)-1]), true
 		return w.show(ctx, page, cursor)
 	}
+	w.list.Items = slices.Grow(w.list.Items, len(found))
 	for _, r := range page {
 		if m, there := found[r.ID]; there {
-			w.list.Items = append(w.list.Items, m)
+			w.list.Items = append(w.list.Items, *m)
 		}
 	}
 	return nil

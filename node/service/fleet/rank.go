@@ -27,7 +27,11 @@ type ranks struct {
 }
 
 func (r *ranks) compare(a, b Rank) int {
-	return cmp.Or(r.query.Compare(a.Key, b.Key), cmp.Compare(a.ID, b.ID))
+	order := r.query.Compare(a.Key, b.Key)
+	if order != 0 {
+		return order
+	}
+	return cmp.Compare(a.ID, b.ID)
 }
 
 // add reports that the rank is among the best so far.
@@ -65,6 +69,10 @@ func (r *ranks) sorted() []Rank {
 // longer one.
 func (r *ranks) merge(sorted, added []Rank) []Rank {
 	end := len(sorted)
+	if end == r.most && end > 0 {
+		better, _ := slices.BinarySearchFunc(added, sorted[end-1], r.compare)
+		added = added[:better]
+	}
 	sorted = append(sorted, added...)
 	for i := len(added) - 1; i >= 0; i-- {
 		at, _ := slices.BinarySearchFunc(sorted[:end], added[i], r.compare)
