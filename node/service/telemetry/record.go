@@ -33,6 +33,8 @@ const (
 	// writes to that source's data are blocked in the meantime, including the background packing of old
 	// measurements.
 	asRewrite
+	// asReplacement is like asRewrite for a write that also adds measurements, as asNew does.
+	asReplacement
 )
 
 // Record lets another service store measurements, events or alarms for a managed object. It calls the
@@ -48,7 +50,8 @@ func (s *Service) write(ctx context.Context, at owner.Here, source ids.Object, m
 	if s.Env.Full() {
 		return api.ErrFull
 	}
-	if mode == asRewrite {
+	isExclusive := mode == asRewrite || mode == asReplacement
+	if isExclusive {
 		ctx = context.WithoutCancel(ctx) // the packer must stay blocked until the outcome of the write is known
 		defer s.holdPacker(at.Shard())()
 	}
@@ -60,7 +63,7 @@ func (s *Service) write(ctx context.Context, at owner.Here, source ids.Object, m
 		return refusal(s.writeOther(ctx, at, source, mode, do))
 	}
 	return refusal(at.Tell(ctx, source.Endpoint(), func(reply func(error)) endpoint.Event {
-		return &endpoint.ForTenant{Tenant: s.tenant, Event: &endpoint.Record{Do: do, Reply: reply, Exclusive: mode == asRewrite}}
+		return &endpoint.ForTenant{Tenant: s.tenant, Event: &endpoint.Record{Do: do, Reply: reply, Exclusive: isExclusive}}
 	}))
 }
 
@@ -80,7 +83,7 @@ func (s *Service) writeOther(ctx context.Context, at owner.Here, source ids.Obje
 	switch {
 	case err != nil:
 		return err
-	case !owned && mode == asNew:
+	case !owned && (mode == asNew || mode == asReplacement):
 		return notASource(source)
 	case !owned:
 		if kept, err := s.leftBehind(source); err != nil || !kept {
