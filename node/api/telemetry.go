@@ -18,6 +18,8 @@ type Telemetry interface {
 	// EachMeasurement calls visit for all matching measurements in the same order, and stops at the first error. Its
 	// memory does not depend on their number, and it gives way to devices.
 	EachMeasurement(ctx context.Context, f MeasurementFilter, visit func(*StoredMeasurement) error) error
+	// EachSummary calls visit for each period, source, series and unit that has matching measurements, in this order.
+	EachSummary(ctx context.Context, f MeasurementFilter, periods Periods, visit func(*Summary) error) error
 	Measurement(ctx context.Context, id string) (platform.Measurement, error)
 	// CreateMeasurements stores measurements and returns them with their IDs. It stores nothing if a
 	// source is unknown or a time is not accepted. After another error, each source has either all
@@ -152,10 +154,11 @@ func (f MeasurementFilter) Empty() bool {
 const MeasurementExportPath = platform.MeasurementsPath + "/export"
 
 // StoredMeasurement is a measurement as Telemetry.EachMeasurement passes it. It is valid only during the call, except
-// for SourceName and Shape, which never change.
+// for SourceName, Endpoint and Shape, which never change.
 type StoredMeasurement struct {
 	series.Key // the source and the time
 	SourceName string
+	Endpoint   string        // the endpoint name of the source, or empty if it is not an LwM2M device
 	Shape      *series.Shape // the type, and the name and unit of each value
 	Row        series.Row    // has one value for each series of Shape
 }

@@ -57,6 +57,15 @@ func (t Telemetry) EachMeasurement(ctx context.Context, f api.MeasurementFilter,
 	return t.inner.EachMeasurement(ctx, f, visit)
 }
 
+// EachSummary visits the summaries of one source in the scope.
+func (t Telemetry) EachSummary(ctx context.Context, f api.MeasurementFilter, periods api.Periods, visit func(*api.Summary) error) error {
+	err := t.requireSource(ctx, f)
+	if err != nil {
+		return err
+	}
+	return t.inner.EachSummary(ctx, f, periods, visit)
+}
+
 func (t Telemetry) requireSource(ctx context.Context, f api.MeasurementFilter) error {
 	if !f.HasSource {
 		return errNeedsSource("measurements")

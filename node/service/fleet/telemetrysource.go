@@ -32,8 +32,23 @@ func (f *Fleet) Source(tenant string, id ids.Object) (name string, device, found
 	return f.viewWithoutAlarms(tenant).nameOf(id)
 }
 
-// nameOf is [Fleet.Source] for the view's tenant. For a device, it reads only one record.
+// SourceNames returns the name of a managed object, and the endpoint name of an LwM2M device. It implements
+// telemetry.EndpointNamer.
+func (f *Fleet) SourceNames(tenant string, id ids.Object) (name, endpointName string, err error) {
+	name, endpointName, _, err = f.viewWithoutAlarms(tenant).sourceNamesOf(id)
+	return name, endpointName, err
+}
+
+var _ telemetry.EndpointNamer = (*Fleet)(nil)
+
+// nameOf is [Fleet.Source] for the view's tenant.
 func (v view) nameOf(id ids.Object) (name string, device, found bool, err error) {
+	name, endpointName, found, err := v.sourceNamesOf(id)
+	return name, endpointName != "", found, err
+}
+
+// sourceNamesOf is [Fleet.SourceNames] for the view's tenant. For a device, it reads only one record.
+func (v view) sourceNamesOf(id ids.Object) (name, endpointName string, found bool, err error) {
 	v.skipsAlarms = true
 	record, device, err := v.get(v.env.Shards.OfObject(id), wire.ClassRegistration, wire.EndpointKey(id.Endpoint()))
 	var g endpoint.Glimpse
@@ -41,13 +56,14 @@ func (v view) nameOf(id ids.Object) (name string, device, found bool, err error)
 		err = g.Parse(record)
 	}
 	if err != nil {
-		return "", false, false, fmt.Errorf("fleet: cannot read the name of managed object %s: %w", id, err)
+		return "", "", false, fmt.Errorf("fleet: cannot read the name of managed object %s: %w", id, err)
 	}
 	if device && v.whose.has(string(g.Tenant)) {
-		return deviceName(string(g.Name), g.Fragments), true, true, nil
+		endpointName = string(g.Name)
+		return deviceName(endpointName, g.Fragments), endpointName, true, nil
 	}
 	m, found, err := v.other(id)
-	return m.Name, false, found, err
+	return m.Name, "", found, err
 }
 
 // deviceName returns the name of the managed object of a device with the given endpoint name and stored fragments,

@@ -26,10 +26,18 @@ const (
 // EachMeasurement calls visit for each measurement that matches the filter, in the order of [Service.Measurements]. It
 // holds one block of each shard at a time, and gives way to devices. It implements api.Telemetry.
 func (s *Service) EachMeasurement(ctx context.Context, f api.MeasurementFilter, visit func(*api.StoredMeasurement) error) error {
+	if !s.readsBlocks() {
+		return s.eachInPages(ctx, f, visit)
+	}
+	return s.eachInBlocks(ctx, f, shardHeap{revert: f.Revert}, visit)
+}
+
+// readsBlocks reports whether all nodes know the call readBlock.
+func (s *Service) readsBlocks() bool { return s.Env.FormatLevel() >= format.Eighth }
+
+// eachInBlocks is EachMeasurement by means of blocks, in the order that the empty heap defines.
+func (s *Service) eachInBlocks(ctx context.Context, f api.MeasurementFilter, order shardHeap, visit func(*api.StoredMeasurement) error) error {
 	return s.Options.Door.Pacer.Run(ctx, owner.ExportWork, func(ctx context.Context) error {
-		if s.Env.FormatLevel() < format.Eighth { // other nodes may not know readBlock
-			return s.eachInPages(ctx, f, visit)
-		}
 		shards := listing.ShardRange(0, ids.Shard(s.Env.Shards))
 		if f.HasSource {
 			err := s.checkSource(f.Source)
@@ -40,31 +48,32 @@ func (s *Service) EachMeasurement(ctx context.Context, f api.MeasurementFilter, 
 		}
 		s.exportedShards.Add(int64(len(shards)))
 		defer s.exportedShards.Add(-int64(len(shards)))
-		return s.mergeShards(ctx, findArgsOf(f), shards, visit)
+		return s.mergeShards(ctx, findArgsOf(f), shards, order, visit)
 	})
 }
 
 // eachInPages is EachMeasurement by means of the pages of a list.
 func (s *Service) eachInPages(ctx context.Context, f api.MeasurementFilter, visit func(*api.StoredMeasurement) error) error {
-	page := api.Page{Size: platform.MaxPageSize, MaxBytes: exportBytes}
-	for {
-		list, err := s.storedMeasurements(ctx, f, page)
-		for i := 0; i < len(list.Items) && err == nil; i++ {
-			err = visit(&list.Items[i])
+	return s.Options.Door.Pacer.Run(ctx, owner.ExportWork, func(ctx context.Context) error {
+		page := api.Page{Size: platform.MaxPageSize, MaxBytes: exportBytes}
+		for {
+			list, err := s.storedMeasurements(ctx, f, page)
+			for i := 0; i < len(list.Items) && err == nil; i++ {
+				err = visit(&list.Items[i])
+			}
+			if err == nil {
+				err = owner.Pause(ctx)
+			}
+			if err != nil || list.Cursor == "" {
+				return err
+			}
+			page.Cursor = list.Cursor
 		}
-		if err == nil {
-			err = owner.Pause(ctx)
-		}
-		if err != nil || list.Cursor == "" {
-			return err
-		}
-		page.Cursor = list.Cursor
-	}
+	})
 }
 
-// mergeShards visits the measurements of several shards in list order.
-func (s *Service) mergeShards(ctx context.Context, a findArgs, shards []ids.Shard, visit func(*api.StoredMeasurement) error) error {
-	open := shardHeap{revert: a.Revert}
+// mergeShards visits the measurements of several shards in the order of the heap open, which must be empty.
+func (s *Service) mergeShards(ctx context.Context, a findArgs, shards []ids.Shard, open shardHeap, visit func(*api.StoredMeasurement) error) error {
 	err := listing.AskAllInOrder(s.State, shards, func(shard ids.Shard) (*shardReader, error) {
 		r := &shardReader{rest: &blockArgs{findArgs: a, Bytes: minBlockBytes}}
 		r.rest.In = shard
@@ -75,6 +84,7 @@ func (s *Service) mergeShards(ctx context.Context, a findArgs, shards []ids.Shar
 			return false, err
 		}
 		if found {
+			open.notePeriod(r)
 			heap.Push(&open, r)
 		}
 		return true, owner.Pause(ctx)
@@ -96,6 +106,7 @@ func (s *Service) mergeShards(ctx context.Context, a findArgs, shards []ids.Shar
 		case err != nil:
 			return err
 		case found:
+			open.notePeriod(first)
 			heap.Fix(&open, 0)
 		default:
 			heap.Pop(&open)
@@ -107,7 +118,8 @@ func (s *Service) mergeShards(ctx context.Context, a findArgs, shards []ids.Shar
 // shardReader is the position of an export in one shard.
 type shardReader struct {
 	blockReader
-	rest *blockArgs // selects what follows the block; nil at the end
+	rest   *blockArgs // selects what follows the block; nil at the end
+	period int64      // the start of the current measurement's period, if the heap has periods
 }
 
 // grow chooses the size of the next block, which may have up to share bytes, and adapts the estimated span.
@@ -150,6 +162,15 @@ func (s *Service) loadBlock(ctx context.Context, r *shardReader) error {
 type shardHeap struct {
 	readers []*shardReader
 	revert  bool
+	// periods, if set, changes the order: within each period, the measurements of one shard follow those of another.
+	periods *periodFinder
+}
+
+// notePeriod must be called whenever r has advanced.
+func (h *shardHeap) notePeriod(r *shardReader) {
+	if h.periods != nil {
+		r.period = h.periods.startOf(r.current.Time)
+	}
 }
 
 func (h *shardHeap) Len() int      { return len(h.readers) }
@@ -157,7 +178,11 @@ func (h *shardHeap) Swap(i, j int) { h.readers[i], h.readers[j] = h.readers[j], 
 func (h *shardHeap) Push(r any)    { h.readers = append(h.readers, r.(*shardReader)) }
 
 func (h *shardHeap) Less(i, j int) bool {
-	return compareKeys(h.readers[i].current.Key, h.readers[j].current.Key, h.revert) < 0
+	a, b := h.readers[i], h.readers[j]
+	if h.periods != nil { // shards are ranges of IDs, so any device stands for its shard
+		return a.period < b.period || a.period == b.period && a.current.Device < b.current.Device
+	}
+	return compareKeys(a.current.Key, b.current.Key, h.revert) < 0
 }
 
 func (h *shardHeap) Pop() any {

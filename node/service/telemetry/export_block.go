@@ -12,9 +12,10 @@ import (
 
 // block is a shard's next measurements of an export, in list order (docs/formats/calls.md).
 type block struct {
-	Shapes  [][]byte     `json:"shapes,omitempty"`
-	Devices []ids.Object `json:"devices,omitempty"` // sorted
-	Names   []string     `json:"names,omitempty"`   // of Devices
+	Shapes    [][]byte     `json:"shapes,omitempty"`
+	Devices   []ids.Object `json:"devices,omitempty"`   // sorted
+	Names     []string     `json:"names,omitempty"`     // of Devices
+	Endpoints []string     `json:"endpoints,omitempty"` // the endpoint names of Devices
 	// Rows has for each measurement the difference from the previous time, the index of the device, the sequence
 	// number, the index of the shape, and the row with its length.
 	Rows []byte     `json:"rows,omitempty"`
@@ -61,7 +62,7 @@ type blockReader struct {
 }
 
 func newBlockReader(b block) (r blockReader, err error) {
-	if len(b.Names) != len(b.Devices) {
+	if len(b.Names) != len(b.Devices) || len(b.Endpoints) != len(b.Devices) {
 		return r, series.ErrRecord
 	}
 	r.block = b
@@ -89,6 +90,7 @@ func (r *blockReader) next() error {
 	r.block.Rows = f.Rest()
 	m.Device = r.block.Devices[device]
 	m.SourceName = r.block.Names[device]
+	m.Endpoint = r.block.Endpoints[device]
 	m.Shape = &r.shapes[shape]
 	return parseValues(row, m)
 }

@@ -65,9 +65,10 @@ func (s *Service) readBlock(ctx context.Context, _ owner.Here, a *blockArgs) (bl
 func (s *Service) addNames(b *block, shard ids.Shard) (bytes int, err error) {
 	sources := s.sourcesIn(listing.Nearby(s.local(), shard, wire.ClassRegistration))
 	b.Names = make([]string, len(b.Devices))
+	b.Endpoints = make([]string, len(b.Devices))
 	for i := 0; i < len(b.Devices) && err == nil; i++ {
-		b.Names[i], _, _, err = sources.Source(s.tenant, b.Devices[i])
-		bytes += len(b.Names[i])
+		b.Names[i], b.Endpoints[i], err = namesOf(sources, s.tenant, b.Devices[i])
+		bytes += len(b.Names[i]) + len(b.Endpoints[i])
 	}
 	return bytes, err
 }

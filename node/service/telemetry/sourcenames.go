@@ -32,15 +32,34 @@ func (s *Service) sourcesIn(state endpoint.State) Sources {
 	return s.Sources
 }
 
+// EndpointNamer is implemented by Sources that have LwM2M devices.
+type EndpointNamer interface {
+	// SourceNames returns the name of a tenant's managed object, and its endpoint name if it is an LwM2M device.
+	SourceNames(tenant string, id ids.Object) (name, endpoint string, err error)
+}
+
+// namesOf returns the name and the endpoint name of a source. Both are empty if the tenant does not have the source.
+func namesOf(sources Sources, tenant string, id ids.Object) (name, endpoint string, err error) {
+	namer, hasEndpoints := sources.(EndpointNamer)
+	if hasEndpoints {
+		return namer.SourceNames(tenant, id)
+	}
+	name, _, _, err = sources.Source(tenant, id)
+	return name, "", err
+}
+
+// sourceName holds the results of namesOf.
+type sourceName struct{ name, endpoint string }
+
 // sourceNames returns the names of the given sources. It looks up each source once.
-func (s *Service) sourceNames(ctx context.Context, sources []ids.Object) (map[ids.Object]string, error) {
+func (s *Service) sourceNames(ctx context.Context, sources []ids.Object) (map[ids.Object]sourceName, error) {
 	slices.Sort(sources)
 	sources = slices.Compact(sources)
-	names := make(map[ids.Object]string, len(sources))
+	names := make(map[ids.Object]sourceName, len(sources))
 	view := s.request()
 	err := listing.ReadAll(ctx, view.State, sources, func(id ids.Object) error {
-		name, _, _, err := view.Sources.Source(s.tenant, id)
-		names[id] = name
+		name, endpoint, err := namesOf(view.Sources, s.tenant, id)
+		names[id] = sourceName{name, endpoint}
 		return err
 	})
 	return names, err
@@ -54,7 +73,9 @@ func (s *Service) addSourceNames(ctx context.Context, all []api.StoredMeasuremen
 	}
 	names, err := s.sourceNames(ctx, sources)
 	for i := range all {
-		all[i].SourceName = names[all[i].Device]
+		found := names[all[i].Device]
+		all[i].SourceName = found.name
+		all[i].Endpoint = found.endpoint
 	}
 	return err
 }
