@@ -32,7 +32,7 @@ func (x erasureRoutes) routes() []route {
 }
 
 var erasureListSchema = schemaOf[api.ErasureList]("ErasureList", notes{
-	"erasures.until":         "The data before this time is erased.",
+	"erasures.until":         "The data before this time is erased. The field is absent for a device that has only moved.",
 	"erasures.formerTenants": "The tenants out of which the device has moved. The erasure also applies to what they have archived.",
 	"after":                  "The query parameter that selects the next page. It is absent on the last page.",
 })

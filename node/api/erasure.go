@@ -19,9 +19,9 @@ const (
 type Erasure struct {
 	Tenant     string    `json:"tenant"`
 	Endpoint   string    `json:"endpoint"`
-	Source     string    `json:"source"` // the ID of the device, which follows from its name
-	Until      time.Time `json:"until"`  // data before this time is erased
-	ErasedAt   time.Time `json:"erasedAt"`
+	Source     string    `json:"source"`         // the ID of the device, which follows from its name
+	Until      time.Time `json:"until,omitzero"` // data before this time is erased; zero for a device that has only moved
+	ErasedAt   time.Time `json:"erasedAt,omitzero"`
 	Unfinished bool      `json:"unfinished,omitempty"`
 	Discarded  uint64    `json:"discardedReadings"`
 
@@ -31,8 +31,8 @@ type Erasure struct {
 // FormerTenant is a tenant out of which a device has moved, and which an erasure must reach.
 type FormerTenant struct {
 	Tenant string    `json:"tenant"`
-	Left   time.Time `json:"left"`  // tells apart tenants that have had the same ID
-	Until  time.Time `json:"until"` // the device's data before this time is erased in that tenant
+	Left   time.Time `json:"left"`           // tells apart tenants that have had the same ID
+	Until  time.Time `json:"until,omitzero"` // the device's data before this time is erased in that tenant; zero if none is
 }
 
 // ErasureList is one page of the erasures of all tenants.

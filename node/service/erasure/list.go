@@ -11,8 +11,8 @@ import (
 	"dormouse/node/api/access"
 )
 
-// List returns one page of the erasures of all tenants. The argument after comes from the previous page, and is empty
-// for the first.
+// List returns one page of the erasures of all tenants, including the devices that have only moved. The argument after
+// comes from the previous page, and is empty for the first.
 func (s *Service) List(ctx context.Context, after string) (api.ErasureList, error) {
 	position, err := base64.RawURLEncoding.DecodeString(after)
 	if after == "" {
@@ -28,15 +28,13 @@ func (s *Service) List(ctx context.Context, after string) (api.ErasureList, erro
 			return api.ErasureList{}, err
 		}
 		err := history.WalkCutoffs(s.state, shard, from, nil, func(c *history.StoredCutoff) bool {
-			switch {
-			case c.Until.IsZero():
-			case len(list.Erasures) < api.MaxErasures:
+			if len(list.Erasures) < api.MaxErasures {
 				list.Erasures = append(list.Erasures, present(c))
-			default:
-				next := append(binary.BigEndian.AppendUint16(nil, uint16(shard)), history.CutoffKey(c.Tenant, c.Device)...)
-				list.After = base64.RawURLEncoding.EncodeToString(next)
+				return true
 			}
-			return list.After == ""
+			next := append(binary.BigEndian.AppendUint16(nil, uint16(shard)), history.CutoffKey(c.Tenant, c.Device)...)
+			list.After = base64.RawURLEncoding.EncodeToString(next)
+			return false
 		})
 		if err != nil {
 			return api.ErasureList{}, err
@@ -53,9 +51,7 @@ func present(c *history.StoredCutoff) api.Erasure {
 		Until: c.Until.UTC(), ErasedAt: c.Erased.UTC(), Unfinished: c.IsUnfinished, Discarded: c.Discarded,
 	}
 	for _, f := range c.Former {
-		if !f.Until.IsZero() {
-			e.FormerTenants = append(e.FormerTenants, api.FormerTenant{Tenant: access.Named(f.Tenant), Left: f.Left.UTC(), Until: f.Until.UTC()})
-		}
+		e.FormerTenants = append(e.FormerTenants, api.FormerTenant{Tenant: access.Named(f.Tenant), Left: f.Left.UTC(), Until: f.Until.UTC()})
 	}
 	return e
 }
