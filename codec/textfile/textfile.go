@@ -58,15 +58,23 @@ func DecodeAs(file []byte, name string) ([]byte, error) {
 		}
 	}
 	text := withLineFeeds(bytes.TrimLeft(file, "\ufeff"))
-	number := 0
-	for line := range bytes.Lines(text) {
-		number++
-		isReplaced := isConverted && bytes.ContainsRune(line, utf8.RuneError) // this is how decoders report invalid bytes
-		if isReplaced || !utf8.Valid(line) || number == 1 && bytes.IndexByte(line, 0) >= 0 {
-			return nil, &Error{Line: number, Encoding: name}
-		}
+	invalid := firstInvalidLine(text, 1, isConverted)
+	if invalid > 0 {
+		return nil, &Error{Line: invalid, Encoding: name}
 	}
 	return text, nil
+}
+
+// firstInvalidLine returns the number of the first line that is not valid text, or 0. The text begins with line number.
+func firstInvalidLine(text []byte, number int, isConverted bool) int {
+	for line := range bytes.Lines(text) {
+		isReplaced := isConverted && bytes.Contains(line, []byte("\ufffd")) // this is how decoders report invalid bytes
+		if isReplaced || !utf8.Valid(line) || number == 1 && bytes.IndexByte(line, 0) >= 0 {
+			return number
+		}
+		number++
+	}
+	return 0
 }
 
 // TrimMark removes the byte order mark from a text that another program has decoded, such as the content of a file
@@ -93,9 +101,18 @@ func encodingOf(file []byte, name string) (encoding.Encoding, string, error) {
 // withLineFeeds converts the line endings of a text whose first line ends with CR alone, which is what Excel writes
 // for "CSV (Macintosh)". It returns any other text unchanged.
 func withLineFeeds(text []byte) []byte {
-	end := bytes.IndexAny(text, "\r\n")
-	if end < 0 || bytes.HasPrefix(bytes.TrimLeft(text[end:], "\r"), []byte("\n")) {
+	if !hasBareReturns(text) {
 		return text
 	}
+	return replaceReturns(text)
+}
+
+// hasBareReturns reports whether the first line of a text ends with CR alone.
+func hasBareReturns(text []byte) bool {
+	end := bytes.IndexAny(text, "\r\n")
+	return end >= 0 && !bytes.HasPrefix(bytes.TrimLeft(text[end:], "\r"), []byte("\n"))
+}
+
+func replaceReturns(text []byte) []byte {
 	return bytes.ReplaceAll(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), []byte("\r"), []byte("\n"))
 }

@@ -13,6 +13,8 @@
 // A cell whose value the spreadsheet may have damaged, such as a number of 20 digits, becomes a provision.CellFault, so
 // that its row is rejected with the cause.
 //
+// [OpenWorkbook] gives the typed cells of any sheet, for tables other than lists of devices.
+//
 // Workbooks are read and written with archive/zip and encoding/xml; docs/decisions/workbooks.md says why. The package
 // writes no temporary file, because a workbook may contain keys.
 package table

@@ -1,10 +1,10 @@
 package table
 
 import (
-	"bytes"
 	"context"
 	"encoding/xml"
 	"errors"
+	"io"
 	"regexp"
 	"strconv"
 	"strings"
@@ -34,13 +34,15 @@ type book struct {
 
 type sheet struct{ name, part string }
 
-// openBook reads everything but the sheets.
-func openBook(ctx context.Context, file []byte) (*book, error) {
-	if bytes.HasPrefix(file, []byte(compoundMark)) {
+// openBook reads everything but the sheets. At most limit bytes are unpacked.
+func openBook(ctx context.Context, file io.ReaderAt, size int64, limit int) (*book, error) {
+	head := make([]byte, len(compoundMark))
+	_, _ = file.ReadAt(head, 0) // openArchive reports a file that cannot be read
+	if string(head) == compoundMark {
 		return nil, errors.New("the file is a workbook in the old format .xls, or is encrypted with a password: " +
 			"save it as .xlsx without a password, or as CSV")
 	}
-	a, err := openArchive(ctx, file)
+	a, err := openArchive(ctx, file, size, limit)
 	if err != nil {
 		return nil, err
 	}

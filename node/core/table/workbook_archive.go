@@ -2,7 +2,6 @@ package table
 
 import (
 	"archive/zip"
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/xml"
@@ -55,13 +54,13 @@ type archive struct {
 	limit    int // of unpacked
 }
 
-func openArchive(ctx context.Context, file []byte) (*archive, error) {
-	r, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))
+func openArchive(ctx context.Context, file io.ReaderAt, size int64, limit int) (*archive, error) {
+	r, err := zip.NewReader(file, size)
 	if err != nil {
 		return nil, errDamaged
 	}
 	a := &archive{ctx: ctx, parts: map[string]*zip.File{}}
-	a.limit = min(maxUnpacked, max(smallUnpacked, maxExpansion*len(file)))
+	a.limit = int(min(int64(limit), max(smallUnpacked, maxExpansion*size)))
 	for _, f := range r.File {
 		a.parts[partKey(f.Name)] = f
 	}

@@ -37,7 +37,7 @@ type WorkbookOptions struct {
 // ConvertWorkbook returns the sheet file for the first visible sheet that has a column of endpoint names. Unless ctx has ended,
 // an error is a sentence for the user, without a capital letter and a full stop. It never quotes a cell.
 func ConvertWorkbook(ctx context.Context, file []byte, o WorkbookOptions) ([]byte, error) {
-	b, err := openBook(ctx, file)
+	b, err := openBook(ctx, bytes.NewReader(file), int64(len(file)), maxUnpacked)
 	if err != nil {
 		return nil, err
 	}

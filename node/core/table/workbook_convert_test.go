@@ -238,7 +238,7 @@ func TestASmallFileThatExpandsEnormouslyIsNotRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a, err := openArchive(t.Context(), file.Bytes())
+	a, err := openArchive(t.Context(), bytes.NewReader(file.Bytes()), int64(file.Len()), maxUnpacked)
 	if err == nil {
 		err = a.walk("sheet.xml", maxUnpacked, nil)
 	}

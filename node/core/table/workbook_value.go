@@ -117,6 +117,15 @@ func decimal(n float64) string {
 
 // textOfDate formats a number of days as 2026-03-01, or as 2026-03-01 14:30:00.
 func (b *book) textOfDate(days float64) (string, provision.CellFault) {
+	at, isDate := b.dateOf(days)
+	if !isDate {
+		return "", provision.CellDate
+	}
+	return strings.TrimSuffix(at.Round(time.Second).Format(time.DateTime), " 00:00:00"), 0
+}
+
+// dateOf converts a number of days into the date and the time of day, to the millisecond and labelled as UTC.
+func (b *book) dateOf(days float64) (at time.Time, isDate bool) {
 	const (
 		march1900 = 61 // spreadsheets disagree about earlier dates
 		year1904  = 1462
@@ -127,10 +136,9 @@ func (b *book) textOfDate(days float64) (string, provision.CellFault) {
 		days += year1904
 	}
 	if days < march1900 || days >= year10000 {
-		return "", provision.CellDate
+		return at, false
 	}
-	at := time.Unix(int64(math.Round((days-year1970)*24*60*60)), 0).UTC()
-	return strings.TrimSuffix(at.Format(time.DateTime), " 00:00:00"), 0
+	return time.UnixMilli(int64(math.Round((days - year1970) * millisPerDay))).UTC(), true
 }
 
 // textOfISODate formats a date of ISO 8601 as textOfDate does.

@@ -1,0 +1,132 @@
+package source
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"dormouse/codec/series"
+	"dormouse/internal/domain/provision"
+)
+
+// maxName is the length, in bytes, that the name of a device, a series, a unit or a type can have.
+const maxName = 1024
+
+// reservedFragments are the fields of a measurement in JSON that hold no series.
+var reservedFragments = []string{"id", "self", "source", "time", "type"}
+
+// parseSeries splits the name of a series. It returns the cause if the name is not valid.
+func parseSeries(name string) (s series.Series, cause string) {
+	s.Fragment, s.Name, _ = strings.Cut(name, ".")
+	switch {
+	case len(name) > maxName:
+		return s, fmt.Sprintf("the series %s is longer than %d bytes", quote(name), maxName)
+	case s.Fragment == "" || s.Name == "":
+		return s, fmt.Sprintf("%s is not a fragment and a series with a dot between them, such as water.volume", quote(name))
+	case slices.Contains(reservedFragments, s.Fragment):
+		return s, fmt.Sprintf("a fragment cannot have the name %s", quote(s.Fragment))
+	}
+	return s, ""
+}
+
+func joinedName(s series.Series) string { return s.Fragment + "." + s.Name }
+
+// cutUnit splits a text such as "Volume [m3]". The argument brackets has the pairs of brackets that can enclose the unit.
+func cutUnit(text, brackets string) (name, unit string) {
+	for ; brackets != ""; brackets = brackets[2:] {
+		open := strings.LastIndexByte(text, brackets[0])
+		if open > 0 && text[len(text)-1] == brackets[1] {
+			return strings.TrimSpace(text[:open]), strings.TrimSpace(text[open+1 : len(text)-1])
+		}
+	}
+	return text, ""
+}
+
+func isSameUnit(a, b string) bool { return series.UnitSymbol(a) == series.UnitSymbol(b) }
+
+// labels are the cells of a row that say what its value is.
+type labels struct {
+	column             int // of the value
+	series, unit, kind string
+}
+
+// meaning is what a value is. If cause is not empty, the labels are not valid.
+type meaning struct {
+	series series.Series
+	kind   string // the type of the measurement
+	cause  string
+}
+
+// meaningOf combines the options, the header of a column and the labels of a row.
+func (l *layout) meaningOf(column *valueColumn, in labels) meaning {
+	m := meaning{series: column.series}
+	if l.series != absent {
+		m.series, m.cause = l.seriesNamed(in.series)
+	}
+	if m.cause != "" {
+		return m
+	}
+	// The unit of a mapping replaces that of the header, whose brackets may hold something else.
+	stated := cmp.Or(m.series.Unit, l.Unit)
+	written := in.unit
+	if m.series.Unit == "" {
+		written = cmp.Or(in.unit, column.headerUnit)
+	}
+	m.series.Unit = cmp.Or(stated, written)
+	m.kind = cmp.Or(in.kind, l.Type, m.series.Fragment)
+	switch {
+	case len(written) > maxName || len(m.series.Unit) > maxName || len(m.kind) > maxName:
+		m.cause = fmt.Sprintf("the unit or the type is longer than %d bytes", maxName)
+	case written != "" && !isSameUnit(written, m.series.Unit):
+		m.cause = fmt.Sprintf("the file has the unit %s, but %s was specified, and values are never converted", quote(written), quote(stated))
+	}
+	return m
+}
+
+// seriesNamed returns the series for a cell in the column of the series.
+func (l *layout) seriesNamed(name string) (series.Series, string) {
+	if name == "" {
+		return series.Series{}, "the series is missing"
+	}
+	if len(l.renamed) > 0 {
+		to, found := l.renamed[provision.PlainName(name)]
+		if found {
+			return to, ""
+		}
+	}
+	s, cause := parseSeries(name)
+	if cause != "" {
+		cause += ": give it a series with the option series, as in NAME=water.volume"
+	}
+	return s, cause
+}
+
+// maxMeanings bounds the meanings that are cached.
+const maxMeanings = 4096
+
+// meanings caches the results of meaningOf for a table whose rows have labels.
+type meanings map[labels]*meaning
+
+func (c meanings) get(l *layout, column *valueColumn, in labels) *meaning {
+	m := c[in]
+	if m != nil {
+		return m
+	}
+	m = new(l.meaningOf(column, labels{in.column, l.ownText(in.series), l.ownText(in.unit), l.ownText(in.kind)}))
+	if len(c) == maxMeanings {
+		clear(c)
+	}
+	if len(in.series)+len(in.unit)+len(in.kind) <= 3*maxName {
+		c[labels{in.column, strings.Clone(in.series), strings.Clone(in.unit), strings.Clone(in.kind)}] = m
+	}
+	return m
+}
+
+// ownText returns a copy of a cell that does not keep the file's text in memory, without an export's guard against formulas.
+func (l *layout) ownText(cell string) string {
+	if l.isGuarded && strings.ContainsAny(cell, `'\`) {
+		cell = provision.Unguard(cell)
+	}
+	return strings.Clone(cell)
+}

@@ -1,0 +1,254 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"dormouse/internal/domain/provision"
+	"dormouse/node/api"
+	"dormouse/node/core/table"
+)
+
+// MaxFileSize is the size, in bytes, of the largest file that can be imported.
+const MaxFileSize = 4 << 30
+
+// lastHeaderRow is the last row in which the header is looked for.
+const lastHeaderRow = 50
+
+// rowVisitor receives a row, or the fault why its cells cannot be told apart. It must not keep the slice.
+type rowVisitor func(number int, cells []table.Value, fault string) error
+
+// rowSource visits all rows of a table. It can be called again, even by its visitor.
+type rowSource func(rowVisitor) error
+
+func refuse(format string, args ...any) error {
+	return api.Refuse(api.ErrUnprocessable, format, args...)
+}
+
+// Open recognizes the format of a file of size bytes, and finds its header. The Reader works until ctx ends.
+// If the options or the file are at fault, the errors of Open and of the Reader are refusals of package api.
+func Open(ctx context.Context, file io.ReaderAt, size int64, o Options) (*Reader, error) {
+	s, err := o.compile()
+	if err != nil {
+		return nil, err
+	}
+	if size > MaxFileSize {
+		return nil, api.Refuse(api.ErrTooLarge, "The file is larger than the limit of %d GiB. Split it into smaller files.", MaxFileSize>>30)
+	}
+	head := make([]byte, min(size, 64))
+	_, err = file.ReadAt(head, 0)
+	if err != nil && err != io.EOF {
+		return nil, fmt.Errorf("reading the file: %w", err)
+	}
+	binary := provision.DescribeBinary(head)
+	switch {
+	case table.IsWorkbook(head):
+		return openWorkbook(ctx, file, size, s)
+	case binary != "":
+		return nil, refuse("The file cannot be read, because it is %s.", binary)
+	}
+	return openCSV(ctx, file, size, s)
+}
+
+func openCSV(ctx context.Context, file io.ReaderAt, size int64, s *settings) (*Reader, error) {
+	var best candidate
+	var r Reader
+	for _, delimiter := range s.delimiters() {
+		rows := csvRows(ctx, file, size, s.Encoding, delimiter)
+		c, err := findHeader(rows, s)
+		if err != nil {
+			return nil, err
+		}
+		if c.isBetterThan(best) {
+			best = c
+			r = Reader{rows: rows, description: Description{Format: "CSV", Delimiter: characterNames[string(delimiter)]}}
+		}
+	}
+	if !best.isValid() {
+		return nil, best.refusal()
+	}
+	best.isGuarded = best.isExport
+	r.isOwnCSV = best.isExport && r.description.Delimiter == "comma"
+	r.adopt(best)
+	return &r, nil
+}
+
+func openWorkbook(ctx context.Context, file io.ReaderAt, size int64, s *settings) (*Reader, error) {
+	book, err := table.OpenWorkbook(ctx, file, size)
+	if err != nil {
+		return nil, refuseWorkbook(ctx, err)
+	}
+	names := book.Sheets()
+	isChosen := func(name string) bool { return s.Sheet == "" || strings.EqualFold(name, s.Sheet) }
+	if !slices.ContainsFunc(names, isChosen) {
+		return nil, refuse("The workbook has no visible sheet %s. Its sheets are %s.", quote(s.Sheet), listNames(names))
+	}
+	var best candidate
+	sheet := 0
+	for i, name := range names {
+		if !isChosen(name) {
+			continue
+		}
+		c, err := findHeader(sheetRows(ctx, book, i), s)
+		if err != nil {
+			return nil, err
+		}
+		if c.isValid() && best.isValid() {
+			return nil, refuse("The sheets %s and %s both have readings. Import one after the other, with the option sheet.",
+				quote(names[sheet]), quote(name))
+		}
+		if c.isBetterThan(best) {
+			best = c
+			sheet = i
+		}
+	}
+	if !best.isValid() {
+		return nil, best.refusal()
+	}
+	r := &Reader{description: Description{Format: "xlsx", Sheet: names[sheet]}}
+	r.rows = func(visit rowVisitor) error { return sheetRows(ctx, book.Copy(), sheet)(visit) }
+	if len(names) > 1 {
+		r.description.Notes = []string{"These sheets are not imported: " + listNames(slices.Delete(names, sheet, sheet+1)) + "."}
+	}
+	r.adopt(best)
+	return r, nil
+}
+
+func sheetRows(ctx context.Context, book *table.Workbook, sheet int) rowSource {
+	return func(visit rowVisitor) error {
+		var visitErr error
+		err := book.EachRow(sheet, func(number int, cells []table.Value) error {
+			for i := range cells {
+				cells[i].Text = trimPadding(cells[i].Text)
+				cells[i].Name = trimPadding(cells[i].Name)
+			}
+			visitErr = visit(number, cells, "")
+			return visitErr
+		})
+		if err == nil || visitErr != nil {
+			return visitErr
+		}
+		return refuseWorkbook(ctx, err)
+	}
+}
+
+func refuseWorkbook(ctx context.Context, err error) error {
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case errors.Is(err, table.ErrWorkbookTooLarge):
+		return api.Refuse(api.ErrTooLarge, "The file cannot be read, because %v.", err)
+	}
+	return refuse("The file cannot be read, because %v.", err)
+}
+
+// candidate is a row that may be the header. The zero value stands for a table without rows.
+type candidate struct {
+	*headerReader
+	row int // 0 if the table has no header
+}
+
+func (c candidate) isValid() bool { return c.headerReader != nil && c.fault == "" }
+
+// isBetterThan prefers a valid header, and otherwise the row that gives the most helpful refusal.
+func (c candidate) isBetterThan(other candidate) bool {
+	switch {
+	case c.headerReader == nil || other.headerReader == nil:
+		return c.headerReader != nil
+	case c.isValid() || other.isValid():
+		return !other.isValid() || c.isValid() && c.row < other.row
+	case c.found != other.found:
+		return c.found > other.found
+	}
+	return len(c.header) > len(other.header)
+}
+
+func (c candidate) refusal() error {
+	switch {
+	case c.headerReader == nil:
+		return refuse("The file is empty, or has no table in its first %d rows.", lastHeaderRow)
+	case c.row == 0:
+		return refuse("%s", c.fault)
+	}
+	return refuse("%s Row %d has the columns %s.", c.fault, c.row, listNames(c.header))
+}
+
+// findHeader returns the first row that is a valid header, or else the one that comes closest.
+func findHeader(rows rowSource, s *settings) (best candidate, _ error) {
+	errEnough := errors.New("source: no header can follow")
+	err := rows(func(number int, cells []table.Value, _ string) error {
+		if number > lastHeaderRow {
+			return errEnough
+		}
+		if isEmpty(cells) {
+			return nil
+		}
+		c := newCandidate(s, number, cells)
+		if c.isBetterThan(best) {
+			best = c
+		}
+		if best.isValid() {
+			return errEnough
+		}
+		return nil
+	})
+	if err != errEnough {
+		return best, err
+	}
+	return best, nil
+}
+
+func newCandidate(s *settings, number int, cells []table.Value) candidate {
+	header := make([]string, min(len(cells), maxColumns+1))
+	for i := range header {
+		header[i] = cells[i].Text
+		if s.Header == "no" {
+			header[i] = strconv.Itoa(i + 1)
+		}
+	}
+	c := candidate{readHeader(s, header), number}
+	if s.Header == "no" {
+		c.row = 0
+		return c
+	}
+	if c.isValid() { // columns that are named by their numbers fit any row
+		c.rejectReading(cells)
+	}
+	return c
+}
+
+// rejectReading keeps the first row of a table without a header from being dropped as its header. No later row can be the
+// header either, because it has a time too.
+func (c candidate) rejectReading(cells []table.Value) {
+	text := cells[c.time].Text
+	if countDigits(text) > 0 || cells[c.time].Kind != table.TextValue {
+		c.fail("The table seems to have no header. If so, set the option header to no.")
+	}
+}
+
+func isEmpty(cells []table.Value) bool {
+	for i := range cells {
+		if cells[i].Text != "" || cells[i].Kind == table.NoValue {
+			return false
+		}
+	}
+	return true
+}
+
+// listNames quotes the first names of a list.
+func listNames(names []string) string {
+	const most = 20
+	var quoted []string
+	for _, name := range names[:min(len(names), most)] {
+		quoted = append(quoted, quote(name))
+	}
+	if len(names) > most {
+		quoted = append(quoted, "…")
+	}
+	return strings.Join(quoted, ", ")
+}

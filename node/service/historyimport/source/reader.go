@@ -1,0 +1,220 @@
+package source
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/internal/domain/provision"
+	"dormouse/node/core/table"
+)
+
+// maxExamples is the number of readings that a description shows.
+const maxExamples = 5
+
+// Reader reads the readings of one file.
+type Reader struct {
+	rows        rowSource
+	layout      *layout
+	description Description
+	isOwnCSV    bool // the file is an export that still has its commas
+
+	surveyed    *evidence // nil until a cell needs it
+	conclusions conclusions
+	meanings    meanings
+	repeated    repeatedHours
+
+	visit   func(*Reading) error
+	report  func(Problem) error
+	reading Reading
+}
+
+func (r *Reader) adopt(header candidate) {
+	r.layout = header.layout
+	r.meanings = meanings{}
+	r.description.IsExport = header.isExport
+	r.description.HeaderRow = header.row
+	r.description.Columns = header.columns()
+}
+
+// Describe says how the file is understood. The notes and the examples are complete only after Read.
+func (r *Reader) Describe() Description {
+	d := r.description
+	d.Notes = slices.Concat(d.Notes, r.conclusions.notes(r.layout.settings))
+	return d
+}
+
+// Read passes each reading to visit and each problem to report, in the order of the file, until one of them returns an
+// error. The Reading is reused, but its strings may be kept. Call Read only once.
+func (r *Reader) Read(visit func(*Reading) error, report func(Problem) error) error {
+	r.visit = visit
+	r.report = report
+	return r.eachDataRow(r.readRow)
+}
+
+// eachDataRow visits the rows below the header that are neither empty nor a repetition of the header. A row without a fault
+// has a cell for each column that is imported.
+func (r *Reader) eachDataRow(visit rowVisitor) error {
+	l := r.layout
+	var padded []table.Value
+	return r.rows(func(number int, cells []table.Value, fault string) error {
+		if number <= r.description.HeaderRow || fault == "" && (isEmpty(cells) || r.isHeader(cells) || isEndMark(cells)) {
+			return nil
+		}
+		if fault == "" && r.description.Delimiter != "" {
+			fault = r.checkCellCount(cells)
+		}
+		if len(cells) < l.width { // a sheet has no cells after the last value
+			padded = append(append(padded[:0], cells...), make([]table.Value, l.width-len(cells))...)
+			cells = padded
+		}
+		return visit(number, cells, fault)
+	})
+}
+
+// isHeader recognizes the header of the next page, or of the next file if several were joined.
+func (r *Reader) isHeader(cells []table.Value) bool {
+	return r.description.HeaderRow > 0 &&
+		slices.EqualFunc(cells, r.layout.header, func(c table.Value, name string) bool { return c.Text == name })
+}
+
+// isEndMark recognizes the character with which programs from the time of DOS end a file.
+func isEndMark(cells []table.Value) bool { return len(cells) == 1 && cells[0].Text == "\x1a" }
+
+// checkCellCount returns the fault of a CSV row whose cells may be in the wrong columns.
+func (r *Reader) checkCellCount(cells []table.Value) string {
+	l := r.layout
+	count := len(cells)
+	if count >= l.width && count <= len(l.header) || count > len(l.header) && isEmpty(cells[len(l.header):]) && !r.mayBeSplit(cells) {
+		return ""
+	}
+	return fmt.Sprintf("the number of cells is %d, but the table has %d columns", count, len(l.header))
+}
+
+// mayBeSplit reports whether an unquoted decimal comma may have made two cells of a value.
+func (r *Reader) mayBeSplit(cells []table.Value) bool {
+	return r.description.Delimiter == "comma" && slices.ContainsFunc(r.layout.values, func(v valueColumn) bool {
+		return countDigits(cells[v.index+1].Text) > 0 && countDigits(cells[v.index+1].Text) == len(cells[v.index+1].Text)
+	})
+}
+
+func (r *Reader) problem(column int, cause string) error {
+	p := Problem{Row: r.reading.Row, Cause: cause}
+	if column != absent {
+		p.Column = r.layout.columnName(column)
+	}
+	return r.report(p)
+}
+
+func (r *Reader) readRow(number int, cells []table.Value, fault string) error {
+	l := r.layout
+	r.reading.Row = number
+	if fault != "" {
+		return r.problem(absent, fault)
+	}
+	cause := r.readDevice(cells)
+	if cause != "" {
+		return r.problem(l.device, cause)
+	}
+	at, cause := r.readTime(cells)
+	if cause != "" {
+		return r.problem(l.time, cause)
+	}
+	for i := range l.values {
+		err := r.readValue(&l.values[i], cells, at)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readDevice sets the device of r.reading, or returns the cause why the row has none.
+func (r *Reader) readDevice(cells []table.Value) (cause string) {
+	l := r.layout
+	if l.device == absent {
+		r.reading.Device = Device{l.deviceBy, l.Device}
+		return ""
+	}
+	cell := &cells[l.device]
+	by := l.deviceBy
+	if cell.Name == "" && cell.Fault == 0 && l.deviceID != absent {
+		cell = &cells[l.deviceID]
+		by = ByID
+	}
+	switch {
+	case cell.Fault != 0:
+		return "the cell " + cell.Fault.Reason()
+	case cell.Name == "":
+		return "the device is missing"
+	case len(cell.Name) > maxName:
+		return fmt.Sprintf("the name of the device is longer than %d bytes", maxName)
+	case r.reading.Device == Device{by, cell.Name} && !strings.ContainsAny(cell.Name, `'\`):
+		return ""
+	case countDigits(cell.Name) > 0 && strings.Contains(cell.Name, "E+") && provision.DamageOfName(cell.Name) != "":
+		return quote(cell.Name) + " " + provision.DamageOfName(cell.Name)
+	}
+	r.reading.Device = Device{by, l.ownText(cell.Name)}
+	return ""
+}
+
+func (r *Reader) readValue(column *valueColumn, cells []table.Value, at instant) error {
+	l := r.layout
+	cell := &cells[column.index]
+	if cell.Text == "" && cell.Kind != table.NoValue {
+		if !l.isWide {
+			return r.problem(column.index, "the value is missing")
+		}
+		r.conclusions.emptyCells++
+		return nil
+	}
+	m := &column.meaning
+	if l.hasLabels() {
+		for _, i := range [...]int{l.series, l.unit, l.kind} {
+			if i != absent && cells[i].Fault != 0 {
+				return r.problem(i, "the cell "+cells[i].Fault.Reason())
+			}
+		}
+		m = r.meanings.get(l, column, labels{column.index, nameAt(cells, l.series), nameAt(cells, l.unit), nameAt(cells, l.kind)})
+	}
+	if m.cause != "" {
+		return r.problem(absent, m.cause)
+	}
+	r.reading.Series = m.series
+	r.reading.Type = m.kind
+	r.reading.Time = at.first
+	var timeCause, cause string
+	if at.first != at.second {
+		r.reading.Time, timeCause = r.repeated.choose(&r.reading, at)
+	}
+	if timeCause != "" {
+		return r.problem(l.time, timeCause)
+	}
+	r.reading.Value, cause = r.readNumber(cell, m.series.Unit)
+	if cause != "" {
+		return r.problem(column.index, cause)
+	}
+	return r.deliver()
+}
+
+func nameAt(cells []table.Value, column int) string {
+	if column == absent {
+		return ""
+	}
+	return cells[column].Name
+}
+
+// deliver passes r.reading to the visitor.
+func (r *Reader) deliver() error {
+	one := &r.reading
+	if len(r.description.Examples) < maxExamples {
+		at := time.UnixMilli(one.Time).In(cmp.Or(r.layout.zone, time.UTC))
+		r.description.Examples = append(r.description.Examples, Example{
+			Row: one.Row, Device: one.Device.Name, Time: at.Format(time.RFC3339Nano), Type: one.Type,
+			Series: joinedName(one.Series), Value: one.Value.String(), Unit: one.Series.Unit,
+		})
+	}
+	return r.visit(one)
+}

@@ -1,0 +1,180 @@
+package source
+
+import (
+	"fmt"
+	"math/bits"
+	"strings"
+	"time"
+
+	"dormouse/codec/series"
+	"dormouse/node/core/table"
+)
+
+// instant is the time of a row in Unix milliseconds. The two fields differ for a local time that occurs twice.
+type instant struct{ first, second int64 }
+
+// stampOf returns what the cells of a row say about its time. The result text is for messages.
+func (l *layout) stampOf(cells []table.Value) (s stamp, text string, ok bool) {
+	text = cells[l.time].Text
+	if l.date == absent {
+		s, ok = parseStamp(text)
+		return s, text, ok && s.possible != 0
+	}
+	s, ok = parseStamp(text)
+	if ok && s.possible != 0 && s.hasClock { // the time includes its date
+		return s, text, true
+	}
+	isClock := ok && s.possible == 0 || len(text) == len("150405") && countDigits(text) == len(text)
+	date := cells[l.date].Text
+	for _, midnight := range [...]string{" 00:00:00", " 00:00", " 0:00"} { // databases add it to every date
+		date = strings.TrimSuffix(date, midnight)
+	}
+	text = date + " " + text
+	s, ok = parseStamp(text)
+	return s, text, ok && isClock && s.possible != 0
+}
+
+// readTime returns the time of a row, or the cause why it has none.
+func (r *Reader) readTime(cells []table.Value) (at instant, cause string) {
+	l := r.layout
+	cell := &cells[l.time]
+	switch {
+	case cell.Kind == table.NoValue:
+		return at, "the cell " + cell.Fault.Reason()
+	case cell.Text == "":
+		return at, "the time is missing"
+	case l.date != absent && cells[l.date].Text == "":
+		return at, "the date is missing"
+	case strings.HasPrefix(l.TimeFormat, "unix"):
+		return readUnixTime(cell.Text, l.TimeFormat == "unix-ms")
+	}
+	s, text, ok := l.stampOf(cells)
+	switch {
+	case !ok && countDigits(text) >= 9:
+		return at, fmt.Sprintf("%s is not a date and time: if it counts seconds or milliseconds since 1970, specify the option timeFormat", quote(text))
+	case !ok:
+		return at, fmt.Sprintf("%s is not a date and time, such as 2025-01-31 14:00 or 31.01.2025 14:00", quote(text))
+	case !s.hasClock && l.unusedClock != absent && l.TimeColumn != noColumn && l.DateColumn != noColumn:
+		return at, fmt.Sprintf("%s has no time of day: if the column %s has it, name this column with the option dateColumn, and "+
+			"otherwise set the option dateColumn to -", quote(text), quote(l.header[l.unusedClock]))
+	}
+	day, cause := r.readDay(&s, text)
+	if cause != "" {
+		return at, cause
+	}
+	at, cause = r.place(&s, day+s.clock, text)
+	if cause == "" && (at.first < 0 || at.second > series.MaxTime) {
+		cause = outOfRange(text)
+	}
+	return at, cause
+}
+
+func outOfRange(text string) string {
+	return fmt.Sprintf("the time %s is not between 1970 and 4199", quote(text))
+}
+
+func readUnixTime(text string, isMillis bool) (at instant, cause string) {
+	const year1973 = 100_000_000_000 // any date before it, in milliseconds, is more likely to be a recent one in seconds
+	millis, ok := parseUnix(text, isMillis)
+	if !ok || millis < year1973 || millis > series.MaxTime {
+		return at, fmt.Sprintf("%s is not a time between 1973 and 4199 in the unit of the option timeFormat", quote(text))
+	}
+	return instant{millis, millis}, ""
+}
+
+// readDay returns the beginning of the stamp's date, as if it were in UTC.
+func (r *Reader) readDay(s *stamp, text string) (day int64, cause string) {
+	chosen := orderNames[r.layout.TimeFormat]
+	among := s.usual
+	isSelfEvident := s.usual == ymd || s.usual != 0 && (s.digits[0] == 0 || s.digits[1] == 0) && s.possible&chosen == 0
+	switch {
+	case isSelfEvident:
+	case chosen != 0:
+		among = s.possible & chosen
+	case s.usual == 0:
+		return 0, fmt.Sprintf("the format of %s is not evident: specify the option timeFormat", quote(text))
+	}
+	valid := s.existing(among)
+	if valid == 0 || s.hasDots && valid == mdy && chosen == 0 && s.digits[0] != 0 {
+		return 0, fmt.Sprintf("the date of %s does not exist, or needs another value of the option timeFormat", quote(text))
+	}
+	day, isClear := s.soleDay(valid)
+	if isClear {
+		return day, ""
+	}
+	e := r.evidence()
+	shown := e.orders & valid
+	if s.hasDots { // no country puts the month first in such a date
+		shown &= dmy
+	}
+	if shown != 0 {
+		day, isClear = s.soleDay(shown)
+	}
+	if !isClear {
+		return 0, fmt.Sprintf("the order of day, month and year in %s is ambiguous: specify the option timeFormat", quote(text))
+	}
+	r.conclusions.order = conclusion{orderWords[shown], e.orderRow}
+	return day, ""
+}
+
+var orderWords = [anyOrder + 1]string{dmy: "day, month, year", mdy: "month, day, year", ymd: "year, month, day"}
+
+// soleDay returns the date, and whether it is the same in all the given orders.
+func (s *stamp) soleDay(among orders) (day int64, isClear bool) {
+	first := orders(1 << bits.TrailingZeros8(uint8(among)))
+	day, _ = s.day(first)
+	if among == first {
+		return day, true
+	}
+	other, isClear := s.soleDay(among &^ first)
+	return day, isClear && other == day
+}
+
+// place converts the reading of a clock, in milliseconds as if it were in UTC, into an instant.
+func (r *Reader) place(s *stamp, wall int64, text string) (at instant, cause string) {
+	zone := r.layout.zone
+	written := wall - int64(s.offset)*1000
+	switch {
+	case s.hasOffset && !s.isNickname:
+		return instant{written, written}, ""
+	case zone == nil:
+		return at, fmt.Sprintf("%s has no offset from UTC: specify the option timeZone", quote(text))
+	case s.isNickname && offsetAt(written, zone) != wall-written:
+		return at, fmt.Sprintf("the zone in %s is not the one that %s has at that time", quote(text), zone)
+	case s.isNickname:
+		return instant{written, written}, ""
+	}
+	r.conclusions.hasLocalTimes = true
+	if !s.hasClock { // clocks can skip or repeat midnight, but not noon
+		noon := wall + millisPerDay/2
+		start := series.Interval{Count: 1, Unit: 'd'}.StartIn(time.UnixMilli(noon-offsetAt(noon, zone)), zone).UnixMilli()
+		r.conclusions.hasBareDates = true
+		return instant{start, start}, ""
+	}
+	before := offsetAt(wall-millisPerDay, zone)
+	after := offsetAt(wall+millisPerDay, zone)
+	at = instant{wall - before, wall - after}
+	if before == after {
+		return at, ""
+	}
+	isBefore := offsetAt(at.first, zone) == before
+	isAfter := offsetAt(at.second, zone) == after
+	switch {
+	case !isBefore && !isAfter:
+		return at, fmt.Sprintf("%s does not exist in %s, because the clocks skipped it: if the file ignores summer time, "+
+			"give the option timeZone a fixed offset such as +01:00", quote(text), zone)
+	case !isAfter || isBefore && r.layout.RepeatedHour == "first":
+		return instant{at.first, at.first}, ""
+	case !isBefore || r.layout.RepeatedHour == "second":
+		return instant{at.second, at.second}, ""
+	case r.layout.RepeatedHour == "":
+		return at, fmt.Sprintf("%s occurs twice in %s, because the clocks went back: specify the option repeatedHour", quote(text), zone)
+	}
+	return at, ""
+}
+
+// offsetAt returns a zone's offset from UTC at a time. Both are in milliseconds.
+func offsetAt(millis int64, zone *time.Location) int64 {
+	_, seconds := time.UnixMilli(millis).In(zone).Zone()
+	return int64(seconds) * 1000
+}
