@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/series"
 	"dormouse/internal/domain/provision"
+	"dormouse/node/core/readingfile"
 )
 
 // absent is the index of a column that the file does not have.
@@ -51,7 +52,7 @@ var (
 	timeNames   = []string{"time", "timestamp", "datetime", "zeitstempel", "zeitpunkt", "uhrzeit", "zeit", "czas", "godzina"}
 	dateNames   = []string{"date", "datum", "data"}
 	valueNames  = []string{"value", "wert", "messwert", "wartość", "wartosc"}
-	seriesNames = []string{"fragment.series", "series"}
+	seriesNames = []string{readingfile.ColumnSeries, "series"}
 	unitNames   = []string{"unit", "einheit", "jednostka"}
 )
 
@@ -67,7 +68,7 @@ type headerReader struct {
 func readHeader(s *settings, header []string) *headerReader {
 	h := &headerReader{layout: &layout{settings: s, header: header, uses: make([]string, len(header))}}
 	if len(header) > maxColumns {
-		h.fail("The table has %d columns, but the limit is %d.", len(header), maxColumns)
+		h.fail("The table has more than the limit of %d columns.", maxColumns)
 		return h
 	}
 	for _, name := range header {
@@ -75,7 +76,7 @@ func readHeader(s *settings, header []string) *headerReader {
 		h.plain = append(h.plain, provision.PlainName(name))
 		h.bare = append(h.bare, provision.PlainName(bare))
 	}
-	h.isExport = slices.Contains(h.plain, "source") && slices.Contains(h.plain, "fragment.series")
+	h.isExport = slices.Contains(h.plain, readingfile.ColumnSource) && slices.Contains(h.plain, readingfile.ColumnSeries)
 	h.claimNamedColumns()
 	h.findDevice()
 	h.findTime()
@@ -183,11 +184,11 @@ func (h *headerReader) findDevice() {
 	case h.Device != "":
 		return
 	case h.isExport && h.by == ByID:
-		h.recognize(&h.device, h.DeviceColumn, []string{"source"}, "device")
+		h.recognize(&h.device, h.DeviceColumn, []string{readingfile.ColumnSource}, "device")
 	case h.isExport && h.by == "":
-		h.recognize(&h.device, h.DeviceColumn, []string{"endpoint", "source"}, "device")
-		h.recognize(&h.deviceID, h.DeviceColumn, []string{"source"}, "device, by its ID, in rows without an endpoint name")
-		if h.device != absent && h.plain[h.device] == "source" {
+		h.recognize(&h.device, h.DeviceColumn, []string{readingfile.ColumnEndpoint, readingfile.ColumnSource}, "device")
+		h.recognize(&h.deviceID, h.DeviceColumn, []string{readingfile.ColumnSource}, "device, by its ID, in rows without an endpoint name")
+		if h.device != absent && h.plain[h.device] == readingfile.ColumnSource {
 			h.deviceBy = ByID
 		}
 	default:
@@ -220,7 +221,7 @@ func (h *headerReader) findTime() {
 }
 
 func (h *headerReader) findValues() {
-	namesColumn := func(m mapping) bool { return h.lookUp(cmp.Or(m.from, joinedName(m.to))) != absent }
+	namesColumn := func(m mapping) bool { return h.lookUp(cmp.Or(m.from, readingfile.SeriesName(m.to))) != absent }
 	h.recognize(&h.unit, h.UnitColumn, unitNames, "unit")
 	isLong := len(h.values) > 0 || h.series != absent
 	if !isLong && slices.ContainsFunc(h.mappings, namesColumn) {
@@ -256,7 +257,7 @@ func (h *headerReader) findValueColumn() {
 	}
 	h.recognize(&h.series, h.SeriesColumn, seriesNames, "series")
 	if h.series != absent {
-		h.recognize(&h.kind, h.TypeColumn, []string{"type"}, "type")
+		h.recognize(&h.kind, h.TypeColumn, []string{readingfile.ColumnType}, "type")
 		h.renameSeries()
 		return
 	}
@@ -281,7 +282,7 @@ func (h *headerReader) renameSeries() {
 	for _, m := range h.mappings {
 		if m.from == "" {
 			h.fail("The column %s names the series. To rename one, use the option series as in NAME=%s. To ignore the column, "+
-				"set the option seriesColumn to -.", quote(h.header[h.series]), joinedName(m.to))
+				"set the option seriesColumn to -.", quote(h.header[h.series]), readingfile.SeriesName(m.to))
 		}
 		h.renamed[provision.PlainName(m.from)] = m.to
 	}
@@ -291,7 +292,7 @@ func (h *headerReader) renameSeries() {
 func (h *headerReader) claimSeriesColumns() {
 	h.isWide = true
 	for _, m := range h.mappings {
-		i := h.claim(cmp.Or(m.from, joinedName(m.to)), "values")
+		i := h.claim(cmp.Or(m.from, readingfile.SeriesName(m.to)), "values")
 		if i != absent {
 			h.values = append(h.values, valueColumn{index: i, series: m.to})
 		}
@@ -336,7 +337,7 @@ func (h *headerReader) describeValues(column *valueColumn) {
 		h.fail("The column %s cannot be imported, because %s. If the header is wrong, add the unit to the option series, "+
 			"as in water.volume [m3].", quote(h.header[column.index]), column.meaning.cause)
 	}
-	use := "values of " + joinedName(column.series)
+	use := "values of " + readingfile.SeriesName(column.series)
 	switch {
 	case h.unit != absent:
 	case column.meaning.series.Unit == "":

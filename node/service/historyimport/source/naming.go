@@ -30,8 +30,6 @@ func parseSeries(name string) (s series.Series, cause string) {
 	return s, ""
 }
 
-func joinedName(s series.Series) string { return s.Fragment + "." + s.Name }
-
 // cutUnit splits a text such as "Volume [m3]". The argument brackets has the pairs of brackets that can enclose the unit.
 func cutUnit(text, brackets string) (name, unit string) {
 	for ; brackets != ""; brackets = brackets[2:] {
@@ -123,10 +121,13 @@ func (c meanings) get(l *layout, column *valueColumn, in labels) *meaning {
 	return m
 }
 
+// guardSigns are the characters that writing a CSV export can add to a text.
+const guardSigns = "'\\\r"
+
 // ownText returns a copy of a cell that does not keep the file's text in memory, without an export's guard against formulas.
 func (l *layout) ownText(cell string) string {
-	if l.isGuarded && strings.ContainsAny(cell, `'\`) {
-		cell = provision.Unguard(cell)
+	if l.isGuarded && strings.ContainsAny(cell, guardSigns) {
+		cell = provision.Unguard(strings.ReplaceAll(cell, "\r\n", "\n"))
 	}
 	return strings.Clone(cell)
 }

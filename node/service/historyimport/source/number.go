@@ -11,6 +11,9 @@ import (
 	"dormouse/node/core/table"
 )
 
+// maxNumber is the length that the text of a number can have. It admits the largest float without an exponent.
+const maxNumber = 500
+
 // spelling is the result of reading a text with one decimal mark.
 type spelling struct {
 	json      string // empty if the text is no number with this mark
@@ -20,6 +23,9 @@ type spelling struct {
 // spell reads a number with the given decimal mark. Thousands can be separated by the other mark, blanks or apostrophes.
 // The minus sign can follow the number, as in the lists of accounting systems.
 func spell(text string, mark byte) (s spelling) {
+	if len(text) > maxNumber {
+		return s
+	}
 	original := text
 	text, isNegative := cutSign(text)
 	whole := text[:countDigits(text)]

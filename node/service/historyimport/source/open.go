@@ -11,6 +11,7 @@ import (
 
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
+	"dormouse/node/core/readingfile"
 	"dormouse/node/core/table"
 )
 
@@ -47,6 +48,8 @@ func Open(ctx context.Context, file io.ReaderAt, size int64, o Options) (*Reader
 	}
 	binary := provision.DescribeBinary(head)
 	switch {
+	case strings.HasPrefix(string(head), readingfile.Magic):
+		return openParquet(ctx, file, size, s)
 	case table.IsWorkbook(head):
 		return openWorkbook(ctx, file, size, s)
 	case binary != "":

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/internal/domain/provision"
+	"dormouse/node/core/readingfile"
 	"dormouse/node/core/table"
 )
 
@@ -151,7 +152,7 @@ func (r *Reader) readDevice(cells []table.Value) (cause string) {
 		return "the device is missing"
 	case len(cell.Name) > maxName:
 		return fmt.Sprintf("the name of the device is longer than %d bytes", maxName)
-	case r.reading.Device == Device{by, cell.Name} && !strings.ContainsAny(cell.Name, `'\`):
+	case r.reading.Device == Device{by, cell.Name} && !strings.ContainsAny(cell.Name, guardSigns):
 		return ""
 	case countDigits(cell.Name) > 0 && strings.Contains(cell.Name, "E+") && provision.DamageOfName(cell.Name) != "":
 		return quote(cell.Name) + " " + provision.DamageOfName(cell.Name)
@@ -213,7 +214,7 @@ func (r *Reader) deliver() error {
 		at := time.UnixMilli(one.Time).In(cmp.Or(r.layout.zone, time.UTC))
 		r.description.Examples = append(r.description.Examples, Example{
 			Row: one.Row, Device: one.Device.Name, Time: at.Format(time.RFC3339Nano), Type: one.Type,
-			Series: joinedName(one.Series), Value: one.Value.String(), Unit: one.Series.Unit,
+			Series: readingfile.SeriesName(one.Series), Value: one.Value.String(), Unit: one.Series.Unit,
 		})
 	}
 	return r.visit(one)
