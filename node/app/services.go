@@ -172,6 +172,7 @@ func (a *App) listServices() serviceList {
 		{Name: "time index of events and alarms", Run: a.telemetry.MaintainTimeline, Records: records{wire.ClassTimeline: ofHint}},
 		a.newErasure(),
 		a.newLossReports(),
+		a.newHistoryImport(),
 		{Name: "series of many devices", Routes: admin.FleetSeriesRoutes(a.fleetSeries)},
 		{Name: "consumption", Routes: admin.ConsumptionRoutes(a.consumption)},
 		a.subscriptionsEntry(),

@@ -73,12 +73,16 @@ var importHistory = owner.New("importHistory", owner.Again, (*Service).importHis
 // last values nor the time of its last message.
 //
 // A long history takes several commits, so a failed call may have stored a part. The call is safe to repeat. Concurrent
-// calls for different sources share commits (see owner.ChangeAll). The caller checks the user's rights and the quota.
+// calls for different sources share commits (see owner.ChangeAll). The caller checks the user's rights and the quota. The
+// error is api.ErrNotFound if the tenant has no such source.
 func (s *Service) ImportHistory(ctx context.Context, source ids.Object, all []history.Measurement, o ImportOptions) (result ImportResult, err error) {
 	if err := format.Require(s.Env.FormatLevel(), format.Eighth, "import measurements"); err != nil {
 		return result, err
 	}
 	if err := checkHistory(all); err != nil {
+		return result, err
+	}
+	if err := s.awaitTransfers(ctx, source); err != nil { // values that are on their way could not be compared
 		return result, err
 	}
 	for done := 0; done < len(all); {
@@ -140,7 +144,7 @@ func (s *Service) importHistory(ctx context.Context, at owner.Here, a *importArg
 	}
 	imported, err := owner.Result(func(imported *history.Imported) error {
 		err := s.write(ctx, at, a.Device, mode, func(_ time.Time, r *history.Recorder, b *wire.Batch) (err error) {
-			if !a.Notify {
+			if !a.Notify || a.DryRun {
 				r.LogAs(nil)
 			}
 			return r.Atomically(b, func(b *wire.Batch) error {
@@ -151,8 +155,11 @@ func (s *Service) importHistory(ctx context.Context, at owner.Here, a *importArg
 				return err
 			})
 		})
-		if errors.Is(err, errDryRun) {
+		switch {
+		case errors.Is(err, errDryRun):
 			return nil
+		case errors.Is(err, api.ErrUnprocessable): // the measurements have been checked, so the source is missing
+			return noSource(a.Device)
 		}
 		return err
 	})

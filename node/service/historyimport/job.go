@@ -1,0 +1,112 @@
+package historyimport
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+
+	"dormouse/node/api"
+	"dormouse/node/service/historyimport/source"
+)
+
+const (
+	// MaxReadings is the number of readings, including those with a problem, that one file can have.
+	MaxReadings = 250_000_000
+	// progressStep is the number of readings after which the reading of a file reports its progress.
+	progressStep = 1 << 14
+)
+
+var errTooManyReadings = api.Refuse(api.ErrTooLarge, "The file has more than %d million readings or rows. Import it in parts.", MaxReadings/1_000_000)
+
+// job is one pass of an import over its file.
+type job struct {
+	*Service
+	Request
+	tenant   string
+	store    Store
+	observer Observer
+	catalog  *catalog
+	sorter   sorter
+	report   Report
+
+	sorted  int // the number of readings in the sorter
+	handled int // the number of those that have been stored, recognized or refused
+}
+
+// run reads a file and stores its readings.
+func (s *Service) run(ctx context.Context, tenant string, file *tempFile, r Request, o Observer) (Report, error) {
+	reader, err := source.Open(ctx, file.file, file.size, r.Source)
+	if err != nil {
+		return Report{}, err
+	}
+	runs, err := s.newTempFile()
+	if err != nil {
+		return Report{}, err
+	}
+	defer runs.discard()
+	j := job{
+		Service: s, Request: r, tenant: tenant, store: s.o.Store(tenant), observer: o,
+		catalog: newCatalog(s.o.Directory(tenant), s.o.Door.Env.Shards, r.Source.ExternalIDType),
+		sorter:  sorter{file: runs, runLength: s.runLength},
+		report:  Report{DryRun: r.DryRun, FirstProblems: []source.Problem{}},
+	}
+	err = reader.Read(func(r *source.Reading) error { return j.take(ctx, r) }, j.reject)
+	if err == nil {
+		err = j.sorter.finish()
+	}
+	if err != nil {
+		return Report{}, err
+	}
+	j.report.File = reader.Describe()
+	j.report.Devices = len(j.catalog.devices)
+	err = j.storeAll(ctx)
+	j.trimProblems()
+	return j.report, err
+}
+
+// take passes a reading of the file to the sorter.
+func (j *job) take(ctx context.Context, r *source.Reading) error {
+	j.report.Readings++
+	if j.report.Readings > MaxReadings || int64(r.Row) > math.MaxUint32 {
+		return errTooManyReadings
+	}
+	if j.report.Readings%progressStep == 0 {
+		if err := j.observer.Event(Event{Progress: &Progress{Done: j.report.Readings}}); err != nil {
+			return err
+		}
+	}
+	device, cause, err := j.catalog.keyOf(ctx, r.Device)
+	if err != nil {
+		return err
+	}
+	if cause != "" {
+		return j.reject(source.Problem{Row: r.Row, Cause: cause})
+	}
+	number, err := j.catalog.numberOf(kind{r.Type, r.Series})
+	if err != nil {
+		return err
+	}
+	j.sorted++
+	return j.sorter.add(reading{device, r.Time, uint32(r.Row), number, r.Value})
+}
+
+// reject reports a problem.
+func (j *job) reject(p source.Problem) error {
+	j.report.Problems++
+	if j.report.Problems > MaxReadings {
+		return errTooManyReadings
+	}
+	j.report.FirstProblems = append(j.report.FirstProblems, p)
+	if len(j.report.FirstProblems) == 2*MaxListedProblems {
+		j.trimProblems()
+	}
+	return j.observer.Event(Event{Problem: &p})
+}
+
+// trimProblems sorts the listed problems by row, and keeps only the first ones.
+func (j *job) trimProblems() {
+	listed := j.report.FirstProblems
+	slices.SortStableFunc(listed, func(a, b source.Problem) int { return cmp.Compare(a.Row, b.Row) })
+	j.report.FirstProblems = listed[:min(len(listed), MaxListedProblems)]
+}

@@ -1,0 +1,145 @@
+package historyimport
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"dormouse/actors/history"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/series"
+	"dormouse/node/api"
+	"dormouse/node/core/owner"
+	"dormouse/node/service/historyimport/source"
+	"dormouse/node/service/telemetry"
+)
+
+// maxRunning is the number of imports that a node sorts and stores at the same time. Further ones wait.
+const maxRunning = 2
+
+// ErrTooLarge is the refusal of a file that is larger than source.MaxFileSize.
+var ErrTooLarge = api.Refuse(api.ErrTooLarge, "The file must not be larger than %d GiB. Import it in parts.", source.MaxFileSize>>30)
+
+// Directory finds the managed objects of one tenant.
+type Directory interface {
+	ExternalID(ctx context.Context, kind, id string) (platform.ExternalID, error)
+	Object(ctx context.Context, id ids.Object) (platform.ManagedObject, error)
+}
+
+// Store holds the measurements of one tenant. It is implemented by telemetry.Service.
+type Store interface {
+	ImportHistory(ctx context.Context, source ids.Object, all []history.Measurement, o telemetry.ImportOptions) (telemetry.ImportResult, error)
+	DefinedSeries(source ids.Object) ([]series.Series, error)
+	SeriesWithValues(ctx context.Context, source ids.Object) ([]series.Series, error)
+}
+
+// Options holds the dependencies of a Service. Its functions take the ID of a tenant.
+type Options struct {
+	Door      *owner.Door
+	Directory func(tenant string) Directory
+	Store     func(tenant string) Store
+	Storage   api.Storage // nil if there are no quotas
+	// Dir is the folder for temporary files.
+	Dir string
+	// HasRoom reports whether the disk has room for a temporary file to grow to the given size.
+	HasRoom func(size int64) bool
+}
+
+// Service imports files for all tenants. It is safe for concurrent use.
+type Service struct {
+	o       Options
+	running chan struct{}
+
+	runLength, waveLength int // see the constants; tests use smaller values
+}
+
+// New returns a Service.
+func New(o Options) *Service {
+	return &Service{o: o, running: make(chan struct{}, maxRunning), runLength: runLength, waveLength: waveLength}
+}
+
+// Observer follows an import. Its functions are never called concurrently.
+type Observer struct {
+	// Event receives progress and problems. An error ends the import. It is not called before a required confirmation is given.
+	Event func(Event) error
+	// Storing is called once before the first reading is stored, and never in a dry run.
+	Storing func(Totals)
+}
+
+// Import receives a file and stores its readings for a tenant. The caller has checked the user's permissions.
+//
+// After an error, the report counts what has been stored so far. Nothing is stored unless the whole file can be read.
+func (s *Service) Import(ctx context.Context, tenant string, body io.Reader, r Request, o Observer) (Report, error) {
+	if err := format.Require(s.o.Door.Env.FormatLevel(), format.Eighth, "import measurements"); err != nil {
+		return Report{}, err
+	}
+	if !r.DryRun && s.o.Storage != nil { // a tenant whose quota is used up need not send the file
+		room, err := s.o.Storage.Reserve(ctx, tenant, 0)
+		if err != nil {
+			return Report{}, err
+		}
+		room.End(nil)
+	}
+	file, err := s.newTempFile()
+	if err != nil {
+		return Report{}, err
+	}
+	defer file.discard()
+	if err := receive(file, body); err != nil {
+		return Report{}, err
+	}
+	select {
+	case s.running <- struct{}{}:
+		defer func() { <-s.running }()
+	case <-ctx.Done():
+		return Report{}, ctx.Err()
+	}
+	if r.Replace && !r.DryRun && !api.IsConfirmed(ctx, EffectReplace) {
+		if err := s.confirmReplacing(ctx, tenant, file, r); err != nil {
+			return Report{}, err
+		}
+		r.Replace = false // nobody has agreed to replace a value that arrives from now on
+	}
+	return s.run(ctx, tenant, file, r, o)
+}
+
+// receive copies an upload to a file.
+func receive(file *tempFile, body io.Reader) error {
+	size, err := io.CopyBuffer(file, io.LimitReader(uploadReader{body}, source.MaxFileSize+1), make([]byte, 256<<10))
+	if err == nil && size > source.MaxFileSize {
+		return ErrTooLarge
+	}
+	return err
+}
+
+// uploadReader turns the errors of an upload into refusals.
+type uploadReader struct{ io.Reader }
+
+func (u uploadReader) Read(b []byte) (int, error) {
+	n, err := u.Reader.Read(b)
+	if err != nil && !errors.Is(err, io.EOF) {
+		err = api.Refuse(api.ErrBadRequest, "The file could not be received completely.")
+	}
+	return n, err
+}
+
+// confirmReplacing returns the error that asks for a confirmation, or nil if the file would replace nothing.
+func (s *Service) confirmReplacing(ctx context.Context, tenant string, file *tempFile, r Request) error {
+	r.DryRun = true
+	report, err := s.run(ctx, tenant, file, r, Observer{Event: func(Event) error { return nil }})
+	if err != nil || report.Replaced == 0 {
+		return err
+	}
+	values := "values that differ"
+	if report.Replaced == 1 {
+		values = "value that differs"
+	}
+	return api.RequireConfirmation(ctx, platform.Effect{
+		Code:    EffectReplace,
+		Message: fmt.Sprintf("The import would replace %d stored %s from the file, also in archives. This cannot be undone.", report.Replaced, values),
+		Counts:  map[string]int64{"values": int64(report.Replaced)},
+	})
+}
