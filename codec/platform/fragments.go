@@ -167,7 +167,7 @@ func (f Fragments) Without(names ...string) Fragments {
 // Merge replaces members by those of change in their place, appends new ones
 // in their order, and removes those that change sets to null.
 func (f Fragments) Merge(change Fragments) Fragments {
-	merged := slices.Clone(f)
+	merged := slices.Concat(f, change)[:len(f)] // a copy with room for all new members
 	for _, g := range change {
 		i := merged.index(g.Name)
 		switch {

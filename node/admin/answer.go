@@ -26,6 +26,7 @@ type answer struct {
 	refusal  error       // of a page that is too large: it is sent instead
 
 	secretsVersion string // of an editable resource; see api.SecretsVersionHeader
+	reusable       []byte // memory that nothing needs after the answer has been sent; see recyclePage
 }
 
 // write sends the answer; a HEAD keeps its headers.
@@ -52,8 +53,13 @@ func (a answer) write(w http.ResponseWriter, r *http.Request) {
 	body := compressBody(w, r, a.body)
 	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	w.WriteHeader(a.status)
-	if r.Method != http.MethodHead {
-		w.Write(body) // a client that went away reads no error
+	if r.Method == http.MethodHead {
+		return
+	}
+	_, err := w.Write(body) // a client that went away reads no error
+	// After a failure the connection may still read the body, and the audit log reads the response to a change.
+	if err == nil && r.Method == http.MethodGet {
+		recyclePage(a.reusable)
 	}
 }
 
@@ -121,11 +127,12 @@ func pageOf[T any](r *http.Request, name, media string, g paging, list api.List[
 	if g.number > 1 {
 		c.Prev = linkTo(r, g.number-1, g.size, "")
 	}
-	body, err := appendItems(platform.AppendCollectionStart(nil, &c), list, func(dst []byte, one *T) []byte { return item(dst, one, base) })
+	body, err := appendItems(platform.AppendCollectionStart(emptyPage(), &c), list, func(dst []byte, one *T) []byte { return item(dst, one, base) })
 	if err != nil {
 		return answer{refusal: err}, nil
 	}
-	return answer{status: http.StatusOK, media: media, body: append(body, platform.CollectionEnd...)}, nil
+	body = append(body, platform.CollectionEnd...)
+	return answer{status: http.StatusOK, media: media, body: body, reusable: body}, nil
 }
 
 // linkTo is the request's own address with another page.

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"slices"
+	"sync"
 
 	"dormouse/node/api"
 )
@@ -29,6 +30,22 @@ func (e pageTooLarge) Unwrap() error { return e.error }
 func refusePage(bound, count, largest int) error {
 	fits := max(1, min(count, bound/max(largest, 1)))
 	return pageTooLarge{api.Refuse(api.ErrUnprocessable, "The requested page would be larger than %d MiB. Repeat the request with pageSize=%d.", bound>>20, fits), fits}
+}
+
+// pageBuffers holds the memory of pages that have been sent. Writing a page to fresh memory takes longer than encoding it.
+var pageBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// maxRecycledBytes keeps the memory of an unusually large page from being held by small ones.
+const maxRecycledBytes = 8 << 20
+
+// emptyPage returns an empty buffer for the body of a page.
+func emptyPage() []byte { return (*pageBuffers.Get().(*[]byte))[:0] }
+
+// recyclePage makes a buffer available to emptyPage.
+func recyclePage(buffer []byte) {
+	if buffer != nil && cap(buffer) <= maxRecycledBytes {
+		pageBuffers.Put(&buffer)
+	}
 }
 
 // sampledItems is the number of items from whose sizes the size of a page is estimated.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -102,4 +103,24 @@ func TestATableOfMeasurementsIsWholeOrRejected(t *testing.T) {
 	if w.want(200, "GET", path+"&pageSize=2000", "").header.Get("Link") == "" {
 		t.Error("a page of the table has no link to the next page")
 	}
+}
+
+func TestConcurrentPagesDoNotShareTheirMemory(t *testing.T) {
+	w := newWorld(t)
+	for i := range 40 {
+		w.object(fmt.Sprint("object ", i))
+	}
+	var clients sync.WaitGroup
+	for _, size := range []int{1, 5, 17, 40} {
+		path := fmt.Sprint(platform.ObjectsPath, "?pageSize=", size)
+		want := w.want(200, "GET", path, "").body
+		clients.Go(func() {
+			for range 20 {
+				if got := w.do("GET", path, "", "Accept-Encoding: identity").body; got != want {
+					t.Errorf("%s: got %.200s, want %.200s", path, got, want)
+				}
+			}
+		})
+	}
+	clients.Wait()
 }

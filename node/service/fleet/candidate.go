@@ -26,7 +26,7 @@ type candidate struct {
 	fragments platform.Fragments // of own
 }
 
-// candidate reads an object.
+// candidate reads an object. The result is valid until the next call.
 func (t *turn) candidate(id ids.Object) (*candidate, bool, error) {
 	var (
 		r     records
@@ -39,7 +39,8 @@ func (t *turn) candidate(id ids.Object) (*candidate, bool, error) {
 	if err != nil {
 		return nil, false, err
 	}
-	c := &candidate{id: id, view: t.view, records: r, now: t.now, turn: t}
+	c := &t.current
+	*c = candidate{id: id, view: t.view, records: r, now: t.now, turn: t}
 	if !found {
 		var m platform.ManagedObject
 		m, found, err = t.other(id)

@@ -61,18 +61,19 @@ func parseRecords(id ids.Endpoint, registration, contact []byte) (r records, err
 // managedObject shows a device as the platform does.
 func (v view) managedObject(r records, now time.Time) platform.ManagedObject {
 	v.env.OpenSettings(r.ID, r.Record) // a list does not get its records from view.records
-	m := v.device(r, now).ManagedObject()
+	r = v.device(r, now)
+	m := r.ManagedObject()
 	v.addAlarmCounts(&m, r.Record.Tenant, r.Contact.Data, true)
 	return m
 }
 
 // device adds to the records what follows from the clock.
-func (v view) device(r records, now time.Time) *present.Device {
+func (v view) device(r records, now time.Time) records {
 	if r.Session = r.Contact.Session != nil; r.Record.Registered {
 		r.Silent, r.Listens, r.Expires = v.silent(r, now), r.Contact.Listens(now, v.env.Settings()), v.expires(r, now)
 		r.Quiet = v.quietObservations(&r, now)
 	}
-	return &r
+	return r
 }
 
 // quietObservations reports for each observation of a device whether the device may have lost it.

@@ -65,7 +65,7 @@ func TestPresence(t *testing.T) {
 			if err != nil || !found {
 				t.Fatal(err)
 			}
-			if status, connection := n.view.device(r, begin).Status(); status != tc.status || connection != tc.connection {
+			if status, connection := new(n.view.device(r, begin)).Status(); status != tc.status || connection != tc.connection {
 				t.Errorf("%s: %s, %s; want %s, %s", name, status, connection, tc.status, tc.connection)
 			}
 		}

@@ -88,6 +88,7 @@ type turn struct {
 	ranks      ranks
 	key        []filter.Value // reusable memory for a sort key
 	encodedKey []byte         // reusable memory for its encoding
+	current    candidate      // reusable memory for the object that is examined
 	cost       int
 	bytes      int
 	counts     bool // what is not shown need not be read
