@@ -51,7 +51,7 @@ func (s *site) alarmRoutes() []route {
 	return inArea("alarm", []route{
 		{id: "listAlarms", method: "GET", path: platform.AlarmsPath, serve: need(access.DataRead, s.listAlarms), scope: filtered,
 			summary: "List alarms, newest first; with the parameter format, export them as a table", query: pagingParams + alarmParams + "format timeZone",
-			parameters: statusAndGroup, answer: pageSchema("alarms", shared("Alarm")), text: mediaCSV + " " + mediaExcel},
+			parameters: statusAndGroup, answer: pageSchema("alarms", shared("Alarm")), text: mediaCSV + " " + mediaExcel, wholeTables: true},
 		{id: "createAlarm", method: "POST", path: platform.AlarmsPath, serve: need(access.DataWrite, withParsedBody(platform.ParseAlarm, s.createAlarm)), scope: denied,
 			summary: "Raise an alarm; if an uncleared alarm has the same source and type, its count is incremented instead", body: shared("NewAlarm"),
 			example: `{"source":{"id":"1099511627777"},"time":"2026-12-01T12:00:00.000Z","type":"c8y_SmokeAlarm","text":"Smoke","severity":"MAJOR"}`,

@@ -3,6 +3,7 @@ package admin
 import (
 	"bytes"
 	"cmp"
+	"io"
 	"net/http"
 	"time"
 
@@ -15,33 +16,34 @@ import (
 // the request has a pageSize. In that case it has one page, and the Link header points to the next page.
 func (s *site) alarmTable(
 	w http.ResponseWriter, r *http.Request, q *parameters, f api.AlarmFilter, g paging,
-) (_ answer, err error) {
+) (answer, error) {
 	form := q.format(r)
 	zone := cmp.Or(q.local, time.UTC)
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	var body bytes.Buffer
-	var t table.Writer
-	if form == mediaCSV {
-		t = table.Download(&body)
-		form = mediaCSV + "; charset=utf-8"
-	} else {
-		t = table.Excel(&body, view.AlarmSheet)
+	open := func(to io.Writer) table.Writer {
+		if form == mediaCSV {
+			return table.Download(to)
+		}
+		return tableFor(callerOf(r), table.Excel(to, view.AlarmSheet))
 	}
-	t = tableFor(callerOf(r), t)
-	next := ""
+	name := "alarms." + q.text("format")
 	if q.text("pageSize") == "" {
-		err = view.WriteAlarms(r.Context(), t, s.telemetry(r), f, zone)
-	} else {
-		next, err = s.writeAlarmPage(r, t, f, g, zone)
+		fill := func(t table.Writer) error { return view.WriteAlarms(r.Context(), t, s.telemetry(r), f, zone) }
+		return s.streamTable(w, r, wholeTable{area: "alarm", form: form, name: name, open: open, fill: fill}), nil
 	}
+	var body bytes.Buffer
+	t := open(&body)
+	next, err := s.writeAlarmPage(r, t, f, g, zone)
 	closeErr := t.Close()
 	if err = cmp.Or(err, closeErr); err != nil {
 		return answer{}, err
 	}
-	w.Header().Set("Content-Disposition", `attachment; filename="alarms.`+q.text("format")+`"`)
-	return answer{status: http.StatusOK, form: form, body: body.Bytes(), next: next}, nil
+	w.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)
+	a := tableAnswer(form, body.Bytes())
+	a.next = next
+	return a, nil
 }
 
 // writeAlarmPage writes a header and one page of alarms to a table. It returns the address of the next page, or ""

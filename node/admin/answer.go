@@ -22,6 +22,7 @@ type answer struct {
 	location string      // of what was created
 	next     string      // where a table goes on
 	file     *api.Binary // instead of a body
+	stream   func()      // instead of a body; it writes the whole response
 	signed   bool        // what was changed names who did it: no entry in the audit
 	refusal  error       // of a page that is too large: it is sent instead
 
@@ -36,6 +37,10 @@ func (a answer) write(w http.ResponseWriter, r *http.Request) {
 	}
 	if a.next != "" {
 		w.Header().Set("Link", "<"+a.next+`>; rel="next"`)
+	}
+	if a.stream != nil {
+		a.stream()
+		return
 	}
 	if a.file != nil {
 		sendBinary(w, r, a.file)

@@ -36,8 +36,8 @@ func (c consumptionRoutes) routes() []route {
 		{id: "exportConsumption", method: "GET", path: consumption.ExportPath,
 			required: "series unit kind dateFrom dateTo",
 			serve:    needRaw(needs, http.HandlerFunc(c.export)), scope: filtered,
-			summary: fmt.Sprintf("Stream at most %d rows of consumption as CSV or Excel, with the devices' attributes. "+
-				"If the export fails midway, the connection is aborted", consumption.MaxExportRows),
+			summary: "Stream the consumption as CSV or Excel, with the devices' attributes. " +
+				"If the export fails midway, the connection is aborted",
 			query: "q timeZone format", parameters: consumptionParameters, text: mediaCSV + " " + mediaExcel, limit: fileTransfer},
 		{id: "listConsumptionSeries", method: "GET", path: consumption.SeriesPath, serve: need(needs, c.propose), scope: filtered,
 			summary: "Propose the series, unit, kind and interval of a consumption query from the stored measurements",
@@ -187,7 +187,9 @@ type downloadStream struct {
 func (d *downloadStream) begin() {
 	d.begun = true
 	d.w.Header().Set("Content-Type", d.media)
-	d.w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": d.name}))
+	if d.name != "" {
+		d.w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": d.name}))
+	}
 }
 
 func (d *downloadStream) Write(b []byte) (int, error) {

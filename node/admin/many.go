@@ -14,9 +14,13 @@ import (
 const manyTimeout = time.Hour
 
 // withTimeout returns the context that limits the duration of a request to Options.Timeout. For a request that changes
-// many items, that limit applies to each batch of items instead.
+// many items, that limit applies to each batch of items instead. A streamed table has no such limit.
 func (s *site) withTimeout(res resource, w http.ResponseWriter, r *http.Request) (limited context.Context, cancel func()) {
-	if m := res.methods[r.Method]; m == nil || !m.changesMany {
+	m := res.methods[r.Method]
+	if m != nil && m.streamsTable(r) {
+		return context.WithCancel(r.Context())
+	}
+	if m == nil || !m.changesMany {
 		return context.WithTimeout(r.Context(), s.Timeout)
 	}
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(manyTimeout + writeTimeout)) // where it can be set

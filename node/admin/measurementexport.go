@@ -1,19 +1,18 @@
 package admin
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"compress/gzip"
 	"io"
+	"iter"
 	"net/http"
 	"time"
 
-	"dormouse/actors/changelog"
-	"dormouse/codec/platform"
+	"dormouse/codec/series"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/core/present"
+	"dormouse/node/core/readingfile"
 )
 
 const (
@@ -27,42 +26,84 @@ const (
 
 // measurementExportRoute returns the route that streams any number of measurements.
 func (s *site) measurementExportRoute() route {
-	sources := parameter{name: "sources", schema: tree{"type": "array", "items": tree{"type": "string"}}, filter: true,
-		description: "The IDs of several sources, instead of source. The measurements of one source follow those of another."}
+	text := tree{"type": "string"}
+	parameters := append(formatParameter("With csv, the file is written for a spreadsheet and begins with a byte order mark. "+
+		"With jsonl, each line is one measurement. With parquet, the times are typed and in UTC. The default is plain CSV.",
+		"csv", "jsonl", "parquet"),
+		parameter{name: "sources", schema: tree{"type": "array", "items": text}, filter: true,
+			description: "The IDs of several sources, instead of source. The measurements of one source follow those of another."},
+		parameter{name: "q", schema: text, filter: true,
+			description: "A search filter that selects devices, instead of source. The measurements of one device follow those of " +
+				"another. It also requires the permission inventory:read."},
+		parameter{name: "series", schema: text, filter: true,
+			description: "Export only this series, in the form fragment.series, or all series of this fragment. " +
+				"With jsonl, a matching measurement keeps its other series."},
+		parameter{name: "every", schema: tree{"type": "string", "enum": []string{"hour", "day", "month"}},
+			description: "Instead of the values, export their count, minimum, maximum, mean and last value for each source, " +
+				"series and period. The periods are aligned to timeZone."},
+	)
 	return route{id: "exportMeasurements", method: "GET", path: api.MeasurementExportPath,
 		serve: needRaw(access.DataRead, http.HandlerFunc(s.exportMeasurements)), scope: filtered,
-		summary: "Stream all matching measurements, oldest first, as CSV or as lines of JSON. " +
+		summary: "Stream all matching measurements or their summaries, oldest first, as CSV, Parquet or lines of JSON. " +
 			"If the export fails midway, the connection is aborted",
-		query: measurementParams + "timeZone", text: mediaCSV + " " + mediaJSONLines, limit: noTimeout,
-		parameters: append(formatParameter("With csv, the file is written for a spreadsheet and begins with a byte order mark. "+
-			"With jsonl, each line is one measurement. The default is plain CSV.", "csv", "jsonl"), sources),
+		query: measurementParams + "timeZone", text: mediaCSV + " " + mediaJSONLines + " " + readingfile.MediaType, limit: noTimeout,
+		parameters: parameters,
 	}
 }
 
-// measurementWriter writes measurements in one file format. The file is complete only after Close.
-type measurementWriter interface {
-	Write(m *api.StoredMeasurement) error
-	Close() error
+// measurementExport is one request for a file of measurements.
+type measurementExport struct {
+	request *http.Request
+	data    api.Telemetry
+	filters iter.Seq2[api.MeasurementFilter, error] // their results follow each other in the file
+	series  string                                  // see api.SelectsSeries
+	format  string                                  // the extension of the file
+	zone    *time.Location
+	every   series.Interval // zero unless the file has summaries
 }
 
 // exportMeasurements streams the file. An error before the first bytes are sent gets an ordinary error response.
 func (s *site) exportMeasurements(w http.ResponseWriter, r *http.Request) {
 	q := parseQuery(r.URL.RawQuery)
-	zone := cmp.Or(q.zone(), time.UTC)
-	filters := q.exportFilters()
+	x := measurementExport{request: r, data: s.telemetry(r), series: q.text("series"), format: cmp.Or(q.text("format"), "csv")}
+	x.zone = cmp.Or(q.zone(), time.UTC)
+	x.filters = s.exportFilters(r, q)
 	file := newExportStream(w)
-	switch format := q.text("format"); format {
-	case "", "csv":
+	file.name = "measurements." + x.format
+	switch x.format {
+	case "csv":
 		file.media = mediaCSV + "; charset=utf-8"
-		file.name = "measurements.csv"
 	case "jsonl":
 		file.media = mediaJSONLines
-		file.name = "measurements.jsonl"
+	case "parquet":
+		file.media = readingfile.MediaType
 	default:
-		q.fault("format=%.40s is not valid: it must be csv or jsonl", format)
+		q.fault("format=%.40s is not valid: it must be csv, jsonl or parquet", x.format)
+	}
+	write := x.writeValues
+	if x.format == "jsonl" {
+		write = x.writeLines
+	}
+	if q.values.Has("every") {
+		x.every = q.summaryPeriod(x.format)
+		write = x.writeSummaries
 	}
 	const failure = "a measurement export was interrupted before the file was complete"
-	s.sendDownload(w, r, "measurement", failure, file, q.err, func() error { return s.writeMeasurements(r, file, filters, zone) })
+	s.sendDownload(w, r, "measurement", failure, file, q.err, func() error { return writeBuffered(r, file, x.format != "parquet", write) })
+}
+
+// summaryPeriod parses the parameter every for a file in the given format.
+func (p *parameters) summaryPeriod(format string) series.Interval {
+	length, isKnown := api.SummaryPeriods[p.text("every")]
+	switch {
+	case !isKnown:
+		p.fault("every=%.40s is not valid: it must be hour, day or month", p.text("every"))
+	case format == "jsonl":
+		p.fault("summaries are available only as CSV or Parquet")
+	case p.bool("revert"):
+		p.fault("the query parameters \"every\" and \"revert\" cannot be combined")
+	}
+	return length
 }
 
 // newExportStream returns a download that waits for a slow client.
@@ -70,77 +111,6 @@ func newExportStream(w http.ResponseWriter) *downloadStream {
 	control := http.NewResponseController(w)
 	return &downloadStream{w: &paced{ResponseWriter: w, control: control, extraWritePause: exportPause - filePause}, control: control}
 }
-
-// exportFilters returns a filter for each source that the parameter sources lists, or else the request's only filter.
-func (p *parameters) exportFilters() (filters []api.MeasurementFilter) {
-	f := p.measurementFilter()
-	sources := p.objectIDs("sources")
-	if sources == nil {
-		return []api.MeasurementFilter{f}
-	}
-	if f.HasSource {
-		p.fault("the query parameters \"source\" and \"sources\" cannot be combined")
-	}
-	f.HasSource = true
-	for _, id := range sources {
-		f.Source = id
-		filters = append(filters, f)
-	}
-	return filters
-}
-
-// writeMeasurements writes the measurements of all filters to the response.
-func (s *site) writeMeasurements(r *http.Request, file *downloadStream, filters []api.MeasurementFilter, zone *time.Location) error {
-	body := &compressedStream{file: file, isAccepted: acceptsGzip(r.Header.Values("Accept-Encoding"))}
-	buffered := bufio.NewWriterSize(body, exportBuffer)
-	var to measurementWriter = &measurementLines{to: buffered, base: baseOf(r), redactsURLs: !seesURLCredentials(callerOf(r))}
-	if file.media != mediaJSONLines {
-		rows, err := newMeasurementRows(newTableWriter(r, mediaCSV, csvFor(callerOf(r), buffered, ',')), zone)
-		if err != nil {
-			return err
-		}
-		to = rows
-	}
-	for _, f := range filters {
-		err := s.telemetry(r).EachMeasurement(r.Context(), f, to.Write)
-		if err != nil {
-			return err
-		}
-	}
-	err := to.Close()
-	if err == nil {
-		err = buffered.Flush()
-	}
-	if err == nil {
-		err = body.Close()
-	}
-	return err
-}
-
-// measurementLines is a measurementWriter that writes each measurement as a line of JSON.
-type measurementLines struct {
-	to          io.Writer
-	base        string
-	redactsURLs bool
-	line        []byte
-}
-
-func (l *measurementLines) Write(stored *api.StoredMeasurement) error {
-	m, err := present.Measurement(stored.Key, stored.Shape, &stored.Row)
-	if err != nil {
-		return err
-	}
-	m.Name = stored.SourceName
-	l.line = platform.AppendMeasurement(l.line[:0], &m, l.base)
-	if l.redactsURLs {
-		l.line = append(l.line[:0], changelog.BlankURLs(string(l.line))...)
-	}
-	l.line = append(l.line, '\n')
-	_, err = l.to.Write(l.line)
-	return err
-}
-
-func (l *measurementLines) Close() error { return nil }
 
 // compressedStream compresses a download if the client accepts that. It sets no header before the first write.
 type compressedStream struct {

@@ -34,7 +34,7 @@ func (s *site) measurementRoutes() []route {
 			summary: "List measurements, oldest first; with Accept: text/csv or " +
 				"application/xlsx, or the parameter format, export them as a table",
 			query: pagingParams + measurementParams + "format timeZone", answer: pageSchema("measurements", shared("Measurement")),
-			text: mediaCSV + " " + mediaExcel, tables: true},
+			text: mediaCSV + " " + mediaExcel, tables: true, wholeTables: true},
 		{id: "createMeasurement", method: "POST", path: platform.MeasurementsPath, serve: need(access.DataWrite, withBody(s.createMeasurement)), scope: denied,
 			summary: "Store one measurement, or several in the form {\"measurements\":[...]}", body: shared("NewMeasurements"),
 			example: `{"source":{"id":"1099511627777"},"time":"2026-12-01T12:00:00.000Z","type":"c8y_Temperature","c8y_Temperature":{"T":{"value":21.7,"unit":"C"}}}`,
@@ -43,9 +43,9 @@ func (s *site) measurementRoutes() []route {
 			summary: "Delete the measurements of a source or in a time range", query: measurementParams, changesMany: true, audit: "measurements.removed"},
 		{id: "getSeries", method: "GET", path: platform.MeasurementsPath + "/series", serve: need(access.DataRead, s.getSeries), scope: filtered,
 			required: "source dateFrom dateTo",
-			summary:  "Show the values of several series side by side, for at most 5000 timestamps or aggregated; also available as CSV or Excel",
+			summary:  "Show the values of several series side by side, for at most 5000 timestamps or aggregated; a CSV or Excel table has no such limit",
 			query:    "source dateFrom dateTo series aggregationType aggregationInterval aggregationFunction timeZone revert format", answer: shared("SeriesTable"),
-			text: mediaCSV + " " + mediaExcel, tables: true},
+			text: mediaCSV + " " + mediaExcel, tables: true, wholeTables: true},
 		s.measurementExportRoute(),
 		{id: "getMeasurement", method: "GET", path: platform.MeasurementsPath + "/{id}", serve: need(access.DataRead, s.getMeasurement), scope: filtered,
 			summary: "Show a measurement", answer: shared("Measurement")},
@@ -110,8 +110,12 @@ func (s *site) listMeasurements(w http.ResponseWriter, r *http.Request) (answer,
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	if form == mediaCSV || form == mediaExcel {
-		return s.measurementTable(r, form, f, g, cmp.Or(zone, time.UTC), q.text("pageSize") == "")
+	isTable := form == mediaCSV || form == mediaExcel
+	if isTable && q.text("pageSize") == "" {
+		return s.wholeMeasurementTable(w, r, form, f, g.page(), cmp.Or(zone, time.UTC)), nil
+	}
+	if isTable {
+		return s.measurementTablePage(r, form, f, g, cmp.Or(zone, time.UTC))
 	}
 	list, err := s.telemetry(r).Measurements(r.Context(), f, g.page())
 	a, err := pageOf(r, platform.MeasurementsList, mediaMeasurements, g, list, platform.AppendMeasurement, err)
@@ -212,7 +216,7 @@ var aggregations = map[string]series.Interval{"DAILY": {Count: 1, Unit: 'd'}, "H
 
 // getSeries responds with a table of several measurement series of one source, either as stored or
 // aggregated by interval.
-func (s *site) getSeries(_ http.ResponseWriter, r *http.Request) (answer, error) {
+func (s *site) getSeries(w http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	zone := q.zone()
 	form := q.format(r)
@@ -250,12 +254,12 @@ func (s *site) getSeries(_ http.ResponseWriter, r *http.Request) (answer, error)
 	if len(query.Functions) == 0 {
 		query.Functions = []series.Function{"min", "max"}
 	}
+	if form == mediaCSV || form == mediaExcel {
+		return s.seriesFile(w, r, form, query), nil
+	}
 	found, err := s.telemetry(r).Series(r.Context(), query)
 	if err != nil {
 		return answer{}, err
-	}
-	if form == mediaCSV || form == mediaExcel {
-		return seriesFile(r, form, &query, &found)
 	}
 	return answer{status: http.StatusOK, media: mediaSeries, body: platform.AppendSeriesTable(nil, &found)}, nil
 }

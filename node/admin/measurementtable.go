@@ -3,49 +3,68 @@ package admin
 import (
 	"bytes"
 	"errors"
+	"io"
 	"net/http"
 	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/node/api"
+	"dormouse/node/core/readingfile"
 	"dormouse/node/core/table"
 )
 
-// maxTableMeasurements is the maximum number of measurements in a CSV or Excel response if the request
-// has no pageSize.
-const maxTableMeasurements = 50000
+// pagedColumns is the number of columns in a table that is read page by page. It lacks the last two columns of an
+// export, because the command of release 0.6.0 reads such pages, and rejects further columns.
+const pagedColumns = 6
 
-var errTableTooLong = api.Refuse(api.ErrUnprocessable, "More than %d measurements match, which is the limit for one file. "+
-	"Select a shorter time range, run \"dormouse measurements export\", or add pageSize and follow the Link header.", maxTableMeasurements)
+// wholeMeasurementTable returns a CSV or Excel response with one row for each value of the matching measurements. If
+// the request has a cursor or a page number, the table begins at that page.
+func (s *site) wholeMeasurementTable(w http.ResponseWriter, r *http.Request, form string, f api.MeasurementFilter, p api.Page, zone *time.Location) answer {
+	isPaged := p.Cursor != "" || p.Skip != 0
+	return s.streamTable(w, r, wholeTable{
+		area: "measurement", form: form,
+		open: func(to io.Writer) table.Writer { return newTableWriter(r, form, to) },
+		fill: func(t table.Writer) error {
+			if isPaged {
+				return s.writeMeasurementPages(r, t, f, p, zone)
+			}
+			rows, err := newMeasurementRows(t, readingfile.Columns(), zone)
+			if err != nil {
+				return err
+			}
+			return s.telemetry(r).EachMeasurement(r.Context(), f, rows.writeMeasurement)
+		},
+	})
+}
 
-// measurementTable returns a CSV or Excel response with one row for each value of the matching measurements.
-// If the argument whole is true, it ignores the page size, and either includes all measurements or rejects the
-// request. Otherwise the Link header (RFC 8288) points to the next page, if there is one.
-func (s *site) measurementTable(r *http.Request, form string, f api.MeasurementFilter, g paging, zone *time.Location, whole bool) (answer, error) {
-	most := int(g.size)
-	if whole {
-		most = maxTableMeasurements
-		g.size = platform.MaxPageSize
+// writeMeasurementPages writes a header and the matching measurements from the page p on.
+func (s *site) writeMeasurementPages(r *http.Request, t table.Writer, f api.MeasurementFilter, p api.Page, zone *time.Location) error {
+	rows, err := newMeasurementRows(t, readingfile.Columns()[:pagedColumns], zone)
+	p.Size = platform.MaxPageSize
+	for err == nil {
+		p.Cursor, err = s.visitMeasurementPage(r, f, p, rows.writeMeasurement)
+		if p.Cursor == "" {
+			break
+		}
 	}
+	return err
+}
+
+// measurementTablePage returns a CSV or Excel response with one page of measurements. The Link header (RFC 8288)
+// points to the next page, if there is one.
+func (s *site) measurementTablePage(r *http.Request, form string, f api.MeasurementFilter, g paging, zone *time.Location) (answer, error) {
 	var body bytes.Buffer
-	rows, err := newMeasurementRows(newTableWriter(r, form, &body), zone)
+	t := newTableWriter(r, form, &body)
+	rows, err := newMeasurementRows(t, readingfile.Columns()[:pagedColumns], zone)
 	if err != nil {
 		return answer{}, err
 	}
-	limited := &limitedRows{rows: rows, most: most}
-	next := ""
-	if p := g.page(); whole && p.Cursor == "" && p.Skip == 0 {
-		err = s.telemetry(r).EachMeasurement(r.Context(), f, limited.add)
-	} else {
-		next, err = s.fillTable(r, limited, f, p)
-	}
-	closeErr := rows.Close()
+	limited := &limitedRows{rows: rows, most: int(g.size)}
+	next, err := s.fillTable(r, limited, f, g.page())
+	closeErr := t.Close()
 	if err != nil || closeErr != nil {
 		return answer{}, errors.Join(err, closeErr)
-	}
-	if whole && next != "" {
-		return answer{}, errTableTooLong
 	}
 	a := tableAnswer(form, body.Bytes())
 	if next != "" {
@@ -57,22 +76,28 @@ func (s *site) measurementTable(r *http.Request, form string, f api.MeasurementF
 // fillTable adds the matching measurements from the page p on, until the table is full. It returns the paging cursor for
 // the remaining measurements, or "" if none remain.
 func (s *site) fillTable(r *http.Request, t *limitedRows, f api.MeasurementFilter, p api.Page) (next string, err error) {
-	p.Total = false
 	for {
 		p.Size = min(p.Size, t.most-t.count)
-		list, err := s.telemetry(r).Measurements(r.Context(), f, p)
-		for i := 0; i < len(list.Items) && err == nil; i++ {
-			m := &list.Items[i]
-			err = t.add(&api.StoredMeasurement{
-				Key: series.Key{Device: m.Source, Time: m.Time.UnixMilli()}, SourceName: m.Name,
-				Shape: &series.Shape{Series: m.Series}, Row: series.Row{Values: m.Values},
-			})
+		p.Cursor, err = s.visitMeasurementPage(r, f, p, t.add)
+		if err != nil || p.Cursor == "" || t.count >= t.most {
+			return p.Cursor, err
 		}
-		if err != nil || list.Cursor == "" || t.count >= t.most {
-			return list.Cursor, err
-		}
-		p.Cursor = list.Cursor
 	}
+}
+
+// visitMeasurementPage visits one page of measurements, which have neither endpoint names nor types. It returns the
+// cursor of the next page.
+func (s *site) visitMeasurementPage(r *http.Request, f api.MeasurementFilter, p api.Page, visit func(*api.StoredMeasurement) error) (next string, err error) {
+	p.Total = false
+	list, err := s.telemetry(r).Measurements(r.Context(), f, p)
+	for i := 0; i < len(list.Items) && err == nil; i++ {
+		m := &list.Items[i]
+		err = visit(&api.StoredMeasurement{
+			Key: series.Key{Device: m.Source, Time: m.Time.UnixMilli()}, SourceName: m.Name,
+			Shape: &series.Shape{Series: m.Series}, Row: series.Row{Values: m.Values},
+		})
+	}
+	return list.Cursor, err
 }
 
 // limitedRows limits a table that is kept in memory to most measurements and to maxTableBytes.
@@ -84,9 +109,6 @@ type limitedRows struct {
 }
 
 func (t *limitedRows) add(m *api.StoredMeasurement) error {
-	if t.count == t.most {
-		return errTableTooLong
-	}
 	size := rowsSize(m)
 	t.bytes += size
 	t.largest = max(t.largest, size)
@@ -94,7 +116,7 @@ func (t *limitedRows) add(m *api.StoredMeasurement) error {
 		return refusePage(maxTableBytes, min(t.count, platform.MaxPageSize), t.largest)
 	}
 	t.count++
-	return t.rows.Write(m)
+	return t.rows.writeMeasurement(m)
 }
 
 // rowsSize estimates the size, in bytes, of the table rows for one measurement.
@@ -106,49 +128,44 @@ func rowsSize(m *api.StoredMeasurement) (bytes int) {
 	return bytes
 }
 
-// measurementRows is a measurementWriter that writes a table with one row for each value.
+// measurementRows writes a table with one row for each value.
 type measurementRows struct {
-	table table.Writer
-	zone  *time.Location
-
-	// Consecutive measurements often have the same time or shape, so the cells of the previous one are kept.
-	time  int64
-	shape *series.Shape
-	names []table.Cell // of the shape's series
-	cells []table.Cell
+	table    table.Writer
+	columns  int
+	times    timeCells
+	splitter readingfile.Splitter
+	cells    []table.Cell
 }
 
-// newMeasurementRows writes the header to t.
-func newMeasurementRows(t table.Writer, zone *time.Location) (*measurementRows, error) {
-	rows := &measurementRows{table: t, zone: zone, time: -1}
-	rows.cells = textCells("time", "source", "device_name", "fragment.series", "value", "unit")
-	return rows, t.Row(rows.cells...)
+// newMeasurementRows writes the header to t. The columns must be the first of readingfile.Columns.
+func newMeasurementRows(t table.Writer, columns []string, zone *time.Location) (*measurementRows, error) {
+	return &measurementRows{table: t, columns: len(columns), times: timeCells{zone: zone}}, t.Row(textCells(columns...)...)
 }
 
-func (r *measurementRows) Write(m *api.StoredMeasurement) error {
-	if m.Time != r.time {
-		r.time = m.Time
-		r.cells[0] = table.Text(m.At().In(r.zone).Format("2006-01-02T15:04:05.000Z07:00"))
-	}
-	if m.Shape != r.shape {
-		r.shape = m.Shape
-		r.names = r.names[:0]
-		for _, one := range m.Shape.Series {
-			r.names = append(r.names, table.Text(one.Fragment+"."+one.Name))
-		}
-	}
-	r.cells[1] = table.Text(m.Device.String())
-	r.cells[2] = table.Text(m.SourceName)
-	for i, value := range m.Row.Values {
-		r.cells[3] = r.names[i]
-		r.cells[4] = table.Number(value.String())
-		r.cells[5] = table.Text(m.Shape.Series[i].Unit)
-		err := r.table.Row(r.cells...)
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+func (r *measurementRows) writeMeasurement(m *api.StoredMeasurement) error {
+	return r.splitter.Each(m, r.Write)
+}
+
+func (r *measurementRows) Write(row *readingfile.Row) error {
+	r.cells = append(r.cells[:0], r.times.of(row.Time), table.Text(row.Source), table.Text(row.DeviceName), table.Text(row.Series),
+		table.Number(row.Value.String()), table.Text(row.Unit), table.Text(row.Endpoint), table.Text(row.Type))
+	return r.table.Row(r.cells[:r.columns]...)
 }
 
 func (r *measurementRows) Close() error { return r.table.Close() }
+
+// timeCells formats the times of a table. It keeps its last result, because consecutive rows often have the same time.
+type timeCells struct {
+	zone *time.Location
+	time int64
+	text string
+}
+
+// of returns the cell for a time in Unix milliseconds.
+func (c *timeCells) of(ms int64) table.Cell {
+	if ms != c.time || c.text == "" {
+		c.time = ms
+		c.text = time.UnixMilli(ms).In(c.zone).Format("2006-01-02T15:04:05.000Z07:00")
+	}
+	return table.Text(c.text)
+}

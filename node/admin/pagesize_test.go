@@ -77,7 +77,7 @@ func TestAuditPages(t *testing.T) {
 	}
 }
 
-func TestATableOfMeasurementsIsWholeOrRejected(t *testing.T) {
+func TestATableOfMeasurementsIsWhole(t *testing.T) {
 	suite.Integration(t)
 	w, fill := inhabited(t, "")
 	start := time.Now().UTC().Add(-24 * time.Hour)
@@ -89,17 +89,17 @@ func TestATableOfMeasurementsIsWholeOrRejected(t *testing.T) {
 		}
 		w.want(201, "POST", platform.MeasurementsPath, `{"measurements":[`+strings.Join(items, ",")+`]}`)
 	}
-	const limit = 50_000
-	for first := 0; first < limit; first += 1000 {
+	const count = 51_000
+	for first := 0; first < count; first += 1000 {
 		post(first, 1000)
 	}
 	path := platform.MeasurementsPath + "?type=many&format=csv"
-	file := w.want(200, "GET", path, "", "Accept-Encoding: identity").body
-	if rows := strings.Count(file, "many.v"); rows != limit {
-		t.Errorf("the file has %d rows, want %d", rows, limit)
+	for query, want := range map[string]int{"": count, "&currentPage=2": count - platform.DefaultPageSize} {
+		file := w.want(200, "GET", path+query, "", "Accept-Encoding: identity").body
+		if rows := strings.Count(file, "many.v"); rows != want {
+			t.Errorf("the file%s has %d rows, want %d", query, rows, want)
+		}
 	}
-	post(limit, 1)
-	w.want(422, "GET", path, "")
 	if w.want(200, "GET", path+"&pageSize=2000", "").header.Get("Link") == "" {
 		t.Error("a page of the table has no link to the next page")
 	}

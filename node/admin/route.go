@@ -48,6 +48,7 @@ type route struct {
 	changesMany bool   // the number of items that a request changes has no small limit; see site.withTimeout
 	transient   bool   // the handler obeys the processing mode TRANSIENT
 	anyAccept   bool   // the handler answers a client that accepts no JSON too
+	wholeTables bool   // a table without a pageSize is streamed, and has no time limit
 	tables      bool   // the handler answers a client that accepts CSV or Excel too
 
 	purpose access.Purpose // of the login

@@ -15,6 +15,7 @@ import (
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
+	"dormouse/node/core/readingfile"
 )
 
 // The commands alarms, events, measurements and overview, as a person would type them.
@@ -66,7 +67,7 @@ func TestDataCommands(t *testing.T) {
 	says(cli.Done, "measurements list --series a.b.T --last 1", `^TIME[^\n]*\n`+day+`T11:00:00Z +two +a.b.T +9007199254740993 +°C\nThe list of measurements shows only`)
 	says(cli.Done, "measurements list =one --series a.b", `a.b.H +-1 `)
 	const measurements = 3 + platform.MaxPageSize
-	csv := says(cli.Done, "measurements export --series a.b.T", `^time,source,[^\n\\]*\n`+day+`T10:00:00.000Z,\d+,'=one,a.b.T,9007199254740993,°C\n`)
+	csv := says(cli.Done, "measurements export --series a.b.T", `^time,source,[^\n\\]*\n`+day+`T10:00:00.000Z,\d+,'=one,a.b.T,9007199254740993,°C,'=one,t\n`)
 	lines := says(cli.Done, "measurements export --json", "")
 	if strings.Count(csv, "\n") != 1+measurements || strings.Count(lines, "\n") != measurements {
 		t.Errorf("%d lines of CSV, and %d of JSON", strings.Count(csv, "\n"), strings.Count(lines, "\n"))
@@ -75,5 +76,11 @@ func TestDataCommands(t *testing.T) {
 	run(cli.Done, "", "measurements", "export", "--series", "a.b.T", "--output", file)
 	if saved := string(must[[]byte](t)(os.ReadFile(file))); saved != "\ufeff"+strings.ReplaceAll(csv, "\n", "\r\n") {
 		t.Errorf("the file begins with %.200q", saved)
+	}
+	says(cli.Done, "measurements export --filter two --series a.b.H --every day --zone +02:00",
+		`^time,source,device_name,fragment.series,count,min,max,mean,last,unit,endpoint\n`+day+`T00:00:00.000\+02:00,\d+,two,a.b.H,2002,-1,-1,-1,-1,,two\n$`)
+	parquet := says(cli.Done, "measurements export --filter * --series a.b.T --format parquet", "")
+	if rows := must[*readingfile.Reader](t)(readingfile.NewReader(strings.NewReader(parquet), int64(len(parquet)))).Rows(); rows != measurements {
+		t.Errorf("%d rows of Parquet", rows)
 	}
 }

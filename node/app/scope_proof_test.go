@@ -74,9 +74,12 @@ var scopeFixtures = map[string][]string{
 	"listSupportedMeasurements": {"/inventory/managedObjects/{device}/supportedMeasurements"},
 	"listSupportedSeries":       {"/inventory/managedObjects/{device}/supportedSeries"},
 	"listMeasurements":          {"/measurement/measurements?source={device}", "/measurement/measurements?source={device}&format=csv"},
-	"exportMeasurements":        {"/measurement/measurements/export?source={device}", "/measurement/measurements/export?sources={device}&format=jsonl"},
-	"getSeries":                 {"/measurement/measurements/series?source={device}&RANGE"},
-	"getMeasurement":            {"/measurement/measurements/{measurement}"},
+	"exportMeasurements": {
+		"/measurement/measurements/export?source={device}", "/measurement/measurements/export?sources={device}&format=jsonl",
+		"/measurement/measurements/export?source={device}&every=day", "/measurement/measurements/export?q=*",
+	},
+	"getSeries":      {"/measurement/measurements/series?source={device}&RANGE"},
+	"getMeasurement": {"/measurement/measurements/{measurement}"},
 	"listEvents": {
 		"/event/events?source={device}", "/event/events?source={group}&withSourceAssets=true&withSourceDevices=true&pageSize=100",
 	},

@@ -47,7 +47,7 @@ func (a *alarmsCommand) export() error {
 		return err
 	}
 	defer stop()
-	response, err := a.api.client().Send(ctx, http.MethodGet, platform.AlarmsPath+"?"+query.Encode(), nil, nil)
+	response, err := a.api.withoutTimeout().client().Send(ctx, http.MethodGet, platform.AlarmsPath+"?"+query.Encode(), nil, nil)
 	if err != nil {
 		return a.api.explain(err)
 	}
@@ -64,5 +64,9 @@ func (a *alarmsCommand) export() error {
 	case isTerminal:
 		return copyCSV(a.Out, response.Body, false)
 	}
-	return write(stdout)
+	err = write(stdout)
+	if err != nil {
+		fmt.Fprint(stdout, "\n"+incompleteMark)
+	}
+	return err
 }

@@ -41,7 +41,7 @@ and nothing is interpolated. The default range is the previous month. If you omi
 the command infers it from the stored measurements, and says what it has chosen. If the measurements do not show the kind,
 you must specify --kind.
 
-With --output or --csv, the command exports up to a million rows, with a column for each attribute of the devices.
+With --output or --csv, the command exports all rows, with a column for each attribute of the devices.
 If an export fails, the exit status is 1, and no file is written. On standard output, the last line then states that the export is incomplete.
 
   dormouse consumption --list-series

@@ -38,6 +38,8 @@ func TestUnclearFiltersReachNoNode(t *testing.T) {
 		"alarms clear " + dashedID + " 999 " + dashedID, "alarms clear -g39wu4", "events list " + dashedID,
 		"alarms list a --device=b", "events list --zone=Mars", "events list --last=-1", "measurements list --series=", "measurements list --series=a.",
 		"measurements export --output=", "measurements export --output=a.xlsx", "measurements export --last=5",
+		"measurements export --every=week", "measurements export --every=day --json", "measurements export --format=xlsx",
+		"measurements export --format=csv --output=a.parquet", "measurements export --json --output=a.parquet",
 	} {
 		status, _, told := runAgainst(t, func(_ http.ResponseWriter, r *http.Request) { t.Errorf("%s: asked for %s", line, r.URL) }, strings.Fields(line)...)
 		if status != Usage {

@@ -12,6 +12,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"dormouse/node/api"
 )
 
 // incompleteMark is appended to the output of an export that has failed. It contains an unclosed quote,
@@ -20,23 +22,59 @@ const incompleteMark = "\"INCOMPLETE: the export failed here.\n"
 
 // export writes all matching measurements to standard output or to the --output file, as they arrive.
 func (m *measurementsCommand) export() error {
-	if extension := strings.ToLower(filepath.Ext(m.output)); extension == ".xlsx" || extension == ".json" && !m.json {
-		return wrong("--output names a %s file, but the export format is CSV, or JSON lines if you specify --json", extension)
+	format, err := m.exportFormat()
+	if err != nil {
+		return err
 	}
 	query, err := m.measurementQuery()
 	if err != nil {
 		return err
 	}
-	sources, err := m.selectedSources(query)
+	x := measurementExport{measurementsCommand: m, node: m.api.withoutTimeout(), fileFormat: format}
+	x.selection, x.sources, err = m.selectedSources(query)
 	if err != nil {
 		return err
 	}
-	x := measurementExport{measurementsCommand: m, node: m.api.withoutTimeout()}
 	return m.exportTo(m.output, func(ctx context.Context, to io.Writer, isFile bool) error {
+		stdout, isTerminal := m.fileOutput()
 		x.to = to
 		x.forExcel = isFile
-		return x.copyAll(ctx, query, sources)
+		if format == "parquet" && !isFile {
+			x.to = stdout // without the escaping of control characters
+		}
+		if isFile || !isTerminal && m.IsErrTerminal() {
+			x.progress = m.showProgress("Exporting")
+			defer x.progress.end()
+		}
+		return x.copyAll(ctx, query)
 	})
+}
+
+// exportFormat checks the flags that describe the file, and returns its format: csv, jsonl or parquet.
+func (m *measurementsCommand) exportFormat() (string, error) {
+	format := strings.ToLower(m.format)
+	named := strings.TrimPrefix(strings.ToLower(filepath.Ext(m.output)), ".")
+	_, isPeriod := api.SummaryPeriods[m.every]
+	_, isTerminal := m.fileOutput()
+	switch {
+	case format != "" && format != "csv" && format != "parquet":
+		return "", wrong("--format must be csv or parquet")
+	case m.every != "" && !isPeriod:
+		return "", wrong("--every must be hour, day or month")
+	case m.json && (format != "" || m.every != "" || named == "parquet"):
+		return "", wrong("--json cannot be combined with --format, --every or a .parquet file")
+	case named == "xlsx" || named == "json" && !m.json:
+		return "", wrong("--output names a .%s file, but the export format is CSV or Parquet, or JSON lines if you specify --json", named)
+	case format != "" && format != named && (named == "csv" || named == "parquet"):
+		return "", wrong("--output names a .%s file, but --format is %s", named, format)
+	case format == "parquet" && isTerminal && (m.output == "" || m.output == "-"):
+		return "", wrong("a Parquet file cannot be shown in a terminal: use --output, or redirect the output to a file")
+	case m.json:
+		return "jsonl", nil
+	case named == "parquet":
+		return named, nil
+	}
+	return cmp.Or(format, "csv"), nil
 }
 
 // exportTo lets write export to a file, or to standard output if path is empty or a dash. A signal ends the export.
@@ -62,16 +100,21 @@ func (inv *invocation) exportTo(path string, write func(ctx context.Context, to 
 	return err
 }
 
-// selectedSources returns the IDs of the devices that --group and --filter select, or nil without these flags.
-func (m *measurementsCommand) selectedSources(query url.Values) ([]string, error) {
+// selectedSources returns the search filter that --group and --filter make, and the IDs of its devices. Both are empty
+// without these flags.
+func (m *measurementsCommand) selectedSources(query url.Values) (filter string, sources []string, err error) {
 	if !m.selected.isSet() {
-		return nil, nil
+		return "", nil, nil
 	}
 	if query.Has("source") {
-		return nil, wrong("specify either one device, or --group and --filter")
+		return "", nil, wrong("specify either one device, or --group and --filter")
 	}
-	sources, _, err := m.selected.devices(m.invocation)
-	return sources, err
+	sources, _, err = m.selected.devices(m.invocation)
+	if err != nil {
+		return "", nil, err
+	}
+	parsed, err := m.selected.parse(m.invocation)
+	return parsed.String(), sources, err
 }
 
 // untilSignal returns a context that is cancelled by Ctrl-C or SIGTERM. It prompts for the password

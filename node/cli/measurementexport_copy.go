@@ -18,60 +18,76 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/client"
+	"dormouse/node/core/readingfile"
 	"dormouse/node/core/table"
 )
 
 // exportBuffer is the number of bytes that an export reads at a time.
 const exportBuffer = 64 << 10
 
-// measurementExport joins the responses of a node into one file of measurements.
+// exportMedia maps the formats of an export to their media types.
+var exportMedia = map[string]string{"csv": "text/csv", "jsonl": "application/x-ndjson", "parquet": readingfile.MediaType}
+
+// measurementExport copies a file of measurements from a node.
 type measurementExport struct {
 	*measurementsCommand
-	node     *nodeAPI // without a time limit
-	to       io.Writer
-	forExcel bool // CSV begins with a byte order mark, and uses CR LF line endings
+	node       *nodeAPI // without a time limit
+	fileFormat string   // a value of the route's parameter format
+	selection  string   // the search filter for the devices, if there is one
+	sources    []string // the IDs of those devices
 
+	to       io.Writer
+	forExcel bool          // CSV begins with a byte order mark, and uses CR LF line endings
+	progress *byteProgress // nil if none is shown
+
+	written   int64
 	hasHeader bool // the header of the CSV has been written
+	isPaged   bool // the node has no export, so the file is joined from the pages of its list
 }
 
-// copyAll writes the measurements that match the query. If sources is not nil, it writes those of one source after
-// another.
-func (x *measurementExport) copyAll(ctx context.Context, query url.Values, sources []string) error {
+// copyAll writes the measurements that match the query.
+func (x *measurementExport) copyAll(ctx context.Context, query url.Values) error {
 	if !x.json {
-		query.Set("format", "csv")
+		query.Set("format", x.fileFormat)
 		query.Set("timeZone", x.zoneName)
 	}
-	parts := slices.Collect(slices.Chunk(sources, idsPerRequest))
-	if sources == nil {
-		parts = [][]string{nil}
+	_, err := x.copyResponse(ctx, api.MeasurementExportPath, x.exportQuery(query))
+	if statusOf(x.node.explain(err)) == http.StatusNotFound {
+		err = x.copyList(ctx, query)
 	}
-	for _, part := range parts {
-		err := x.copyStream(ctx, query, part)
-		if err != nil {
-			return fmt.Errorf("the export failed: %w", x.node.explain(err))
-		}
+	if err != nil {
+		return fmt.Errorf("the export failed: %w", x.node.explain(err))
 	}
 	return nil
 }
 
-// copyStream is like copyAll, for as many sources as fit into one request.
-func (x *measurementExport) copyStream(ctx context.Context, query url.Values, sources []string) error {
-	streamed := maps.Clone(query)
-	if x.json {
-		streamed.Set("format", "jsonl")
+// exportQuery returns a copy of the query with the parameters that only the export has.
+func (x *measurementExport) exportQuery(query url.Values) url.Values {
+	query = maps.Clone(query)
+	query.Set("format", x.fileFormat)
+	for name, value := range map[string]string{"q": x.selection, "series": x.series, "every": x.every} {
+		if value != "" {
+			query.Set(name, value)
+		}
 	}
-	if sources != nil {
-		streamed.Set("sources", strings.Join(sources, ","))
+	return query
+}
+
+// copyList is like copyAll for a node that does not have the export yet, as can happen during an upgrade. If a source
+// does not exist, the list fails as well.
+func (x *measurementExport) copyList(ctx context.Context, query url.Values) error {
+	if x.fileFormat == "parquet" || x.every != "" {
+		return errors.New("the device no longer exists, or the node runs a release before 0.7.0, which exports neither Parquet nor summaries")
 	}
-	_, err := x.copyResponse(ctx, api.MeasurementExportPath, streamed)
-	if statusOf(x.node.explain(err)) != http.StatusNotFound {
+	x.isPaged = true
+	query, err := x.withSeries(query)
+	if err != nil {
 		return err
 	}
-	// During an upgrade, the node may not have the route yet. If a source does not exist, the list fails as well.
-	if sources == nil {
-		return x.copyPages(ctx, maps.Clone(query))
+	if x.sources == nil {
+		return x.copyPages(ctx, query)
 	}
-	for _, id := range sources {
+	for _, id := range x.sources {
 		ofSource := maps.Clone(query)
 		ofSource.Set("source", id)
 		err = x.copyPages(ctx, ofSource)
@@ -115,20 +131,20 @@ func (x *measurementExport) copyJSONPage(ctx context.Context, path string, query
 	return page.Next, x.write(lines)
 }
 
-// copyResponse writes a response that consists of rows of CSV or of lines of JSON. It returns the query of the next
-// page, or nil.
+// copyResponse writes a response in the format of the file. It returns the query of the next page, or nil.
 func (x *measurementExport) copyResponse(ctx context.Context, path string, query url.Values) (next url.Values, err error) {
 	response, err := x.node.client().Send(ctx, http.MethodGet, path+"?"+query.Encode(), nil, nil)
 	if err != nil {
 		return nil, err
 	}
 	defer response.Body.Close()
-	wanted := "text/csv"
-	if x.json {
-		wanted = "application/x-ndjson"
-	}
+	wanted := exportMedia[x.fileFormat]
 	if media := response.Header.Get("Content-Type"); !strings.HasPrefix(media, wanted) {
 		return nil, fmt.Errorf("the response has the content type %q instead of %s", media, wanted)
+	}
+	if x.fileFormat == "parquet" {
+		_, err = io.Copy(x, response.Body)
+		return nil, err
 	}
 	err = x.copyRows(response.Body)
 	for _, link := range response.Header.Values("Link") {
@@ -192,7 +208,7 @@ func (x *measurementExport) writeRows(rows []byte, isFirst bool) (err error) {
 		header = rows[:end]
 		rows = rows[end:]
 	}
-	if x.series != "" {
+	if x.isPaged && x.series != "" {
 		rows, err = x.dropOtherSeries(rows)
 	}
 	if err != nil {
@@ -212,11 +228,21 @@ func (x *measurementExport) writeRows(rows []byte, isFirst bool) (err error) {
 }
 
 func (x *measurementExport) write(text []byte) error {
-	_, err := x.to.Write(text)
+	_, err := x.Write(text)
+	return err
+}
+
+// Write appends to the file, and shows the progress.
+func (x *measurementExport) Write(b []byte) (int, error) {
+	n, err := x.to.Write(b)
 	if err != nil {
-		return fmt.Errorf("cannot write the exported measurements: %w", err)
+		return n, fmt.Errorf("cannot write the exported measurements: %w", err)
 	}
-	return nil
+	x.written += int64(n)
+	if x.progress != nil {
+		x.progress.update(x.written, 0)
+	}
+	return n, nil
 }
 
 // dropOtherSeries keeps the rows of CSV whose series matches --series.

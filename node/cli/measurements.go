@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/node/api"
 	"dormouse/node/client"
 )
 
@@ -15,6 +16,7 @@ import (
 type measurementsCommand struct {
 	dataFilter
 	series, output string
+	format, every  string
 	selected       exportSelection
 }
 
@@ -34,28 +36,35 @@ func declareMeasurements(inv *invocation) command {
 With --json, each matching measurement is printed with all of its series, even if you select one series with --series.
 
   dormouse measurements list meter-1 --series c8y_Temperature.T --since 2h
-  dormouse measurements export --since 2026-01-01 --until 2026-02-01 --output january.csv`,
+  dormouse measurements export --since 2026-01-01 --until 2026-02-01 --output january.csv
+  dormouse measurements export --group North --every day --zone Europe/Berlin --output days.parquet`,
 		Verbs: []command{
 			{Use: "list [DEVICE]", Short: "list measurements, newest first, with a row for each value", Run: m.list, Flags: func(f *flagSet) {
 				filterFlags(f)
 				m.listFlags(f)
 			}},
-			{Use: "export [DEVICE]", Short: "print all matching measurements as CSV, oldest first", Run: m.export, Once: "group filter",
-				Long: `Text that a spreadsheet would interpret as a formula is prefixed with an apostrophe.
+			{Use: "export [DEVICE]", Short: "export all matching measurements or their summaries as CSV or Parquet, oldest first",
+				Run: m.export, Once: "group filter format every",
+				Long: `In CSV, text that a spreadsheet would interpret as a formula is prefixed with an apostrophe.
+In Parquet, times are always in UTC. --zone still applies to --since, --until and the periods of --every.
 With --group or --filter, the measurements of one device follow those of another.
 If the export fails, the exit status is 1, and the last line of the output states that the export is incomplete.`,
 				Flags: func(f *flagSet) {
 					filterFlags(f)
 					m.selected.flags(f)
-					f.StringVar(&m.output, "output", "", "write to this `FILE` instead of standard output, in a form that Excel can "+
-						"open; the file is created or replaced only if the export completes")
+					f.StringVar(&m.output, "output", "", "write to this `FILE` instead of standard output; a CSV file gets a form that Excel can "+
+						"open, and the file is created or replaced only if the export completes")
+					f.StringVar(&m.format, "format", "", "write this `FORMAT`: csv or parquet; the default is parquet for a file whose name "+
+						"ends in .parquet, and otherwise csv")
+					f.StringVar(&m.every, "every", "", "instead of the values, export their count, minimum, maximum, mean and last value "+
+						"for each device, series and `PERIOD`: hour, day or month")
 					f.BoolVar(&m.json, "json", false, "print each measurement as a line of JSON")
 				}},
 		},
 	}
 }
 
-// measurementQuery converts the DEVICE argument and the flags into the query parameters of the
+// measurementQuery converts the DEVICE argument and the flags, except for --series, into the query parameters of the
 // measurement API.
 func (m *measurementsCommand) measurementQuery() (url.Values, error) {
 	if err := m.deviceFromArgument(); err != nil {
@@ -64,17 +73,16 @@ func (m *measurementsCommand) measurementQuery() (url.Values, error) {
 	if name := strings.TrimSpace(m.series); strings.HasPrefix(name, ".") || strings.HasSuffix(name, ".") {
 		return nil, wrong("--series %q is not valid: specify a series name such as c8y_Temperature.T", m.series)
 	}
-	q, err := m.query()
-	if err != nil || m.series == "" {
-		return q, err
-	}
-	return m.withSeries(q)
+	return m.query()
 }
 
 // withSeries translates the --series flag, which has the form FRAGMENT.SERIES, into parameters of the
 // measurement query q. Both names may contain dots themselves, so it tries each dot as the separator until
 // the server finds a measurement. If no split matches, the whole value is used as the fragment name.
 func (m *measurementsCommand) withSeries(q url.Values) (url.Values, error) {
+	if m.series == "" {
+		return q, nil
+	}
 	for i, c := range m.series {
 		if c != '.' {
 			continue
@@ -93,11 +101,14 @@ func (m *measurementsCommand) withSeries(q url.Values) (url.Values, error) {
 // wantsSeries reports whether the named series matches the --series flag. The client has to filter,
 // because the API returns each matching measurement with all of its series.
 func (m *measurementsCommand) wantsSeries(name string) bool {
-	return m.series == "" || name == m.series || strings.HasPrefix(name, m.series+".")
+	return api.SelectsSeries(m.series, name)
 }
 
 func (m *measurementsCommand) list() error {
 	query, err := m.measurementQuery()
+	if err == nil {
+		query, err = m.withSeries(query)
+	}
 	if err != nil {
 		return err
 	}

@@ -11,11 +11,8 @@ import (
 	"dormouse/node/core/table"
 )
 
-// Limits on the size of one table.
-const (
-	MaxAlarms     = 50_000
-	MaxAlarmBytes = 64 << 20 // the total length of the alarms' texts, types and device names
-)
+// alarmPageBytes limits the alarms that WriteAlarms holds at once.
+const alarmPageBytes = 16 << 20
 
 // AlarmSheet is the name for the sheet of an Excel workbook that holds the table.
 const AlarmSheet = "alarms"
@@ -26,25 +23,16 @@ type AlarmSource interface {
 }
 
 // WriteAlarms writes a header and a row for each matching alarm, with times in the given zone. It does not close the
-// table. If the alarms exceed MaxAlarms or MaxAlarmBytes, WriteAlarms returns api.ErrUnprocessable. After any error, the
-// caller must discard the table.
+// table. After an error, the caller must discard the table.
 func WriteAlarms(ctx context.Context, t table.Writer, s AlarmSource, f api.AlarmFilter, zone *time.Location) error {
 	if err := WriteAlarmHeader(t); err != nil {
 		return err
 	}
-	page := api.Page{Size: platform.MaxPageSize, MaxBytes: MaxAlarmBytes / 2, Total: true}
-	for alarms, bytes := 0, 0; ; page.Total = false {
+	page := api.Page{Size: platform.MaxPageSize, MaxBytes: alarmPageBytes}
+	for {
 		list, err := s.Alarms(ctx, f, page)
 		if err != nil {
 			return err
-		}
-		alarms += len(list.Items)
-		for i := range list.Items {
-			bytes += len(list.Items[i].Text) + len(list.Items[i].Type) + len(list.Items[i].Name)
-		}
-		if list.Total > MaxAlarms || alarms > MaxAlarms || bytes > MaxAlarmBytes {
-			return api.Refuse(api.ErrUnprocessable, "Too many alarms match: an export can have at most "+
-				"%d alarms and %d MiB of text. Select a group, a status or a shorter time range.", MaxAlarms, MaxAlarmBytes>>20)
 		}
 		if err := WriteAlarmRows(t, list.Items, zone); err != nil || list.Cursor == "" {
 			return err

@@ -3,6 +3,7 @@ package view
 import (
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -43,16 +44,14 @@ func TestWriteFollowsAllPages(t *testing.T) {
 	}
 }
 
-func TestWriteRejectsTooManyAlarms(t *testing.T) {
-	long := platform.Alarm{Text: strings.Repeat("x", 1<<20)}
-	large := api.List[platform.Alarm]{}
-	for range MaxAlarmBytes>>20 + 1 {
-		large.Items = append(large.Items, long)
-	}
-	for name, source := range map[string]pages{"number": {{Total: MaxAlarms + 1}}, "size": {large}} {
-		err := WriteAlarms(t.Context(), table.CSV(new(strings.Builder)), source, api.AlarmFilter{}, time.UTC)
-		if !errors.Is(err, api.ErrUnprocessable) {
-			t.Errorf("%s: %v", name, err)
-		}
+func TestWriteHasNoLimit(t *testing.T) {
+	const pageCount = 30
+	page := api.List[platform.Alarm]{Items: make([]platform.Alarm, platform.MaxPageSize)}
+	var file strings.Builder
+	out := table.CSV(&file)
+	err := WriteAlarms(t.Context(), out, slices.Repeat(pages{page}, pageCount), api.AlarmFilter{}, time.UTC)
+	err = errors.Join(err, out.Close())
+	if lines := strings.Count(file.String(), "\n"); err != nil || lines != 1+pageCount*platform.MaxPageSize {
+		t.Errorf("%d lines: %v", lines, err)
 	}
 }

@@ -92,7 +92,7 @@ func (s *workbookStream) write(texts ...string) {
 func (s *workbookStream) Row(cells ...Cell) error {
 	s.rows++
 	if s.rows > MaxRows {
-		return fmt.Errorf("table: an Excel workbook can hold at most %d rows", MaxRows)
+		return errSheetFull
 	}
 	if s.err == nil {
 		row := strconv.Itoa(s.rows)

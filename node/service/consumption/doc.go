@@ -35,8 +35,9 @@ const (
 
 // These are the limits of an export.
 const (
-	MaxExportRows   = 1_000_000 // also limits the number of devices
-	MaxExportValues = 500_000_000
+	MaxExportDevices = 1_000_000
+	// MaxGroupRows limits the rows of an export by group, which it keeps in memory. Rows of devices are streamed.
+	MaxGroupRows = 1_000_000
 	// MaxExportTextBytes limits the names and attributes of all devices, which an export keeps in memory.
 	MaxExportTextBytes = 128 << 20
 	// MaxAttributeColumns limits the number of different attribute names among the devices.

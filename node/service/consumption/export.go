@@ -56,7 +56,7 @@ func (s *Service) export(ctx context.Context, w io.Writer, q Query, format strin
 	}
 	defer s.Exports.running.Delete(s.Tenant)
 	q.Search.WithAttributes = !q.ByGroup
-	c, err := s.prepare(ctx, q, &exportLimits)
+	c, err := s.prepare(ctx, q, exportLimits(&q, format))
 	if err != nil {
 		return whole, err
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/api"
 	"dormouse/node/service/consumption"
 )
@@ -56,9 +57,28 @@ func TestLargeExportHasEveryDeviceInOrder(t *testing.T) {
 			t.Fatalf("row %d is %v", i, row)
 		}
 	}
-	err = f.Export(t.Context(), &file, f.query("dateFrom=2026-01-01&"+longDay), consumption.CSV)
-	if wantRefusal(t, "three million rows", err, 422, "the limit is 1000000"); file.Len() > 0 {
+	err = f.Export(t.Context(), &file, f.query("dateFrom=2026-01-01&"+longDay), consumption.Excel)
+	if wantRefusal(t, "three million rows", err, 422, "the limit is 1048575. Export CSV"); file.Len() > 0 {
 		t.Error("the rejected export has written something")
+	}
+}
+
+// lineCounter counts the lines that are written to it.
+type lineCounter struct{ lines int }
+
+func (c *lineCounter) Write(b []byte) (int, error) {
+	c.lines += bytes.Count(b, []byte("\n"))
+	return len(b), nil
+}
+
+func TestCSVCanHaveMoreRowsThanASheet(t *testing.T) {
+	suite.Integration(t)
+	const days = 117
+	f := newLargeFixture(t)
+	var file lineCounter
+	err := f.Export(t.Context(), &file, f.query("dateFrom=2026-07-01&"+longDay), consumption.CSV)
+	if err != nil || file.lines != 1+days*len(f.devices) {
+		t.Errorf("%d lines: %v", file.lines, err)
 	}
 }
 

@@ -3,12 +3,14 @@ package consumption
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/node/api"
 	"dormouse/node/core/scope"
+	"dormouse/node/core/table"
 )
 
 // Service computes the consumption of the devices that one caller may see. It can run on any node.
@@ -34,13 +36,22 @@ type limits struct {
 	advice                string
 }
 
-var (
-	jsonLimits = limits{MaxDevices, MaxRows, MaxValues, 4,
-		"Choose a shorter range or fewer devices, or use the export, which has higher limits."}
-	// An export makes one call at a time, so that it never occupies more than one core.
-	exportLimits = limits{MaxExportRows, MaxExportRows, MaxExportValues, 1,
-		"Choose a shorter range or fewer devices."}
-)
+var jsonLimits = limits{MaxDevices, MaxRows, MaxValues, 4,
+	"Choose a shorter range or fewer devices, or use the export, which has higher limits."}
+
+// exportLimits returns the limits for a file. An export makes one call at a time, so that it never occupies more than
+// one core.
+func exportLimits(q *Query, format string) *limits {
+	l := &limits{MaxExportDevices, math.MaxInt64, math.MaxInt64, 1, "Choose a shorter range or fewer devices."}
+	switch {
+	case q.ByGroup:
+		l.rows = MaxGroupRows
+	case format == Excel:
+		l.rows = table.MaxRows - 1 // the header is a row too
+		l.advice = "Export CSV, which can have more rows than an Excel sheet, or choose a shorter range or fewer devices."
+	}
+	return l
+}
 
 func (l *limits) exceeded(format string, args ...any) error {
 	return api.Refuse(api.ErrUnprocessable, format+" %s", append(args, l.advice)...)

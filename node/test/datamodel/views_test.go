@@ -45,13 +45,13 @@ func (w *world) askCSV(t *tenant, like *record) {
 	reply, err := w.request(t, http.MethodGet, f.path(), nil, "Accept", "text/csv")
 	w.check(err)
 	rows, err := csv.NewReader(bytes.NewReader(reply.Body)).ReadAll()
-	if err != nil || len(rows) == 0 || strings.Join(rows[0], ",") != "time,source,device_name,fragment.series,value,unit" {
+	if err != nil || len(rows) == 0 || strings.Join(rows[0], ",") != "time,source,device_name,fragment.series,value,unit,endpoint,type" {
 		w.failf("%s: GET %s as CSV: status %d, %v: %.300s", t.name, f.path(), reply.Status, err, reply.Body)
 	}
 	var shown, wanted []string
 	for _, row := range rows[1:] {
 		w.checkSourceName(t, row[1], row[2])
-		shown = append(shown, strings.Join(slices.Delete(row, 2, 3), ","))
+		shown = append(shown, strings.Join(slices.Delete(row[:6], 2, 3), ","))
 	}
 	for _, r := range t.selected(f) {
 		for _, x := range r.readings {

@@ -1,7 +1,6 @@
 package alarms
 
 import (
-	"io"
 	"net/http"
 
 	"dormouse/codec/platform"
@@ -19,15 +18,6 @@ func sendAlarmFile(format string) func(*web.Visit, http.ResponseWriter) error {
 		query := choice.APIQuery()
 		query.Set("format", format)
 		query.Set("timeZone", v.Clock.Zone.String())
-		response, err := v.API().Send(v.Context(), http.MethodGet, platform.AlarmsPath+"?"+query.Encode(), nil, nil)
-		if err != nil {
-			return err
-		}
-		defer response.Body.Close()
-		for _, name := range []string{"Content-Type", "Content-Length", "Content-Disposition"} {
-			w.Header().Set(name, response.Header.Get(name))
-		}
-		_, _ = io.Copy(w, response.Body) // the body is in memory, so only a browser that has gone away can fail
-		return nil
+		return v.SendExport(w, platform.AlarmsPath, query)
 	}
 }

@@ -1,18 +1,13 @@
 package consumption
 
 import (
-	"bytes"
-	"maps"
 	"net/http"
 
-	"dormouse/codec/platform"
 	"dormouse/node/service/consumption"
 	"dormouse/node/ui/web"
 )
 
-// sendExport returns the handler of a download. It streams the API's export to the browser, and shows a rejection as a
-// page rather than as JSON. If the export fails midway, the API aborts the browser's connection, so that the browser
-// reports a failed download.
+// sendExport returns the handler of a download. It shows a rejection as a page rather than as JSON.
 func sendExport(format string) func(*web.Visit, http.ResponseWriter) error {
 	return func(v *web.Visit, w http.ResponseWriter) error {
 		s, err := parseSettings(v.URL.Query(), v.Clock)
@@ -21,58 +16,6 @@ func sendExport(format string) func(*web.Visit, http.ResponseWriter) error {
 		}
 		query := s.tableQuery()
 		query.Set("format", format)
-		r := v.Clone(v.Context())
-		r.URL.Path = consumption.ExportPath
-		r.URL.RawPath = ""
-		r.URL.RawQuery = query.Encode()
-		r.Header.Del("Accept-Encoding") // a rejection must be readable
-		response := &exportResponse{browser: w, header: http.Header{}}
-		v.Site.API.ServeHTTP(response, r)
-		return response.finish()
+		return v.SendExport(w, consumption.ExportPath, query)
 	}
-}
-
-// exportResponse is the http.ResponseWriter for the API's export. It passes a successful response on to the browser,
-// and keeps any other response.
-type exportResponse struct {
-	browser http.ResponseWriter
-	header  http.Header
-	status  int // 0 until the API has chosen it
-	fault   bytes.Buffer
-}
-
-func (e *exportResponse) Header() http.Header { return e.header }
-
-func (e *exportResponse) WriteHeader(status int) {
-	if e.status != 0 {
-		return
-	}
-	e.status = status
-	if status == http.StatusOK {
-		maps.Copy(e.browser.Header(), e.header)
-	}
-}
-
-func (e *exportResponse) Write(b []byte) (int, error) {
-	e.WriteHeader(http.StatusOK)
-	if e.status != http.StatusOK {
-		return e.fault.Write(b)
-	}
-	return e.browser.Write(b)
-}
-
-// Unwrap lets an http.ResponseController flush the browser's connection, and set its deadlines.
-func (e *exportResponse) Unwrap() http.ResponseWriter { return e.browser }
-
-// finish returns the API's rejection, or nil if the export has succeeded.
-func (e *exportResponse) finish() error {
-	e.WriteHeader(http.StatusOK)
-	if e.status == http.StatusOK {
-		return nil
-	}
-	fault, err := platform.ParseFault(e.fault.Bytes())
-	if err != nil {
-		fault.Message = http.StatusText(e.status)
-	}
-	return &web.Error{Status: e.status, Kind: fault.Error, Message: fault.Message}
 }

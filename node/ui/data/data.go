@@ -34,6 +34,7 @@ type dataPage struct {
 	Kept           []web.Choice // hidden fields of the forms that change the time
 	KeptTime       []web.Choice // hidden fields of the form that changes series and filter
 	CSV, Excel     string
+	Exports        []exportLinks
 	Reload         string // URL to reload, set if the number of lines has changed since the page was loaded
 }
 
@@ -180,6 +181,7 @@ func (p *dataPage) addTimeControls(q, apiQuery url.Values, c words.Clock) {
 	file := fleetseries.ChartPath + "?" + apiQuery.Encode()
 	p.CSV = file + "&format=csv"
 	p.Excel = file + "&format=xlsx"
+	p.Exports = exportsOf(exportQueryOf(apiQuery))
 }
 
 // seriesOptions returns the options for a list of series, and selects the chosen series, or else the first. The

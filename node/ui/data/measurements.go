@@ -39,11 +39,12 @@ type measurementsPage struct {
 	Hours          web.TimeAxis
 	// NextCheckIn is when the sleeping device may deliver the values that are missing at the end of the charts.
 	NextCheckIn            *words.Moment
-	After                  string                        // the parameter "after": how many series come before this page
-	Hidden                 int                           // number of series on other pages
-	More                   string                        // link to the next page of series
-	CSV, Excel             string                        // downloads of what the charts show
-	SingleCSV, SingleExcel string                        // downloads of the single values, if the charts show aggregates
+	After                  string // the parameter "after": how many series come before this page
+	Hidden                 int    // number of series on other pages
+	More                   string // link to the next page of series
+	CSV, Excel             string // downloads of what the charts show
+	SingleCSV, SingleExcel string // downloads of the single values, if the charts show aggregates
+	Exports                []exportLinks
 	Candidates             []deviceview.MappingCandidate // set if the device has no series
 	UntypedObjects         []int                         // objects that have no definition
 	Offers                 []deviceview.RecordOffer      // objects that the user can record with one click
@@ -168,6 +169,7 @@ func (p *measurementsPage) loadValues(v *web.Visit, wanted []string) (*seriesTab
 		singleValues.Set("timeZone", v.Clock.Zone.String())
 	}
 	p.CSV, p.Excel = downloadAddresses(platform.MeasurementsPath, singleValues)
+	p.Exports = exportsOf(singleValues)
 	if table.interval != 0 {
 		p.SingleCSV = p.CSV
 		p.SingleExcel = p.Excel

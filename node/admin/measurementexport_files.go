@@ -1,0 +1,148 @@
+package admin
+
+import (
+	"io"
+	"slices"
+	"strconv"
+
+	"dormouse/actors/changelog"
+	"dormouse/codec/platform"
+	"dormouse/codec/series"
+	"dormouse/node/api"
+	"dormouse/node/core/present"
+	"dormouse/node/core/readingfile"
+	"dormouse/node/core/table"
+)
+
+// rowFile writes rows of the type T in one file format. The file is complete only after Close.
+type rowFile[T any] interface {
+	Write(*T) error
+	Close() error
+}
+
+// eachFilter calls read for each filter of the export, and stops at the first error.
+func (x *measurementExport) eachFilter(read func(api.MeasurementFilter) error) error {
+	for f, err := range x.filters {
+		if err == nil {
+			err = read(f)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (x *measurementExport) eachMeasurement(visit func(*api.StoredMeasurement) error) error {
+	return x.eachFilter(func(f api.MeasurementFilter) error { return x.data.EachMeasurement(x.request.Context(), f, visit) })
+}
+
+func (x *measurementExport) selects(one series.Series) bool {
+	return x.series == "" || api.SelectsSeries(x.series, readingfile.SeriesName(one))
+}
+
+// redactsURLs reports whether the caller must not see the credentials in URLs.
+func (x *measurementExport) redactsURLs() bool { return !seesURLCredentials(callerOf(x.request)) }
+
+func redactURLs(texts ...*string) {
+	for _, text := range texts {
+		*text = changelog.BlankURLs(*text)
+	}
+}
+
+// writeValues writes a file of CSV or Parquet with one row for each value.
+func (x *measurementExport) writeValues(to io.Writer) (err error) {
+	var file rowFile[readingfile.Row]
+	if x.format == "parquet" {
+		file = readingfile.NewWriter(to)
+	} else {
+		file, err = newMeasurementRows(newTableWriter(x.request, mediaCSV, to), readingfile.Columns(), x.zone)
+	}
+	if err != nil {
+		return err
+	}
+	redacts := x.redactsURLs()
+	write := func(row *readingfile.Row) error {
+		if !api.SelectsSeries(x.series, row.Series) {
+			return nil
+		}
+		if redacts {
+			redactURLs(&row.DeviceName, &row.Series, &row.Unit, &row.Endpoint, &row.Type)
+		}
+		return file.Write(row)
+	}
+	var splitter readingfile.Splitter
+	err = x.eachMeasurement(func(m *api.StoredMeasurement) error { return splitter.Each(m, write) })
+	if err != nil {
+		return err
+	}
+	return file.Close()
+}
+
+// writeLines writes each measurement as a line of JSON.
+func (x *measurementExport) writeLines(to io.Writer) error {
+	base := baseOf(x.request)
+	redacts := x.redactsURLs()
+	var line []byte
+	return x.eachMeasurement(func(stored *api.StoredMeasurement) error {
+		if x.series != "" && !slices.ContainsFunc(stored.Shape.Series, x.selects) {
+			return nil
+		}
+		m, err := present.Measurement(stored.Key, stored.Shape, &stored.Row)
+		if err != nil {
+			return err
+		}
+		m.Name = stored.SourceName
+		line = platform.AppendMeasurement(line[:0], &m, base)
+		if redacts {
+			line = append(line[:0], changelog.BlankURLs(string(line))...)
+		}
+		line = append(line, '\n')
+		_, err = to.Write(line)
+		return err
+	})
+}
+
+// writeSummaries writes a file of CSV or Parquet with one row for each period, source, series and unit.
+func (x *measurementExport) writeSummaries(to io.Writer) (err error) {
+	var file rowFile[api.Summary]
+	if x.format == "parquet" {
+		file = readingfile.NewSummaryWriter(to)
+	} else {
+		t := newTableWriter(x.request, mediaCSV, to)
+		file = &summaryRows{Writer: t, times: timeCells{zone: x.zone}}
+		err = t.Row(textCells(readingfile.SummaryColumns()...)...)
+	}
+	if err != nil {
+		return err
+	}
+	redacts := x.redactsURLs()
+	write := func(s *api.Summary) error {
+		if !x.selects(s.Series) {
+			return nil
+		}
+		if redacts {
+			redactURLs(&s.SourceName, &s.Series.Fragment, &s.Series.Name, &s.Series.Unit, &s.Endpoint)
+		}
+		return file.Write(s)
+	}
+	periods := api.Periods{Length: x.every, Zone: x.zone}
+	err = x.eachFilter(func(f api.MeasurementFilter) error { return x.data.EachSummary(x.request.Context(), f, periods, write) })
+	if err != nil {
+		return err
+	}
+	return file.Close()
+}
+
+// summaryRows writes summaries to a table with the columns readingfile.SummaryColumns.
+type summaryRows struct {
+	table.Writer
+	times timeCells
+}
+
+func (r *summaryRows) Write(s *api.Summary) error {
+	mean, _ := series.ParseNumber(strconv.FormatFloat(s.Mean, 'e', -1, 64)) // a mean is finite
+	return r.Row(r.times.of(s.Start), table.Text(s.Source.String()), table.Text(s.SourceName), table.Text(readingfile.SeriesName(s.Series)),
+		table.Number(strconv.Itoa(s.Count)), table.Number(s.Min.String()), table.Number(s.Max.String()), table.Number(mean.String()),
+		table.Number(s.Last.String()), table.Text(s.Series.Unit), table.Text(s.Endpoint))
+}
