@@ -122,6 +122,13 @@ bench-restore:
 bench-in-step:
 	$(AGED) -bench InStep $(if $(READINGS),-readings $(READINGS)) $(if $(INTERVALS),-intervals "$(INTERVALS)")
 
+## bench-history: Imports READINGS=1000 hourly readings of each of METERS=10000 meters from CSV and
+##   Parquet, exports them, and compares that with PostgreSQL's COPY (5 minutes).
+.PHONY: bench-history
+bench-history: bin/dormouse
+	$(GO) test ./node/test/historytest -tags servers -vet=off -run '^$$' -bench History -benchtime 1x -timeout 1h -program $(abspath $(SERVER)) \
+		$(if $(METERS),-meters $(METERS)) $(if $(READINGS),-readings $(READINGS)) $(ARGS)
+
 ### Benchmarks of a node under load
 ## SLEEPERS=n sets the number of devices, and SERVER=path selects the program.
 ## NODE_CPU and BENCH_CPU select the processors of the node and of the load generator.

@@ -28,6 +28,7 @@ import (
 	"dormouse/node/service/decoders/decoderstest"
 	"dormouse/node/service/devicetypes/devicetypestest"
 	"dormouse/node/service/fleet/fleettest"
+	"dormouse/node/service/historyimport"
 	"dormouse/node/service/profiles"
 	"dormouse/node/service/settings"
 )
@@ -86,7 +87,11 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 		o.Access, o.Cluster, o.Metrics, o.Retention = all, calm{}, http.NotFoundHandler(), newRetention(all.System())
 		o.Defaults = settings.Defaults{Group: all.System()}
 		for _, f := range features {
-			o.Routes = append(o.Routes, f.serve(t, all.System()))
+			if f.serveOnNode != nil {
+				o.Routes = append(o.Routes, f.serveOnNode(t, node))
+			} else {
+				o.Routes = append(o.Routes, f.serve(t, all.System()))
+			}
 		}
 		o.Bulk = node.Bulk
 		types := devicetypestest.New()
@@ -305,6 +310,9 @@ func (d *documented) ask(query string) reply {
 		}
 		content, header := form(d.T, `{"name":"n"}`, "f", "text/plain", file, false)
 		body, headers = content, []string{header}
+	}
+	if d.pattern == historyimport.Path {
+		body, headers = readingsFile("urn:imei:1", "1"), []string{"Content-Type: text/csv"}
 	}
 	if d.pattern == "/tenant/oauth" {
 		body, headers = "grant_type=PASSWORD&username=admin&password="+url.QueryEscape(adminWord), []string{"Content-Type: application/x-www-form-urlencoded"}

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/node/admin"
 	"dormouse/node/core/system"
+	"dormouse/node/service/fleet/fleettest"
 )
 
 // feature tells the tests of all routes how to run one RouteSet. They then send each example, and
@@ -19,6 +20,8 @@ type feature struct {
 	declared admin.RouteSet
 	// serve returns the routes on a new, empty service.
 	serve func(t *testing.T, group *system.Group) admin.RouteSet
+	// serveOnNode replaces serve for a feature that needs the devices and data of the test's node.
+	serveOnNode func(t *testing.T, node *fleettest.Node) admin.RouteSet
 	// populate creates what the example of a route needs, and returns a value for each wildcard
 	// of the feature's paths. route is like "PUT /a/{b}", or no route if a test tries many.
 	populate func(w *world, route string) (wildcards map[string]string)

@@ -19,11 +19,15 @@ import (
 // importFlushPause is the time between two reports of an import's progress.
 const importFlushPause = time.Second
 
-// MeasurementImportRoutes returns the API route that imports a file of past readings.
-func MeasurementImportRoutes(service *historyimport.Service) RouteSet {
+// MeasurementImportRoutes returns the API route that imports a file of past readings. The function storeOf looks up
+// the measurements of a tenant.
+func MeasurementImportRoutes(service *historyimport.Service, storeOf func(tenant string) historyimport.Store) RouteSet {
 	return RouteSet{func(s *site) []route {
 		const needs = access.DataWrite | access.DataRead | access.InventoryRead // the report shows devices and stored values
-		serve := s.selfAnswering("measurement", func(w http.ResponseWriter, r *http.Request) error { return s.importMeasurements(service, w, r) })
+		serve := s.selfAnswering("measurement", func(w http.ResponseWriter, r *http.Request) error {
+			tenant := callerOf(r).Tenant
+			return s.importMeasurements(w, r, service, historyimport.Tenant{ID: tenant, Directory: s.in(r), Store: storeOf(tenant), Storage: s.Storage})
+		})
 		file := tree{"type": "string", "format": "binary"}
 		return []route{{
 			id: "importMeasurements", method: "POST", path: historyimport.Path, serve: needRaw(needs, serve), scope: denied,
@@ -81,6 +85,9 @@ func parseImportRequest(r *http.Request) (request historyimport.Request, err err
 	request.Replace = q.bool(historyimport.ParamReplace)
 	request.Notify = q.bool(historyimport.ParamNotify)
 	request.OtherUnits = q.bool(historyimport.ParamOtherUnits)
+	for _, f := range source.Fields {
+		heard(f.Name) // source.ParseOptions reads it
+	}
 	switch {
 	case q.err != nil:
 		return request, q.err
@@ -102,7 +109,7 @@ type importAudit struct {
 }
 
 // importMeasurements writes the response unless it returns an error.
-func (s *site) importMeasurements(service *historyimport.Service, w http.ResponseWriter, r *http.Request) error {
+func (s *site) importMeasurements(w http.ResponseWriter, r *http.Request, service *historyimport.Service, to historyimport.Tenant) error {
 	request, err := parseImportRequest(r)
 	if err != nil {
 		return err
@@ -122,7 +129,7 @@ func (s *site) importMeasurements(service *historyimport.Service, w http.Respons
 		hasStarted = true
 		audit("measurementImport.started", totals, false)
 	}}
-	report, err := service.Import(r.Context(), callerOf(r).Tenant, body, request, observer)
+	report, err := service.Import(r.Context(), to, body, request, observer)
 	if hasStarted {
 		audit("measurements.imported", report.Totals, err != nil)
 	}

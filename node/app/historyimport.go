@@ -15,13 +15,12 @@ const smallImportFile = 16 << 20
 // newHistoryImport returns the service entry for importing files of past readings.
 func (a *App) newHistoryImport() serviceEntry {
 	service := historyimport.New(historyimport.Options{
-		Door: a.door, Storage: a.storage, Dir: filepath.Join(a.config.Data, "import-temp"),
-		Directory: func(tenant string) historyimport.Directory { return a.fleet.In(access.Stored(tenant)) },
-		Store:     func(tenant string) historyimport.Store { return a.telemetry.In(access.Stored(tenant)) },
+		Door: a.door, Dir: filepath.Join(a.config.Data, "import-temp"),
 		HasRoom: func(size int64) bool {
 			space := a.store.Space()
 			return space == store.OK || space == store.Low && size <= smallImportFile
 		},
 	})
-	return serviceEntry{Name: "imports of measurements", Routes: admin.MeasurementImportRoutes(service)}
+	storeOf := func(tenant string) historyimport.Store { return a.telemetry.In(access.Stored(tenant)) }
+	return serviceEntry{Name: "imports of measurements", Routes: admin.MeasurementImportRoutes(service, storeOf)}
 }

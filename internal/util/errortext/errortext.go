@@ -12,7 +12,7 @@ import (
 // names, and a message that begins with a parameter's name must keep it.
 const packages = `access alarmmail alarmrule app backend binaries bootstrap bulkops ca cbor certs changelog claim client coap command config
 	connector consumption content credentials decoded decoder decoders decoding diary download dropped dtlsfront dtlsrec endpoint exchange firmware fleet formats gateway
-	history images ingress journal jsontext keyring lastbackup lifecycle link lwm2m lwm2mcbor mapping members model names nodes omajson operations
+	history historyimport images ingress journal jsontext keyring lastbackup lifecycle link lwm2m lwm2mcbor mapping members model names nodes omajson operations
 	owner peers platform preferences protocol protocols provider provision quota realtime relations remote replacement reports rhythm ring roller
 	roster schedules scrub seal securitystore senml series servercerts session shards shell statefile store stream subscriptions system table telemetry tlv trust ui wire words workbook`
 

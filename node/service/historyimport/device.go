@@ -92,7 +92,7 @@ func (j *job) targetOf(ctx context.Context, d *device, number uint32) (*target, 
 	}
 	isSame := func(other string) bool { return series.UnitSymbol(other) == series.UnitSymbol(unit) }
 	if !d.isVerified && slices.ContainsFunc(s.units, func(other string) bool { return !isSame(other) }) {
-		if err := d.verify(ctx, j.store); err != nil {
+		if err := d.verify(ctx, j.tenant.Store); err != nil {
 			return nil, err
 		}
 	}

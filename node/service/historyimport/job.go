@@ -23,8 +23,7 @@ var errTooManyReadings = api.Refuse(api.ErrTooLarge, "The file has more than %d 
 type job struct {
 	*Service
 	Request
-	tenant   string
-	store    Store
+	tenant   Tenant
 	observer Observer
 	catalog  *catalog
 	sorter   sorter
@@ -35,7 +34,7 @@ type job struct {
 }
 
 // run reads a file and stores its readings.
-func (s *Service) run(ctx context.Context, tenant string, file *tempFile, r Request, o Observer) (Report, error) {
+func (s *Service) run(ctx context.Context, to Tenant, file *tempFile, r Request, o Observer) (Report, error) {
 	reader, err := source.Open(ctx, file.file, file.size, r.Source)
 	if err != nil {
 		return Report{}, err
@@ -46,8 +45,8 @@ func (s *Service) run(ctx context.Context, tenant string, file *tempFile, r Requ
 	}
 	defer runs.discard()
 	j := job{
-		Service: s, Request: r, tenant: tenant, store: s.o.Store(tenant), observer: o,
-		catalog: newCatalog(s.o.Directory(tenant), s.o.Door.Env.Shards, r.Source.ExternalIDType),
+		Service: s, Request: r, tenant: to, observer: o,
+		catalog: newCatalog(to.Directory, s.o.Door.Env.Shards, r.Source.ExternalIDType),
 		sorter:  sorter{file: runs, runLength: s.runLength},
 		report:  Report{DryRun: r.DryRun, FirstProblems: []source.Problem{}},
 	}

@@ -103,7 +103,7 @@ func (j *job) storePart(ctx context.Context, p *part) error {
 	if j.Replace {
 		o.Mode = history.Replace
 	}
-	result, err := j.store.ImportHistory(ctx, p.device.id, a.measurements, o)
+	result, err := j.tenant.Store.ImportHistory(ctx, p.device.id, a.measurements, o)
 	p.counts = result.ImportCounts
 	if errors.Is(err, api.ErrNotFound) {
 		for _, row := range a.rows {
@@ -123,7 +123,7 @@ func (j *job) storePart(ctx context.Context, p *part) error {
 
 // assemble fills a with those readings of a part that can be stored.
 func (j *job) assemble(ctx context.Context, p *part, a *assembly) (err error) {
-	if err := p.device.load(j.store); err != nil {
+	if err := p.device.load(j.tenant.Store); err != nil {
 		return err
 	}
 	a.reset(len(p.readings))

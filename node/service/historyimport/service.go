@@ -36,12 +36,17 @@ type Store interface {
 	SeriesWithValues(ctx context.Context, source ids.Object) ([]series.Series, error)
 }
 
-// Options holds the dependencies of a Service. Its functions take the ID of a tenant.
-type Options struct {
-	Door      *owner.Door
-	Directory func(tenant string) Directory
-	Store     func(tenant string) Store
+// Tenant is the tenant into which a file is imported.
+type Tenant struct {
+	ID        string
+	Directory Directory
+	Store     Store
 	Storage   api.Storage // nil if there are no quotas
+}
+
+// Options holds the dependencies of a Service.
+type Options struct {
+	Door *owner.Door
 	// Dir is the folder for temporary files.
 	Dir string
 	// HasRoom reports whether the disk has room for a temporary file to grow to the given size.
@@ -72,12 +77,12 @@ type Observer struct {
 // Import receives a file and stores its readings for a tenant. The caller has checked the user's permissions.
 //
 // After an error, the report counts what has been stored so far. Nothing is stored unless the whole file can be read.
-func (s *Service) Import(ctx context.Context, tenant string, body io.Reader, r Request, o Observer) (Report, error) {
+func (s *Service) Import(ctx context.Context, to Tenant, body io.Reader, r Request, o Observer) (Report, error) {
 	if err := format.Require(s.o.Door.Env.FormatLevel(), format.Eighth, "import measurements"); err != nil {
 		return Report{}, err
 	}
-	if !r.DryRun && s.o.Storage != nil { // a tenant whose quota is used up need not send the file
-		room, err := s.o.Storage.Reserve(ctx, tenant, 0)
+	if !r.DryRun && to.Storage != nil { // a tenant whose quota is used up need not send the file
+		room, err := to.Storage.Reserve(ctx, to.ID, 0)
 		if err != nil {
 			return Report{}, err
 		}
@@ -98,12 +103,12 @@ func (s *Service) Import(ctx context.Context, tenant string, body io.Reader, r R
 		return Report{}, ctx.Err()
 	}
 	if r.Replace && !r.DryRun && !api.IsConfirmed(ctx, EffectReplace) {
-		if err := s.confirmReplacing(ctx, tenant, file, r); err != nil {
+		if err := s.confirmReplacing(ctx, to, file, r); err != nil {
 			return Report{}, err
 		}
 		r.Replace = false // nobody has agreed to replace a value that arrives from now on
 	}
-	return s.run(ctx, tenant, file, r, o)
+	return s.run(ctx, to, file, r, o)
 }
 
 // receive copies an upload to a file.
@@ -127,9 +132,9 @@ func (u uploadReader) Read(b []byte) (int, error) {
 }
 
 // confirmReplacing returns the error that asks for a confirmation, or nil if the file would replace nothing.
-func (s *Service) confirmReplacing(ctx context.Context, tenant string, file *tempFile, r Request) error {
+func (s *Service) confirmReplacing(ctx context.Context, to Tenant, file *tempFile, r Request) error {
 	r.DryRun = true
-	report, err := s.run(ctx, tenant, file, r, Observer{Event: func(Event) error { return nil }})
+	report, err := s.run(ctx, to, file, r, Observer{Event: func(Event) error { return nil }})
 	if err != nil || report.Replaced == 0 {
 		return err
 	}

@@ -59,7 +59,7 @@ func (j *job) storeAll(ctx context.Context) error {
 		}
 	}
 	early := j.report.Added
-	err = j.storeWaves(ctx, length, j.sorter.each, j.account)
+	err = j.storeWaves(ctx, waveCutter{length: length}, j.sorter.each, j.account)
 	j.report.Present = max(0, j.report.Present-early) // what establishUnits has added was found again
 	return err
 }
@@ -69,14 +69,14 @@ func (j *job) lengthOfWaves(ctx context.Context) (int, error) {
 	if !j.hasQuota() {
 		return j.waveLength, nil
 	}
-	use, err := j.o.Storage.Use(ctx, j.tenant)
+	use, err := j.tenant.Storage.Use(ctx, j.tenant.ID)
 	const shortest, share = 256, 4
 	fitting := max(shortest, (use.Quota-use.Bytes)/bytesPerChunk/share)
 	return int(min(fitting, int64(j.waveLength))), err
 }
 
 func (j *job) hasQuota() bool {
-	return !j.DryRun && j.o.Storage != nil && j.o.Storage.Limited(j.tenant)
+	return !j.DryRun && j.tenant.Storage != nil && j.tenant.Storage.Limited(j.tenant.ID)
 }
 
 // establishUnits stores the first readings that each series of an export has in each of its units. An export may change
@@ -118,7 +118,7 @@ func (j *job) establishUnits(ctx context.Context, length int) error {
 		}
 		return flush()
 	}
-	return j.storeWaves(ctx, length, firstOfKinds, func(w *wave) error {
+	return j.storeWaves(ctx, waveCutter{length: length, keepsDevices: true}, firstOfKinds, func(w *wave) error {
 		for _, p := range w.parts { // the problems are reported when all readings are stored
 			j.report.Added += p.counts.Added
 			j.report.Replaced += p.counts.Replaced
@@ -129,17 +129,18 @@ func (j *job) establishUnits(ctx context.Context, length int) error {
 
 // storeWaves stores the readings that each visits, and calls done after each wave, also after one that has failed in part.
 // It collects the next wave while one is being stored.
-func (j *job) storeWaves(ctx context.Context, length int, each func(func(*reading) error) error, done func(*wave) error) error {
+func (j *job) storeWaves(ctx context.Context, c waveCutter, each func(func(*reading) error) error, done func(*wave) error) error {
 	group, ctx := errgroup.WithContext(ctx)
 	full := make(chan *wave)
-	c := waveCutter{job: j, length: length, send: func(w *wave) error {
+	c.job = j
+	c.send = func(w *wave) error {
 		select {
 		case full <- w:
 			return nil
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-	}}
+	}
 	group.Go(func() error {
 		defer close(full)
 		if err := each(c.add); err != nil {
@@ -166,7 +167,7 @@ func (j *job) storeWave(ctx context.Context, w *wave) (err error) {
 		return ctx.Err()
 	}
 	if j.hasQuota() {
-		room, refused := j.o.Storage.Reserve(ctx, j.tenant, w.storedSize())
+		room, refused := j.tenant.Storage.Reserve(ctx, j.tenant.ID, w.storedSize())
 		if refused != nil {
 			return refused
 		}
@@ -198,7 +199,9 @@ func (j *job) account(w *wave) error {
 type waveCutter struct {
 	job    *job
 	length int
-	send   func(*wave) error
+	// keepsDevices lets a wave grow up to waveLength rather than end within the readings of a device.
+	keepsDevices bool
+	send         func(*wave) error
 
 	wave     *wave // nil before the first reading of a wave
 	previous reading
@@ -214,7 +217,7 @@ func (c *waveCutter) add(r *reading) error {
 	c.instant++
 	c.previous = *r
 	isExcess := c.instant > maxInstant
-	if c.wave != nil && (c.instant == 1 || isExcess) && (len(c.wave.readings) >= c.length || len(c.wave.parts) > maxWaveDevices) {
+	if (c.instant == 1 || isExcess) && c.isFull(isNewDevice) {
 		if err := c.flush(); err != nil {
 			return err
 		}
@@ -234,6 +237,19 @@ func (c *waveCutter) add(r *reading) error {
 		w.readings[len(w.readings)-1].kind = excessKind
 	}
 	return nil
+}
+
+// isFull reports whether the current wave should end before the next reading.
+func (c *waveCutter) isFull(isNewDevice bool) bool {
+	switch {
+	case c.wave == nil:
+		return false
+	case isNewDevice:
+		return len(c.wave.readings) >= c.length || len(c.wave.parts) >= maxWaveDevices
+	case c.keepsDevices:
+		return len(c.wave.readings) >= waveLength
+	}
+	return len(c.wave.readings) >= c.length
 }
 
 // flush sends the current wave, if there is one.

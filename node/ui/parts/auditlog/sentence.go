@@ -81,6 +81,7 @@ var auditPhrases = map[string]string{
 	"credentials.allowed": "changed which devices may bootstrap without encryption.",
 	"messages.recording":  "changed the message recording setting of", "messages.exported": "exported the messages of",
 	"alarms.changed": "changed several alarms.", "alarms.removed": "deleted alarms.",
+	"measurementImport.started": "started an import of readings.", "measurements.imported": "imported readings.",
 	"events.removed":       "deleted events.",
 	"measurements.removed": "deleted measurements.", "operations.removed": "deleted operations.",
 	"operation.changed": "cancelled the operation", "bulkOperation.created": "started the bulk operation",
