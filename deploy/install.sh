@@ -54,7 +54,7 @@ third_party_licenses() {
 put 644 "$to/share/doc/dormouse/THIRD-PARTY-LICENSES" third_party_licenses
 put 755 "$to/bin/dormouse" cat "$bin/dormouse"
 put 755 "$to/bin/dormouse-bench" cat "$bin/dormouse-bench"
-for unit in dormouse.service dormouse-backup.service dormouse-backup.timer; do
+for unit in dormouse.service dormouse-backup.service dormouse-backup.timer dormouse-archive.service dormouse-archive.timer; do
 	put 644 "$to/lib/systemd/system/$unit" relocate "deploy/systemd/$unit"
 done
 put 644 "$to/lib/sysctl.d/60-dormouse.conf" cat deploy/systemd/60-dormouse.conf
@@ -73,6 +73,7 @@ done
 setting 644 "${DESTDIR:-}$etc/dormouse/dormouse.yaml" relocate deploy/systemd/dormouse.yaml
 setting 600 "${DESTDIR:-}$etc/default/dormouse" relocate deploy/systemd/dormouse.env
 setting 600 "${DESTDIR:-}$etc/default/dormouse-backup" relocate deploy/systemd/dormouse-backup.env
+setting 600 "${DESTDIR:-}$etc/default/dormouse-archive" relocate deploy/systemd/dormouse-archive.env
 
 if [ "$action" = uninstall ]; then
 	rm -rf "$to/share/doc/dormouse"

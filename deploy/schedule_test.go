@@ -36,7 +36,7 @@ func TestBackupTimer(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	program, dir := dormouse(t), t.TempDir()
-	for _, unit := range []string{"dormouse-backup.service", "dormouse-backup.timer"} {
+	for _, unit := range []string{"dormouse-backup.service", "dormouse-backup.timer", "dormouse-archive.service", "dormouse-archive.timer"} {
 		write(t, filepath.Join(dir, unit), strings.Replace(read(t, "systemd/"+unit), "/usr/bin/dormouse", program, 1))
 		if out, err := command(nil, tool(t, "systemd-analyze"), "verify", "--man=no", filepath.Join(dir, unit)).CombinedOutput(); err != nil || len(out) > 0 {
 			t.Errorf("%s: %v\n%s", unit, err, out)
@@ -96,6 +96,23 @@ func TestChartBackupValues(t *testing.T) {
 	out, _ := command([]string{"KUBECONFIG=" + os.DevNull}, tool(t, "helm"), "template", "helm/dormouse",
 		"--kube-version=1.30.0", "--set=image.repository=dormouse,backup.destination=/tmp/").CombinedOutput()
 	contains(t, string(out), "backup.claim")
+}
+
+func TestChartArchiveValues(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	const container = "CronJob dormouse-archive spec jobTemplate spec template spec containers 0 "
+	render(t, "archive=null,backup.destination=s3://b/p/").expect(t, map[string]any{"CronJob dormouse-archive": nil})
+	render(t, "archive.destination=s3://b/r/,backup.destination=s3://b/p/,backup.s3.existingSecret=aws").expect(t, map[string]any{
+		container + "args": "[archive s3://b/r/]",
+		container + "env 2 valueFrom secretKeyRef name": "dormouse-archive",
+		container + "envFrom 0 secretRef name":          "aws",
+		backupContainer + "args":                        "[backup s3://b/p/ --keep=14]",
+	})
+	render(t, "backup=null,archive.claim=c,archive.destination=readings").expect(t, map[string]any{
+		container + "args":                     "[archive /archive/readings/]",
+		container + "volumeMounts 2 mountPath": "/archive",
+	})
 }
 
 func TestChartBackupCanVerifyTheNodes(t *testing.T) {

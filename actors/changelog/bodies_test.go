@@ -18,7 +18,8 @@ func TestEachClassIsLoggedOrNot(t *testing.T) {
 		wire.ClassAlarm: Alarms, wire.ClassOperation: Operations, wire.ClassRegistration: Registrations | Devices, wire.ClassEvent: Registrations,
 		wire.ClassContact: CheckIns | Devices, wire.ClassObject: Devices, wire.ClassRelation: Devices,
 
-		wire.ClassCutoff: no,
+		wire.ClassCutoff:     no,
+		wire.ClassRetraction: no,
 		// Secrets.
 		wire.ClassCredentials: no, wire.ClassProvision: no, wire.ClassClaim: no, wire.ClassSecret: no, wire.ClassSideSessions: no, wire.ClassPiece: no,
 		wire.ClassResumption: no,

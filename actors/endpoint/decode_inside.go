@@ -147,7 +147,7 @@ func (ev *DecodedAgain) replace(e *Endpoint, now time.Time, fx *Effects) error {
 	if err != nil {
 		return err
 	}
-	if err := r.Atomically(&fx.Batch, func(b *wire.Batch) error { return r.TakeBack(outdated, b) }); err != nil {
+	if err := r.Atomically(&fx.Batch, func(b *wire.Batch) error { return takeBack(now, r, outdated, out, receipt, b) }); err != nil {
 		return err
 	}
 	kept.Receipt = receipt

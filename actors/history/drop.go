@@ -39,7 +39,7 @@ func (r *Recorder) DropAll(b *wire.Batch) error {
 			return err
 		}
 	}
-	*r = Recorder{place: r.place, packer: r.packer, guard: r.guard, log: r.log, mark: Mark{Checked: r.mark.Checked}}
+	*r = Recorder{place: r.place, packer: r.packer, guard: r.guard, keeper: r.keeper, log: r.log, mark: Mark{Checked: r.mark.Checked}}
 	return nil
 }
 

@@ -32,6 +32,8 @@ type Keeper struct {
 
 	// latestCutoffs has an upper bound of the cut-offs of each device that has one. It is nil until loaded.
 	latestCutoffs map[ids.Object]int64
+	// newestRetraction is the last sequence number that was given to a retraction, or 0 if none is known.
+	newestRetraction int64
 }
 
 // tenantPrefix is the key prefix of the wire.ClassMeta records that map a tenant's name to the 2-byte
@@ -177,6 +179,7 @@ func (k *Keeper) Recorder(tenant string, device ids.Object, m Mark, b *wire.Batc
 	r := spareRecorders.Get().(*Recorder)
 	*r = Recorder{place: Place{k.State, k.Shard, t, device}, mark: m, packer: p, cachedAlarm: k.CachedAlarm, scratch: k.scratch[:0]}
 	r.lists = &k.lists
+	r.keeper = k
 	r.guard = cutoffGuard{tenant: tenant, until: k.LatestCutoff(device)}
 	r.pending.log = r.firstWrites[:0]
 	if !m.Checked {

@@ -42,6 +42,9 @@ type Recorder struct {
 	mark   Mark
 	packer *Packer // the shard's packer, which knows which time buckets are closed
 	guard  cutoffGuard
+	keeper *Keeper
+
+	onRemove func(*series.Point, *series.Shape) // set during Retracting
 
 	shapes    []series.Shape // nil until loaded
 	lists     *shapeLists    // of the shard; may be nil

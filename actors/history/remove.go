@@ -48,7 +48,11 @@ func (r *Recorder) RemoveWithin(from, to int64, which func(*series.Point, *serie
 			return false
 		}
 		shape, err := shapes.Of(&point.Row)
-		return err == nil && shape != nil && which(point, shape)
+		isSelected := err == nil && shape != nil && which(point, shape)
+		if isSelected && r.onRemove != nil {
+			r.onRemove(point, shape)
+		}
+		return isSelected
 	}
 	read := 0
 	for bucket := series.BucketOf(from); bucket <= series.BucketOf(to-1) && behind == 0; bucket++ {

@@ -77,6 +77,9 @@ const (
 	// ClassCutoff outlives a device, so that its erased data cannot return.
 	ClassCutoff Class = 0x81 // tenant 0 device(8) -> up to when its data is erased, and its former tenants
 
+	// ClassRetraction is the log of the readings that Parquet archives must remove.
+	ClassRetraction Class = 0x82 // sequence(8) -> see internal/domain/retraction
+
 	// ClassDiary has the facts of a device's timeline that no other record keeps.
 	ClassDiary Class = 0x94 // endpoint(8) -> the hours in which it was heard, and counts for each day
 
@@ -106,6 +109,7 @@ var StateClasses = []Class{
 	ClassSecure, ClassBulk, ClassCID, ClassDefinition, ClassExternal, ClassBinary, ClassFirmware, ClassFile, ClassImage, ClassAudit, ClassToken, ClassLock, ClassMeasurement, ClassName, ClassChange, ClassReader, ClassDecoding, ClassRelation, ClassShape, ClassTenant, ClassUser, ClassReport, ClassChunk, ClassDeadLetter, ClassSideSessions, ClassAlarm, ClassTimeline, ClassOperationIndex, ClassHandshakes, ClassGateway, ClassSecret, ClassResumption, ClassAddress, ClassBootstrap, ClassRegistration, ClassByDevice, ClassEvent, ClassBytes, ClassContact, ClassClaim, ClassJob, ClassCredentials,
 	ClassObject, ClassOperation, ClassProvision, ClassActive, ClassMeta, ClassTimer, ClassPiece, ClassValue, ClassOwned, ClassOnce, ClassRealtime, ClassDesired, ClassFields, ClassPayload, ClassRuleState, ClassCampaigns, ClassJournal, ClassDeletion,
 	ClassCutoff,
+	ClassRetraction,
 	ClassDiary,
 	ClassWake,
 }

@@ -39,7 +39,7 @@ func (s *site) measurementRoutes() []route {
 			summary: "Store one measurement, or several in the form {\"measurements\":[...]}", body: shared("NewMeasurements"),
 			example: `{"source":{"id":"1099511627777"},"time":"2026-12-01T12:00:00.000Z","type":"c8y_Temperature","c8y_Temperature":{"T":{"value":21.7,"unit":"C"}}}`,
 			status:  http.StatusCreated, answer: shared("StoredMeasurements"), transient: true, changesMany: true},
-		{id: "deleteMeasurements", method: "DELETE", path: platform.MeasurementsPath, serve: need(access.DataWrite, s.deleteMeasurements), scope: denied,
+		{id: "deleteMeasurements", method: "DELETE", path: platform.MeasurementsPath, serve: need(access.DataWrite, orFromArchive(s.deleteMeasurements)), scope: denied, parameters: fromArchiveParameter,
 			summary: "Delete the measurements of a source or in a time range", query: measurementParams, changesMany: true, audit: "measurements.removed"},
 		{id: "getSeries", method: "GET", path: platform.MeasurementsPath + "/series", serve: need(access.DataRead, s.getSeries), scope: filtered,
 			required: "source dateFrom dateTo",
@@ -49,7 +49,7 @@ func (s *site) measurementRoutes() []route {
 		s.measurementExportRoute(),
 		{id: "getMeasurement", method: "GET", path: platform.MeasurementsPath + "/{id}", serve: need(access.DataRead, s.getMeasurement), scope: filtered,
 			summary: "Show a measurement", answer: shared("Measurement")},
-		{id: "deleteMeasurement", method: "DELETE", path: platform.MeasurementsPath + "/{id}", serve: need(access.DataWrite, s.deleteMeasurement), scope: denied,
+		{id: "deleteMeasurement", method: "DELETE", path: platform.MeasurementsPath + "/{id}", serve: need(access.DataWrite, orFromArchive(s.deleteMeasurement)), scope: denied, parameters: fromArchiveParameter,
 			summary: "Delete a measurement", audit: "measurement.removed", before: s.getMeasurement},
 	})
 }

@@ -27,8 +27,8 @@ func (s *site) objectRoutes() []route {
 		{id: "updateManagedObject", method: "PUT", path: platform.ObjectsPath + "/{id}", serve: need(access.InventoryWrite, onObject(s.updateObject)), scope: filtered,
 			summary: "Merge fragments into a managed object; a null value removes the fragment", body: shared("ObjectChange"),
 			example: `{"name":"Hall 3","c8y_Notes":null}`, answer: shared("ManagedObject"), audit: "object.changed", before: onObject(s.getObject)},
-		{id: "deleteManagedObject", method: "DELETE", path: platform.ObjectsPath + "/{id}", serve: need(access.DeviceAdmin, onObject(s.deleteObject)), scope: denied,
-			summary: "Delete a managed object, or a device with all its data", query: "cascade forceCascade withDeviceUser",
+		{id: "deleteManagedObject", method: "DELETE", path: platform.ObjectsPath + "/{id}", serve: need(access.DeviceAdmin, orFromArchive(onObject(s.deleteObject))), scope: denied,
+			summary: "Delete a managed object, or a device with all its data", query: "cascade forceCascade withDeviceUser", parameters: fromArchiveParameter,
 			changesMany: true, audit: "object.removed", before: onObject(s.getObject)},
 	})
 }

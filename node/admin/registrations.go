@@ -35,8 +35,9 @@ func (s *site) registrationRoutes() []route {
 		{id: "updateRegistration", method: "PUT", path: platform.RegistrationsPath + "/{id...}", serve: need(access.DeviceAdmin, withInput(s.deviceNamed, s.changeRegistration)), scope: denied,
 			summary: "Change fields of a device configuration", body: change, example: `{"name":"Meter 7"}`, answer: registration,
 			audit: "device.changed", before: withInput(s.deviceNamed, s.getRegistration)},
-		{id: "deleteRegistration", method: "DELETE", path: platform.RegistrationsPath + "/{id...}", serve: need(access.DeviceAdmin, withInput(s.deviceNamed, s.removeRegistration)), scope: denied,
-			summary: "Delete a device with its keys, measurements, events, alarms and operations", audit: "device.removed", before: withInput(s.deviceNamed, s.getRegistration)},
+		{id: "deleteRegistration", method: "DELETE", path: platform.RegistrationsPath + "/{id...}", serve: need(access.DeviceAdmin, orFromArchive(withInput(s.deviceNamed, s.removeRegistration))), scope: denied,
+			parameters: fromArchiveParameter,
+			summary:    "Delete a device with its keys, measurements, events, alarms and operations", audit: "device.removed", before: withInput(s.deviceNamed, s.getRegistration)},
 	})
 }
 

@@ -171,6 +171,7 @@ func (a *App) listServices() serviceList {
 		},
 		{Name: "time index of events and alarms", Run: a.telemetry.MaintainTimeline, Records: records{wire.ClassTimeline: ofHint}},
 		a.newErasure(),
+		a.newArchiveFeed(), // after the erasures, whose removal leaves retractions of the tenant
 		a.newLossReports(),
 		a.newHistoryImport(),
 		{Name: "series of many devices", Routes: admin.FleetSeriesRoutes(a.fleetSeries)},

@@ -29,23 +29,36 @@ func (inv *invocation) storageFlags(f *flagSet) {
 // printed, because it may be a URL with a password.
 func (inv *invocation) backupLocation(path string, o archive.Observer) (archive.Location, error) {
 	if !s3.IsAddress(path) {
-		if err := localpath.Check(path); err != nil {
-			return nil, wrong("a URL must have the form s3://BUCKET/PREFIX/. Otherwise, %v", err)
+		if err := inv.checkLocalPath(path); err != nil {
+			return nil, err
 		}
-		inv.warnUnused("with a local path", roleFlag, addressingFlag)
 		return archive.Local(path, o), nil
 	}
-	address, err := s3.ParseAddress(path)
+	store, err := inv.openS3(path)
+	if err != nil {
+		return nil, err
+	}
+	return archive.InStore(store, store.Manifest, o), nil
+}
+
+// checkLocalPath rejects a location that looks like a mistyped URL.
+func (inv *invocation) checkLocalPath(path string) error {
+	if err := localpath.Check(path); err != nil {
+		return wrong("a URL must have the form s3://BUCKET/PREFIX/. Otherwise, %v", err)
+	}
+	inv.warnUnused("with a local path", roleFlag, addressingFlag)
+	return nil
+}
+
+// openS3 returns the store at an S3 URL.
+func (inv *invocation) openS3(location string) (*s3.Store, error) {
+	address, err := s3.ParseAddress(location)
 	if err != nil {
 		return nil, wrong("%v", err)
 	}
 	useRole, _ := inv.flags.GetBool(roleFlag) // storageFlags has declared it
 	addressing, _ := inv.flags.GetString(addressingFlag)
-	store, err := s3.Open(address, s3.Options{Getenv: inv.Getenv, RoleCredentials: useRole, Addressing: addressing})
-	if err != nil {
-		return nil, err
-	}
-	return archive.InStore(store, address.Manifest, o), nil
+	return s3.Open(address, s3.Options{Getenv: inv.Getenv, RoleCredentials: useRole, Addressing: addressing})
 }
 
 // openStoredBackup opens the backup at a path or an S3 URL. Its errors name the location if that is safe.

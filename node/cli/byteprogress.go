@@ -62,6 +62,15 @@ func (p *byteProgress) observer() archive.Observer {
 
 // update shows the progress if that is due. A total of 0 means that the total is unknown.
 func (p *byteProgress) update(done, total int64) {
+	p.show(done, func(now progressSample) string { return p.activity + ": " + describeByteProgress(p.older, now, total) })
+}
+
+// updateText is like update for an activity that is not measured in bytes.
+func (p *byteProgress) updateText(line string) {
+	p.show(0, func(progressSample) string { return line })
+}
+
+func (p *byteProgress) show(done int64, describe func(now progressSample) string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := progressSample{time.Now(), done}
@@ -81,7 +90,7 @@ func (p *byteProgress) update(done, total int64) {
 	if now.at.Before(p.due) {
 		return
 	}
-	line := p.activity + ": " + describeByteProgress(p.older, now, total)
+	line := describe(now)
 	if p.terminal {
 		fmt.Fprintf(p.out, "\r%-*s", p.width, line)
 		p.width = len(line)

@@ -279,7 +279,7 @@ func (inv *invocation) showDevice() error {
 
 // removeDevice deletes a device with all of its data, whether or not an operator has configured the
 // device.
-func (inv *invocation) removeDevice() error {
+func (inv *invocation) removeDevice(fromArchive bool) error {
 	t, err := inv.findDevice(inv.arguments[0])
 	if err != nil {
 		return err
@@ -289,9 +289,13 @@ func (inv *invocation) removeDevice() error {
 		more = " As long as its gateway still lists it, it will be created again as a new device."
 	}
 	fmt.Fprintf(inv.Err, "Deleting %s with its measurements, events, alarms and operations.\n", shown(inv.arguments[0]))
-	_, err = inv.api.do(http.MethodDelete, platform.RegistrationAddress(t.id.String()), nil)
+	query := ""
+	if fromArchive {
+		query = "?" + api.FromArchiveParameter + "=true"
+	}
+	_, err = inv.api.do(http.MethodDelete, platform.RegistrationAddress(t.id.String())+query, nil)
 	if statusOf(err) == http.StatusNotFound {
-		_, err = inv.api.do(http.MethodDelete, platform.ObjectsPath+"/"+t.id.String(), nil)
+		_, err = inv.api.do(http.MethodDelete, platform.ObjectsPath+"/"+t.id.String()+query, nil)
 	}
 	if err != nil {
 		return err

@@ -20,6 +20,7 @@ func declareDevices(p *people) command {
 	var file files
 	var list deviceList
 	var search deviceSearch
+	var fromArchive bool
 	var selected exportSelection
 	return command{
 		Use: "devices", Short: "list, add, import, export and remove devices", Topic: cmdtree.Devices,
@@ -55,8 +56,13 @@ To read a certificate or key from a file, write @FILE as the value, for example 
 					"then apply to its history. If they let some of it expire, the move needs a confirmation."},
 			{Use: "suspend DEVICE", Short: "block a device from connecting, but keep its data", Run: func() error { return p.suspendDevice(true) }},
 			{Use: "resume DEVICE", Short: "allow a suspended device to connect again", Run: func() error { return p.suspendDevice(false) }},
-			{Use: "remove DEVICE", Short: "delete a device with its keys, measurements, events, alarms and operations", Run: p.removeDevice,
-				Long: "If the device is a gateway, its end devices are deleted too."},
+			{Use: "remove DEVICE", Short: "delete a device with its keys, measurements, events, alarms and operations",
+				Run:  func() error { return p.removeDevice(fromArchive) },
+				Long: "If the device is a gateway, its end devices are deleted too.",
+				Flags: func(f *flagSet) {
+					f.BoolVar(&fromArchive, "from-archive", false, "let the next run of dormouse archive remove the device's readings too; "+
+						"by default, an archive keeps them")
+				}},
 			{Use: "import FILE", Short: "add the devices that are listed in a file", Run: func() error { return p.sendFile(http.MethodPost, file) },
 				Long: "If FILE is a dash (-), the list is read from standard input. The command prints each line that could not be " +
 					"imported, with the reason. docs/device-fields.md lists the columns of a CSV file or an .xlsx workbook.",

@@ -59,6 +59,7 @@ type heldLease struct {
 
 	mu      sync.Mutex
 	content lease
+	renewed time.Time // see check
 }
 
 // takeLease protects all packs, including those that are written later.
@@ -80,7 +81,12 @@ func (h *heldLease) renew(ctx context.Context) error {
 	h.mu.Lock()
 	content := h.content
 	h.mu.Unlock()
-	return putJSON(ctx, h.store, h.name, content)
+	began := time.Now()
+	err := putJSON(ctx, h.store, h.name, content)
+	if err == nil {
+		h.noteRenewal(began)
+	}
+	return err
 }
 
 // narrow limits the protection to the given packs.

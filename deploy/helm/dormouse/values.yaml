@@ -58,6 +58,19 @@ backup:
     roleCredentials: false
     serviceAccountName: ""
 
+# With a destination, a CronJob keeps the readings as Parquet files (docs/history.md). The values mean the same as
+# those of backup, whose values api, caSecret and s3 apply here too. The token needs the permissions platform:admin
+# and data:read. If tokenSecret is empty, it is the name of the StatefulSet followed by -archive.
+archive:
+  destination: ""
+  claim: ""
+  schedule: "0 1 * * *"
+  timeZone: Etc/UTC
+  deadlineSeconds: 82800
+  flags: []
+  tokenSecret: ""
+  resources: {}
+
 # With enabled=true, helm install does not start any node. Instead, it runs a Job that restores
 # a backup into the volume of pod 0 (docs/kubernetes.md).
 restore:

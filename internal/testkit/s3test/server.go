@@ -29,6 +29,7 @@ type Server struct {
 	t       testing.TB
 	dir     string
 	command []string
+	env     []string
 	prepare func() bool // finishes the start, and reports whether the server is ready
 	process *exec.Cmd
 }
@@ -69,6 +70,20 @@ func StartSeaweedFS(t testing.TB) *Server {
 	return s
 }
 
+// StartMinIO starts MinIO, without its console and without a check for updates.
+func StartMinIO(t testing.TB) *Server {
+	t.Helper()
+	address := portstest.Reserve(t).Address(0).String()
+	s := &Server{URL: "http://" + address, t: t, dir: t.TempDir()}
+	s.check(os.MkdirAll(filepath.Join(s.dir, "data", Bucket), 0o700))
+	s.command = []string{Program(t, "minio"), "server", "--quiet", "--address", address, "data"}
+	s.env = []string{"MINIO_ROOT_USER=" + AccessKey, "MINIO_ROOT_PASSWORD=" + SecretKey, "MINIO_BROWSER=off", "MINIO_UPDATE=off", "MINIO_CI_CD=on"}
+	s.prepare = func() bool { return status(http.MethodGet, s.URL+"/minio/health/cluster", "") == http.StatusOK }
+	t.Cleanup(s.Kill)
+	s.Restart()
+	return s
+}
+
 // Program returns the path of a program, preferring the one that .ci/run installs. If the program is missing, it skips
 // the test, except in CI.
 func Program(t testing.TB, name string) string {
@@ -82,7 +97,7 @@ func Program(t testing.TB, name string) string {
 	if os.Getenv("CI") == "true" {
 		t.Fatalf("%s is not installed", name)
 	}
-	t.Skipf("%s is not installed; conda-forge has the packages rclone and seaweedfs", name)
+	t.Skipf("%s is not installed; conda-forge has the packages rclone, seaweedfs, minio-server and duckdb-cli", name)
 	return ""
 }
 
@@ -108,7 +123,7 @@ func (s *Server) Restart() {
 	var log strings.Builder
 	c := exec.Command(s.command[0], s.command[1:]...)
 	c.Dir = s.dir
-	c.Env = []string{"HOME=" + s.dir, "TMPDIR=" + s.dir}
+	c.Env = append([]string{"HOME=" + s.dir, "TMPDIR=" + s.dir}, s.env...)
 	c.Stdout = &log
 	c.Stderr = &log
 	c.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}

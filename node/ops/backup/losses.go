@@ -79,6 +79,7 @@ var recordKinds = []recordKind{
 	{"device configurations and keys", deviceFirst, true, []wire.Class{wire.ClassCredentials, wire.ClassProvision, wire.ClassBootstrap}},
 	{"the replaced keys of deleted devices", noDevice, false, []wire.Class{wire.ClassDeletion}},
 	{"the times up to which devices have been erased", noDevice, false, []wire.Class{wire.ClassCutoff}},
+	{"the readings that Parquet archives must remove", noDevice, false, []wire.Class{wire.ClassRetraction}},
 	{"requests to wake devices, and the counts of their calls", noDevice, false, []wire.Class{wire.ClassWake}},
 	{"DTLS sessions", deviceFirst, true, []wire.Class{wire.ClassSecret, wire.ClassSideSessions, wire.ClassResumption}},
 	{"connection histories", deviceFirst, false, []wire.Class{wire.ClassEvent, wire.ClassHandshakes, wire.ClassDiary}},

@@ -146,11 +146,16 @@ func (r *run) addClusterKeys(ctx context.Context) {
 	}
 }
 
+// ClusterID returns the public name of the cluster with the given key. A restored copy has the same name as its origin.
+func ClusterID(key ids.Key) string {
+	sum := sha256.Sum256(key[:])
+	return hex.EncodeToString(sum[:8])
+}
+
 // newManifest returns the initial manifest of a backup that starts now, and the secrets that a restore
 // needs.
 func (r *run) newManifest() (*archive.Manifest, archive.Secrets, error) {
 	secrets := archive.Secrets{Key: r.o.Store.Key()}
-	cluster := sha256.Sum256(secrets.Key[:])
 	restored, err := WasRestored(r.o.Store)
 	if err != nil {
 		return nil, secrets, err
@@ -158,7 +163,7 @@ func (r *run) newManifest() (*archive.Manifest, archive.Secrets, error) {
 	env := cmp.Or(r.o.Door.Env, new(endpoint.Env))
 	wall := time.Now()
 	now := DateSaved(env, restored, wall).UTC().Truncate(time.Millisecond)
-	m := &archive.Manifest{Time: now, Cluster: hex.EncodeToString(cluster[:8]), Restored: restored}
+	m := &archive.Manifest{Time: now, Cluster: ClusterID(secrets.Key), Restored: restored}
 	if expected := env.MaintenanceTime(wall); now.Sub(expected) > clock.Tolerance {
 		m.Expected = expected.UTC().Truncate(time.Second)
 	}

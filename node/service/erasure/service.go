@@ -49,5 +49,8 @@ func (s *Service) RemoveTenant(ctx context.Context, tenant string) error {
 }
 
 func (s *Service) dropCutoffs(ctx context.Context, at owner.Here, _ *owner.InShard) error {
+	if err := s.leaveToArchives(ctx, at); err != nil {
+		return err
+	}
 	return at.DeletePrefix(ctx, s.door.Env.State, wire.ClassCutoff, wire.DeletionPrefix(s.tenant))
 }

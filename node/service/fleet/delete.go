@@ -24,6 +24,9 @@ const maxDepth = 64
 // DeleteObject removes an object, first what goes with it: a call that ends in between
 // leaves the top, and can be made again.
 func (f *Fleet) DeleteObject(ctx context.Context, id ids.Object, c api.Cascade) error {
+	if err := api.CheckFromArchive(ctx, f.env.FormatLevel()); err != nil {
+		return err
+	}
 	if err := f.checkGroupRemoval(ctx, id, c.Children); err != nil {
 		return err
 	}
@@ -56,7 +59,7 @@ func (f *Fleet) deleteTree(ctx context.Context, id ids.Object, c api.Cascade, de
 	return runToEnd(ctx, func(ctx context.Context) error {
 		// The leader's list includes what was added in the meantime. It is empty if the leader's first
 		// response was lost.
-		final, err := removeObject.Call(ctx, f, objectArgs{ID: id})
+		final, err := removeObject.Call(ctx, f, objectArgs{ID: id, FromArchive: api.IsFromArchive(ctx)})
 		if err != nil {
 			return err
 		}
@@ -139,7 +142,7 @@ func (f *Fleet) removeObject(ctx context.Context, at owner.Here, a *objectArgs) 
 			if err != nil {
 				return err
 			}
-			return f.removeLocked(ctx, at, a.ID)
+			return f.removeLocked(api.WithFromArchive(ctx, a.FromArchive), at, a.ID)
 		})
 	})
 }

@@ -172,6 +172,8 @@ type objectArgs struct {
 	ID     ids.Object            `json:"id"`
 	Change platform.ObjectChange `json:"change,omitzero"`
 	By     string                `json:"by,omitempty"` // who wants it, as tenant/name, where that is kept
+	// FromArchive makes removeObject retract the object's readings from archives.
+	FromArchive bool `json:"fromArchive,omitempty"`
 }
 
 func (a objectArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }

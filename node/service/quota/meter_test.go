@@ -123,9 +123,10 @@ func TestEveryClassIsCountedOrExcused(t *testing.T) {
 		wire.ClassBytes: "counted by the heads of files", wire.ClassOnce: "ends within a day", wire.ClassMeta: "of the shard",
 		wire.ClassTenant: "the operator's", wire.ClassToken: "bounded", wire.ClassLock: "bounded", wire.ClassAudit: "bounded; a tenant cannot delete it",
 		wire.ClassChange: "bounded by the operator; a tenant cannot delete it", wire.ClassReader: "bounded", wire.ClassRealtime: "bounded",
-		wire.ClassCutoff:   "a tenant cannot delete it",
-		wire.ClassDeletion: "a tenant cannot delete it",
-		wire.ClassWake:     "bounded by the operations, which are counted",
+		wire.ClassCutoff:     "a tenant cannot delete it",
+		wire.ClassRetraction: "a tenant cannot delete it",
+		wire.ClassDeletion:   "a tenant cannot delete it",
+		wire.ClassWake:       "bounded by the operations, which are counted",
 	}
 	for _, class := range wire.StateClasses {
 		if _, isExcused := excused[class]; isExcused == (partsOf[class] != 0) {

@@ -189,6 +189,12 @@ func (a keyArgs) key() series.Key {
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
 func (a keyArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.key().Device) }
 
+// deleteArgs are the arguments of a call that deletes one measurement.
+type deleteArgs struct {
+	keyArgs
+	FromArchive bool `json:"fromArchive,omitempty"`
+}
+
 var deleteMeasurement = owner.NewVoid("deleteMeasurement", owner.Gone, (*Service).deleteMeasurement)
 
 // DeleteMeasurement deletes the measurement with the given ID, or returns api.ErrNotFound. It
@@ -197,15 +203,20 @@ func (s *Service) DeleteMeasurement(ctx context.Context, id string) error {
 	if _, ok := series.ParseID(id); !ok {
 		return noMeasurement(id)
 	}
-	return deleteMeasurement.Do(ctx, s, keyArgs{id})
+	if err := api.CheckFromArchive(ctx, s.Env.FormatLevel()); err != nil {
+		return err
+	}
+	return deleteMeasurement.Do(ctx, s, deleteArgs{keyArgs{id}, api.IsFromArchive(ctx)})
 }
 
-func (s *Service) deleteMeasurement(ctx context.Context, at owner.Here, a *keyArgs) error {
+func (s *Service) deleteMeasurement(ctx context.Context, at owner.Here, a *deleteArgs) error {
 	k := a.key()
 	found := false
-	err := s.write(ctx, at, k.Device, asRewrite, func(_ time.Time, r *history.Recorder, b *wire.Batch) (err error) {
-		found, err = r.RemoveOne(k, b)
-		return err
+	err := s.write(ctx, at, k.Device, asRewrite, func(now time.Time, r *history.Recorder, b *wire.Batch) error {
+		return retractingIf(a.FromArchive, now, r, b, func() (err error) {
+			found, err = r.RemoveOne(k, b)
+			return err
+		})
 	})
 	if err == nil && !found {
 		err = noMeasurement(a.ID)
@@ -224,6 +235,8 @@ type removeArgs struct {
 	To       int64      `json:"to"`
 	// Narrowed says that the range suits history.Recorder.RemoveWithin. A leader of release 0.6.0 ignores it.
 	Narrowed bool `json:"narrowed,omitempty"`
+	// Retracts says that archives must remove each deleted value.
+	Retracts bool `json:"retracts,omitempty"`
 }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
@@ -240,15 +253,17 @@ var (
 // from which the next call must continue, or 0 if no measurements are left.
 func (s *Service) removeMeasurements(ctx context.Context, at owner.Here, a *removeArgs) (behind int64, err error) {
 	return owner.Result(func(behind *int64) error {
-		return s.write(ctx, at, a.Device, asRewrite, func(_ time.Time, r *history.Recorder, b *wire.Batch) (err error) {
+		return s.write(ctx, at, a.Device, asRewrite, func(now time.Time, r *history.Recorder, b *wire.Batch) error {
 			remove := r.Remove
 			if a.Narrowed {
 				remove = r.RemoveWithin
 			}
-			*behind, err = remove(a.From, a.To, func(_ *series.Point, shape *series.Shape) bool {
-				return (a.Type == "" || shape.Type == a.Type) && hasSeries(shape, a.Fragment, a.Series)
-			}, b)
-			return err
+			return retractingIf(a.Retracts, now, r, b, func() (err error) {
+				*behind, err = remove(a.From, a.To, func(_ *series.Point, shape *series.Shape) bool {
+					return (a.Type == "" || shape.Type == a.Type) && hasSeries(shape, a.Fragment, a.Series)
+				}, b)
+				return err
+			})
 		})
 	})
 }
@@ -290,6 +305,14 @@ func (s *Service) measuringDevices(ctx context.Context, _ owner.Here, a *spanArg
 // rest.
 func (s *Service) DeleteMeasurements(ctx context.Context, f api.MeasurementFilter) error {
 	a := removeArgs{Type: f.Type, Fragment: f.Fragment, Series: f.Series, From: unix(f.From, 0), To: unix(f.To, series.MaxTime+1)}
+	if api.IsFromArchive(ctx) {
+		return s.deleteAndRetract(ctx, f, a)
+	}
+	return s.deleteMatching(ctx, f, a)
+}
+
+// deleteMatching deletes the measurements that a selects, of the filter's source or else of all sources.
+func (s *Service) deleteMatching(ctx context.Context, f api.MeasurementFilter, a removeArgs) error {
 	if f.HasSource {
 		if err := s.checkSource(f.Source); err != nil {
 			return err

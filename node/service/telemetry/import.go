@@ -143,7 +143,7 @@ func (s *Service) importHistory(ctx context.Context, at owner.Here, a *importArg
 		mode = asReplacement
 	}
 	imported, err := owner.Result(func(imported *history.Imported) error {
-		err := s.write(ctx, at, a.Device, mode, func(_ time.Time, r *history.Recorder, b *wire.Batch) (err error) {
+		err := s.write(ctx, at, a.Device, mode, func(now time.Time, r *history.Recorder, b *wire.Batch) (err error) {
 			if !a.Notify || a.DryRun {
 				r.LogAs(nil)
 			}
@@ -152,7 +152,10 @@ func (s *Service) importHistory(ctx context.Context, at owner.Here, a *importArg
 				if err == nil && a.DryRun {
 					return errDryRun
 				}
-				return err
+				if err != nil {
+					return err
+				}
+				return r.Retract(now, marksOf(imported.Removed), b)
 			})
 		})
 		switch {

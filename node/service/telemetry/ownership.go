@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/services"
 	"dormouse/node/service/binaries"
@@ -39,7 +40,12 @@ func (s *Service) ChangeOwner(ctx context.Context, at owner.Here, c services.Cha
 		return err
 	}
 	defer unlock()
-	return commit(func(_ time.Time, r *history.Recorder, b *wire.Batch) error {
+	return commit(func(now time.Time, r *history.Recorder, b *wire.Batch) error {
+		if api.IsFromArchive(ctx) {
+			if err := r.RetractEverything(now, b); err != nil {
+				return err
+			}
+		}
 		if err := s.dropFiles(at.Shard(), wire.ObjectKey(c.Object), c.From, b); err != nil {
 			return err
 		}

@@ -1,29 +1,33 @@
-{{- if and (.Values.backup).destination (not (.Values.restore).enabled) }}
+{{- /* The CronJobs of dormouse backup and dormouse archive. Both reach the API and S3 with the values below backup. */}}
+{{- range $job := list "backup" "archive" }}
+{{- $own := index $.Values $job | default dict }}
+{{- with and $own.destination (not ($.Values.restore).enabled) $ }}
 {{- $name := include "dormouse.name" . }}
-{{- $backup := .Values.backup }}
-{{- $toS3 := hasPrefix "s3://" $backup.destination }}
-{{- if eq $toS3 (not (empty $backup.claim)) }}
-{{- fail "backup.destination must be either s3://BUCKET/PREFIX/ without backup.claim, or a directory on the volume that backup.claim names" }}
+{{- $backup := .Values.backup | default dict }}
+{{- $toS3 := hasPrefix "s3://" $own.destination }}
+{{- if eq $toS3 (not (empty $own.claim)) }}
+{{- fail (printf "%s.destination must be either s3://BUCKET/PREFIX/ without %s.claim, or a directory on the volume that %s.claim names" $job $job $job) }}
 {{- end }}
 {{- /* With another app.kubernetes.io/name, neither the Services nor the disruption budget select the pod. */}}
-{{- $labels := merge (dict "app.kubernetes.io/name" "dormouse-backup") (include "dormouse.labels" . | fromYaml) }}
+{{- $labels := merge (dict "app.kubernetes.io/name" (printf "dormouse-%s" $job)) (include "dormouse.labels" . | fromYaml) }}
 {{- /* The defaults are repeated here, because helm upgrade --reuse-values does not read values.yaml. */}}
+---
 apiVersion: batch/v1
 kind: CronJob
 metadata:
   # The name of a CronJob can have at most 52 characters.
-  name: {{ $name | trunc 45 | trimSuffix "-" }}-backup
+  name: {{ $name | trunc (sub 51 (len $job) | int) | trimSuffix "-" }}-{{ $job }}
   labels: {{- toYaml $labels | nindent 4 }}
 spec:
-  schedule: {{ $backup.schedule | default "0 2 * * *" | quote }}
-  timeZone: {{ $backup.timeZone | default "Etc/UTC" | quote }}
+  schedule: {{ $own.schedule | default (ternary "0 2 * * *" "0 1 * * *" (eq $job "backup")) | quote }}
+  timeZone: {{ $own.timeZone | default "Etc/UTC" | quote }}
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
       # The command can fail after it has saved a backup, so further attempts could displace older backups.
       backoffLimit: 0
       # A pod that cannot start would otherwise hold back all later backups. An interrupted backup is continued by the next one.
-      activeDeadlineSeconds: {{ $backup.deadlineSeconds | default 82800 | int }}
+      activeDeadlineSeconds: {{ $own.deadlineSeconds | default 82800 | int }}
       template:
         metadata:
           labels: {{- toYaml $labels | nindent 12 }}
@@ -40,20 +44,22 @@ spec:
           tolerations: {{- toYaml .Values.tolerations | nindent 12 }}
           securityContext: {{- include "dormouse.podSecurityContext" . | nindent 12 }}
           containers:
-            - name: backup
+            - name: {{ $job }}
               image: {{ include "dormouse.image" . }}
               imagePullPolicy: {{ .Values.image.pullPolicy }}
               args:
-                - backup
-                - {{ ternary $backup.destination (printf "/backup%s/" (printf "/%s" $backup.destination | clean | trimSuffix "/")) $toS3 | quote }}
+                - {{ $job }}
+                - {{ ternary $own.destination (printf "/%s%s/" $job (printf "/%s" $own.destination | clean | trimSuffix "/")) $toS3 | quote }}
+                {{- if eq $job "backup" }}
                 - --keep={{ dig "keep" 14 $backup | int }}
+                {{- end }}
                 {{- if and $toS3 ($backup.s3).roleCredentials }}
                 - --s3-role-credentials
                 {{- end }}
                 {{- with and $toS3 ($backup.s3).addressing }}
                 - --s3-addressing={{ . }}
                 {{- end }}
-                {{- range $backup.flags }}
+                {{- range $own.flags }}
                 - {{ quote . }}
                 {{- end }}
               env:
@@ -65,20 +71,20 @@ spec:
                 - name: DORMOUSE_TOKEN
                   valueFrom:
                     secretKeyRef:
-                      name: {{ $backup.tokenSecret | default (printf "%s-backup" $name) | quote }}
+                      name: {{ $own.tokenSecret | default (printf "%s-%s" $name $job) | quote }}
                       key: token
                 {{- include "dormouse.s3Environment" . | nindent 16 }}
               {{- with ($backup.s3).existingSecret }}
               envFrom:
                 - secretRef: {name: {{ . | quote }}}
               {{- end }}
-              resources: {{- $backup.resources | default (dict "requests" (dict "cpu" "100m" "memory" "256Mi") "limits" (dict "memory" "512Mi")) | toYaml | nindent 16 }}
+              resources: {{- $own.resources | default (dict "requests" (dict "cpu" "100m" "memory" "256Mi") "limits" (dict "memory" "512Mi")) | toYaml | nindent 16 }}
               securityContext: {{- include "dormouse.containerSecurityContext" . | nindent 16 }}
               volumeMounts:
                 - {name: tmp, mountPath: /tmp}
                 - {name: ca, mountPath: /secrets/cluster, readOnly: true}
-                {{- if $backup.claim }}
-                - {name: backup, mountPath: /backup}
+                {{- if $own.claim }}
+                - {name: backup, mountPath: "/{{ $job }}"}
                 {{- end }}
                 {{- if ($backup.s3).caSecret }}
                 - {name: s3-ca, mountPath: /secrets/s3, readOnly: true}
@@ -91,7 +97,7 @@ spec:
               secret:
                 secretName: {{ $backup.caSecret | default (include "dormouse.secret" .) | quote }}
                 items: [{key: ca.crt, path: ca.crt}]
-            {{- with $backup.claim }}
+            {{- with $own.claim }}
             - name: backup
               persistentVolumeClaim: {claimName: {{ . | quote }}}
             {{- end }}
@@ -99,4 +105,5 @@ spec:
             - name: s3-ca
               secret: {secretName: {{ quote . }}, items: [{key: ca.crt, path: ca.crt}]}
             {{- end }}
+{{- end }}
 {{- end }}

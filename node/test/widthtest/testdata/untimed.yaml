@@ -18,6 +18,8 @@ It lasts as long as the caller wants, or belongs to a stream that does: >-
   GET /~/stream, dormouse tail
 
 It manages the cluster or its files, and the long ones have benchmarks of their own: >-
+  GET /cluster/archive, POST /cluster/archive/runs, GET /cluster/archive/retractions, GET /cluster/archive/periods,
+  GET /cluster/archive/days, GET /cluster/archive/readings, dormouse archive,
   GET /cluster/backup/destinations/{name}, POST /cluster/backup/destinations/{name}, POST /cluster/backup/saved, POST /cluster/clock/confirm,
   POST /cluster/format/finalize, POST /cluster/keys, DELETE /cluster/nodes/{name}/drain, POST /cluster/nodes/{name}/drain,
   POST /cluster/nodes/{name}/remove, POST /cluster/nodes/{name}/stop, POST /cluster/scrub, POST /cluster/shards/{id}/replicas/{name}/discard,

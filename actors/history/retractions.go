@@ -1,0 +1,123 @@
+package history
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/retraction"
+)
+
+// NewestRetraction returns the sequence number of the last entry in a shard's log of retractions. It is 0 if no archive
+// has started the log. The last entry never expires.
+func NewestRetraction(s wire.Scanner, shard ids.Shard) (sequence int64, err error) {
+	err = wire.Walk(s, shard, wire.ClassRetraction, nil, nil, true, func(key, _ []byte) (bool, error) {
+		f := wire.NewFields(key)
+		sequence = int64(f.Uint64())
+		return false, f.Err()
+	})
+	if err != nil {
+		return 0, fmt.Errorf("history: cannot read what archives must remove in shard %d: %w", shard, err)
+	}
+	return sequence, nil
+}
+
+// IsArchived reports whether the shard keeps a log of retractions.
+func (k *Keeper) IsArchived() (bool, error) {
+	if k.newestRetraction > 0 {
+		return true, nil
+	}
+	newest, err := NewestRetraction(k.State, k.Shard)
+	k.newestRetraction = newest
+	return newest > 0, err
+}
+
+// Retract adds an entry to the log of retractions, and thereby starts that log. It needs format level 8. If the field At
+// is 0, it is set to now.
+func (k *Keeper) Retract(now time.Time, e retraction.Entry, b *wire.Batch) error {
+	if _, err := k.IsArchived(); err != nil {
+		return err
+	}
+	if e.At == 0 {
+		e.At = now.UnixMilli()
+	}
+	k.newestRetraction = max(k.newestRetraction+1, now.UnixMicro())
+	b.Put(wire.ClassRetraction, retraction.Key(k.newestRetraction), e.Append(nil))
+	return nil
+}
+
+// RetractEverything tells archives to remove all readings of the device. It needs format level 8.
+func (r *Recorder) RetractEverything(now time.Time, b *wire.Batch) error {
+	e := retraction.Everything(r.place.Device)
+	e.Tenant = r.guard.tenant
+	return r.keeper.Retract(now, e, b)
+}
+
+// Retract tells archives to remove the device's readings that have the marks. It writes nothing in a cluster that has
+// never had an archive, and therefore nothing below format level 8.
+func (r *Recorder) Retract(now time.Time, marks []retraction.Mark, b *wire.Batch) error {
+	if len(marks) == 0 {
+		return nil
+	}
+	isArchived, err := r.keeper.IsArchived()
+	if err != nil || !isArchived {
+		return err
+	}
+	for part := range slices.Chunk(marks, retraction.MaxMarks) {
+		e := retraction.Entry{Kind: retraction.Readings, Tenant: r.guard.tenant, Source: r.place.Device, Marks: part}
+		if err := r.keeper.Retract(now, e, b); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Retracting calls change, and then [Recorder.Retract] for all measurements that change has deleted through
+// [Recorder.Remove]. An archive takes those of them back that the device still has afterwards.
+func (r *Recorder) Retracting(now time.Time, b *wire.Batch, change func() error) error {
+	return r.retractingExcept(now, nil, b, change)
+}
+
+// TakeBackAndRetract is [Recorder.TakeBack], and also tells archives to remove the deleted measurements. It leaves out
+// those that the encoded [Receipt] newer lists as well, so that archives keep them even if they expire before the next run.
+func (r *Recorder) TakeBackAndRetract(now time.Time, left Outdated, newer []byte, b *wire.Batch) error {
+	again := Outdated{}
+	for x := range entriesOf(newer) {
+		again[x]++
+	}
+	maps.DeleteFunc(again, func(x receipted, copies int) bool { return copies < left[x] })
+	return r.retractingExcept(now, again, b, func() error { return r.TakeBack(left, b) })
+}
+
+func (r *Recorder) retractingExcept(now time.Time, spared Outdated, b *wire.Batch, change func() error) error {
+	var marks []retraction.Mark
+	r.onRemove = func(p *series.Point, shape *series.Shape) {
+		if len(spared) > 0 && spared[measurementEntry(p.Time, shape, p.Values)] > 0 {
+			return
+		}
+		for i, name := range retraction.PrintsOf(shape)[:min(len(shape.Series), len(p.Values))] {
+			marks = append(marks, name.MarkValue(p.Time, p.Values[i]))
+		}
+	}
+	err := change()
+	r.onRemove = nil
+	if err != nil {
+		return err
+	}
+	return r.Retract(now, marks, b)
+}
+
+// MeasurementTimes returns the times of the measurements in o, in Unix milliseconds.
+func (o Outdated) MeasurementTimes() map[int64]bool {
+	times := map[int64]bool{}
+	for x := range o {
+		if !x.isEvent {
+			times[x.ms] = true
+		}
+	}
+	return times
+}

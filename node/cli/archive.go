@@ -1,0 +1,126 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+
+	"dormouse/internal/util/cmdtree"
+	"dormouse/internal/util/human"
+	"dormouse/node/ops/parquetarchive"
+	"dormouse/node/ops/s3"
+	"dormouse/persistence/archive"
+)
+
+func init() { registerOffline(declareArchive) }
+
+func declareArchive(inv *invocation) command {
+	var takesOver bool
+	return command{
+		Use: "archive DIR|URL", Short: "keep all readings as Parquet files, one for each tenant and day", Topic: cmdtree.Cluster,
+		Long: `The command creates or updates an archive in a directory, or at a URL of the form s3://BUCKET/PREFIX/. It finds the
+credentials for S3 as dormouse backup does. DuckDB and pandas read the files directly.
+
+  dormouse archive /srv/readings/
+  dormouse archive s3://example/readings/
+
+Each run writes only the days that have changed. Readings stay in the archive when they expire or are deleted, unless they
+are erased or the deletion asks for that. You can interrupt a run at any time, and the next run completes it.
+
+The archive covers all tenants and is not encrypted. You need the permissions platform:admin and data:read.`,
+		Run: func() error { return inv.archiveReadings(inv.arguments[0], takesOver) },
+		Flags: inv.withLoginFlags(func(f *flagSet) {
+			f.BoolVar(&takesOver, "take-over", false, "continue the archive of the cluster from which this one was restored, or that of "+
+				"another copy; the other cluster can then no longer write to it")
+			inv.storageFlags(f)
+		}),
+	}
+}
+
+// archiveReadings runs `dormouse archive`.
+func (inv *invocation) archiveReadings(path string, takesOver bool) error {
+	store, err := inv.openStore(path)
+	if err != nil {
+		return err
+	}
+	if err := inv.openAPI(); err != nil {
+		return err
+	}
+	if inv.api.token == "" {
+		_, _ = inv.api.password() // ask while Ctrl-C still ends the program; the first request reports an error
+	}
+	ctx, stop := untilSignal()
+	defer stop()
+	progress := inv.showProgress("")
+	result, err := updateArchive(ctx, path, parquetarchive.Options{
+		Feed: archiveFeed{inv.api.withoutTimeout()}, Store: store, TakesOver: takesOver,
+		Progress: func(activity parquetarchive.Activity, partition string, done, total int) {
+			progress.updateText(fmt.Sprintf("%s: %d of %d done (tenant %s).", activity, done, total, printable(partition)))
+		},
+	})
+	progress.end()
+	if result.MayHaveMissedRetractions {
+		progress.warn("The previous run was more than 400 days ago, so the archive may keep readings that were replaced, or deleted " +
+			"from the archive, before that time. Erasures are not affected.")
+	}
+	if result.MissingErasures > 0 {
+		progress.warn(fmt.Sprintf("This restored cluster lacks %s that the archive knows. The erased readings stay out of the archive. To "+
+			"erase them in the cluster too, run dormouse erasures repeat with the file %s.",
+			human.Count(result.MissingErasures, "erasure"), store.Locate(parquetarchive.ErasuresName)))
+	}
+	if err != nil && result.Written+result.Deleted == 0 {
+		return fmt.Errorf("cannot update the archive at %s: %w", path, err)
+	}
+	if err != nil {
+		return fmt.Errorf("the archive at %s was updated only in part: %w", path, err)
+	}
+	fmt.Fprintln(inv.Err, describeArchiveRun(path, result))
+	return nil
+}
+
+// openStore returns the store at a directory's path or an S3 URL. Unless it succeeds, the argument must not be printed,
+// because it may be a URL with a password.
+func (inv *invocation) openStore(path string) (archive.Store, error) {
+	if path == "" || path == "-" {
+		return nil, wrong("the destination must be a directory or a URL of the form s3://BUCKET/PREFIX/")
+	}
+	if !s3.IsAddress(path) {
+		return archive.FolderStore(path), inv.checkLocalPath(path)
+	}
+	store, err := inv.openS3(path)
+	if err == nil && store.Manifest != "" {
+		return nil, wrong("the URL names a backup, but it must have the form s3://BUCKET/PREFIX/")
+	}
+	return store, err
+}
+
+// updateArchive locks the store of o for one run. It leaves no trace in a destination that it refuses.
+func updateArchive(ctx context.Context, path string, o parquetarchive.Options) (parquetarchive.Result, error) {
+	err := parquetarchive.Check(ctx, o)
+	if err != nil {
+		return parquetarchive.Result{}, err
+	}
+	var locked archive.Exclusive
+	if s3.IsAddress(path) {
+		locked, err = archive.LockStore(ctx, o.Store, parquetarchive.PrivateFolder)
+	} else {
+		locked, err = archive.LockFolder(path, parquetarchive.PrivateFolder)
+	}
+	if err != nil {
+		return parquetarchive.Result{}, err
+	}
+	defer locked.Close()
+	o.Store = locked
+	return parquetarchive.Run(ctx, o)
+}
+
+func describeArchiveRun(path string, r parquetarchive.Result) string {
+	if !r.IsNew && r.Written+r.Deleted == 0 {
+		return fmt.Sprintf("The archive at %s is up to date.", path)
+	}
+	verb := "Updated the"
+	if r.IsNew {
+		verb = "Created a new"
+	}
+	return fmt.Sprintf("%s archive at %s. Files written: %d, deleted: %d. Readings added: %d, removed: %d.",
+		verb, path, r.Written, r.Deleted, r.Added, r.Removed)
+}

@@ -1,0 +1,238 @@
+package parquetarchive
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"dormouse/codec/ids"
+	"dormouse/internal/domain/retraction"
+	"dormouse/node/core/readingfile"
+	"dormouse/persistence/archive"
+)
+
+// unreadableError says that an archived file cannot be merged. It is never replaced, because it may be the only copy.
+type unreadableError struct {
+	location string
+	cause    error
+}
+
+func (e *unreadableError) Error() string {
+	return fmt.Sprintf("%s cannot be read, so its day was not updated; put an intact copy in its place, or move it out of the archive: %v",
+		e.location, e.cause)
+}
+
+func (e *unreadableError) Unwrap() error { return e.cause }
+
+// mergeDay brings the file of one day up to date.
+func (r *run) mergeDay(ctx context.Context, p *partition, d day) error {
+	var spools spools
+	defer spools.close()
+	known := p.Days[d]
+	server, digest, err := r.download(ctx, p, d, &spools)
+	if err == nil && digest != known.Digest && r.isArchivedElsewhere(p, d) {
+		err = r.readCutoffs(ctx) // a device may have brought archived readings since the survey
+	}
+	if err != nil {
+		return err
+	}
+	server.skips = p.isErased
+	own, err := r.openFile(ctx, p, d, &spools)
+	if err != nil {
+		return err
+	}
+	var related []input
+	for _, relative := range r.relatives[p] {
+		if digest == 0 {
+			break
+		}
+		in, err := r.openFile(ctx, relative, d, &spools)
+		if err != nil {
+			return err
+		}
+		isRemoved := in.skips
+		in.skips = func(one *row) bool { return !p.shares(relative, one.Source) || isRemoved(one) }
+		related = append(related, in)
+	}
+	var m merged
+	result, err := spools.fill(func(w io.Writer) (err error) {
+		file := readingfile.NewWriter(w)
+		m, err = merge(own, related, server, file.Write)
+		if err != nil {
+			return err
+		}
+		return file.Close()
+	})
+	if err == nil && m.isChanged() {
+		err = r.replaceFile(ctx, p, d, result, m)
+	}
+	if err != nil {
+		return err
+	}
+	if digest != known.Digest {
+		p.doubtPeriodsOf(d)
+	}
+	*known = dayState{Digest: digest, Size: p.files[d]}
+	if digest == 0 {
+		delete(p.Days, d)
+	}
+	return nil
+}
+
+func (r *run) isArchivedElsewhere(p *partition, d day) bool {
+	for _, other := range r.Partitions {
+		if other != p && other.files[d] != 0 {
+			return true
+		}
+	}
+	return false
+}
+
+func (r *run) replaceFile(ctx context.Context, p *partition, d day, content *io.SectionReader, m merged) error {
+	if m.rows == 0 {
+		if err := r.Store.Delete(ctx, p.file(d)); err != nil {
+			return err
+		}
+		delete(p.files, d)
+		r.Deleted++
+	} else {
+		err := r.Store.Put(ctx, p.file(d), func(w io.Writer) error {
+			_, err := io.Copy(w, io.NewSectionReader(content, 0, content.Size()))
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		p.files[d] = content.Size()
+		r.Written++
+	}
+	r.Added += m.added
+	r.Removed += m.removed
+	return nil
+}
+
+// download returns the cluster's readings of a day, and their digest.
+func (r *run) download(ctx context.Context, p *partition, d day, spools *spools) (in input, digest uint64, err error) {
+	if !p.hasPeriodOf(d) {
+		return in, 0, nil
+	}
+	in.blame = func(err error) error {
+		return fmt.Errorf("the node has sent an unusable file for tenant %s and day %s: %w", p.Tenant.ID, d, err)
+	}
+	content, err := spools.fill(func(w io.Writer) error { return r.Feed.WriteDay(ctx, p.Tenant, d, w) })
+	if err != nil {
+		return in, 0, err
+	}
+	digest, err = digestOf(content)
+	if err == nil {
+		in.read, err = rowsOf(ctx, content)
+	}
+	if err != nil {
+		return in, 0, in.blame(err)
+	}
+	return in, digest, nil
+}
+
+// digestOf returns the digest of a file's readings, as the cluster computes it.
+func digestOf(content *io.SectionReader) (digest uint64, err error) {
+	file, err := readingfile.NewReader(content, content.Size())
+	if err != nil {
+		return 0, err
+	}
+	var one row
+	for {
+		err := file.Read(&one)
+		if err == io.EOF {
+			return digest, nil
+		}
+		if err != nil {
+			return 0, err
+		}
+		source, err := ids.ParseObject(one.Source)
+		if err != nil {
+			return 0, err
+		}
+		digest += retraction.PrintOf(one.Series).Digest(source, one.Time, one.Value)
+	}
+}
+
+// openFile returns the archived rows of a day, of which those are skipped that must leave the archive.
+func (r *run) openFile(ctx context.Context, p *partition, d day, spools *spools) (input, error) {
+	in := input{skips: r.sieveOf(p, d).removes}
+	if p.files[d] == 0 {
+		return in, nil
+	}
+	in.blame = func(err error) error {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		return &unreadableError{r.Store.Locate(p.file(d)), err}
+	}
+	content, err := spools.fill(func(w io.Writer) error {
+		_, err := io.Copy(w, archive.NewObjectReader(ctx, r.Store, p.file(d)))
+		return err
+	})
+	if err != nil && !errors.Is(err, archive.ErrArchived) {
+		return in, err
+	}
+	if err == nil {
+		in.read, err = rowsOf(ctx, content)
+	}
+	if err != nil {
+		return in, in.blame(err)
+	}
+	return in, nil
+}
+
+// rowsOf returns a function that reads the rows of a Parquet file until ctx ends.
+func rowsOf(ctx context.Context, content *io.SectionReader) (func(*row) error, error) {
+	file, err := readingfile.NewReader(content, content.Size())
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range readingfile.Columns() {
+		if !file.HasColumn(name) {
+			return nil, fmt.Errorf("it lacks the column %q", name)
+		}
+	}
+	return func(into *row) error {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		return file.Read(into)
+	}, nil
+}
+
+// spools are temporary files without a name, which disappear even if the process is killed.
+type spools []*os.File
+
+// fill returns a new temporary file with what write has written.
+func (s *spools) fill(write func(io.Writer) error) (*io.SectionReader, error) {
+	file, err := os.CreateTemp("", "dormouse-archive-")
+	if err != nil {
+		return nil, fmt.Errorf("cannot create a temporary file; set TMPDIR to a writable directory: %w", err)
+	}
+	*s = append(*s, file)
+	buffered := bufio.NewWriterSize(file, 64<<10)
+	err = os.Remove(file.Name())
+	if err == nil {
+		err = write(buffered)
+	}
+	if err == nil {
+		err = buffered.Flush()
+	}
+	if err != nil {
+		return nil, err
+	}
+	size, err := file.Seek(0, io.SeekCurrent)
+	return io.NewSectionReader(file, 0, size), err
+}
+
+func (s *spools) close() {
+	for _, file := range *s {
+		_ = file.Close() // its content is no longer needed
+	}
+}

@@ -1,0 +1,181 @@
+package parquetarchive
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+
+	"dormouse/codec/series"
+	"dormouse/node/core/readingfile"
+)
+
+type row = readingfile.Row
+
+var errUnsorted = errors.New("its rows are not sorted by time and source")
+
+// input is one side of a merge. Its rows are sorted by time and then by the number of their source.
+type input struct {
+	read  func(*row) error // returns io.EOF at the end; nil means no rows
+	skips func(*row) bool  // selects the rows that count as absent; may be nil
+	blame func(error) error
+}
+
+// merged counts what a merge has done.
+type merged struct {
+	rows           int64 // in the result
+	added, removed int64
+}
+
+func (m merged) isChanged() bool { return m.added > 0 || m.removed > 0 }
+
+// merge writes the new content of an archived day: the rows of own that are not skipped, and the rows of the server that
+// neither own nor the files of related tenants have yet. Equal readings are counted, so a reading that the server has
+// twice is archived twice. Memory is needed only for the rows of one source and one millisecond.
+func merge(own input, related []input, server input, write func(*row) error) (m merged, err error) {
+	cursors := []*cursor{{input: own}, {input: server}}
+	for _, in := range related {
+		cursors = append(cursors, &cursor{input: in})
+	}
+	for _, c := range cursors {
+		if err := c.advance(); err != nil {
+			return m, err
+		}
+	}
+	var before, kept, offered, elsewhere []row
+	for {
+		first, found := earliest(cursors)
+		if !found {
+			return m, nil
+		}
+		before, err = cursors[0].take(&first, before[:0], nil)
+		if err == nil {
+			offered, err = cursors[1].take(&first, offered[:0], server.skips)
+		}
+		elsewhere = elsewhere[:0]
+		for i := 2; i < len(cursors) && err == nil; i++ {
+			elsewhere, err = cursors[i].take(&first, elsewhere, cursors[i].skips)
+		}
+		if err != nil {
+			return m, err
+		}
+		kept = kept[:0]
+		for i := range before {
+			if own.skips == nil || !own.skips(&before[i]) {
+				kept = append(kept, before[i])
+			}
+		}
+		after := mergeMoment(kept, elsewhere, offered)
+		m.rows += int64(len(after))
+		if !slices.Equal(before, after) {
+			m.added += int64(len(after) - len(kept))
+			m.removed += int64(len(before) - len(kept))
+		}
+		for i := range after {
+			if err := write(&after[i]); err != nil {
+				return m, err
+			}
+		}
+	}
+}
+
+// reading identifies a row among those of one source and time. Names are left out, because they can change.
+type reading struct {
+	series string
+	value  series.Number
+}
+
+func isSameReading(a, b row) bool { return a.Series == b.Series && a.Value == b.Value }
+
+// mergeMoment combines the rows of one source and time. Of several values of a series the last one counts, so a new row
+// goes before the first kept row that follows it on the server.
+func mergeMoment(kept, elsewhere, offered []row) []row {
+	switch {
+	case len(kept) == 0 && len(elsewhere) == 0:
+		return offered
+	case len(offered) <= len(kept) && slices.EqualFunc(kept[:len(offered)], offered, isSameReading):
+		return kept
+	}
+	places := map[reading][]int{} // indexes of kept, followed by -1 for each row that is elsewhere
+	for i, r := range slices.Concat(kept, elsewhere) {
+		if i >= len(kept) {
+			i = -1
+		}
+		places[reading{r.Series, r.Value}] = append(places[reading{r.Series, r.Value}], i)
+	}
+	inserted := make([][]row, len(kept)) // before each kept row
+	var fresh []row
+	for _, r := range offered {
+		unmatched := places[reading{r.Series, r.Value}]
+		if len(unmatched) == 0 {
+			fresh = append(fresh, r)
+			continue
+		}
+		places[reading{r.Series, r.Value}] = unmatched[1:]
+		if i := unmatched[0]; i >= 0 {
+			inserted[i] = fresh
+			fresh = nil
+		}
+	}
+	var all []row
+	for i, r := range kept {
+		all = append(append(all, inserted[i]...), r)
+	}
+	return append(all, fresh...)
+}
+
+// compareMoments orders rows by time and source. A source is a decimal number without leading zeros.
+func compareMoments(a, b *row) int {
+	if a.Time != b.Time {
+		return cmp.Compare(a.Time, b.Time)
+	}
+	return cmp.Or(cmp.Compare(len(a.Source), len(b.Source)), strings.Compare(a.Source, b.Source))
+}
+
+// cursor is an input with its next row.
+type cursor struct {
+	input
+	next    row
+	hasNext bool
+}
+
+func (c *cursor) advance() error {
+	if c.read == nil {
+		return nil
+	}
+	previous := row{Time: c.next.Time, Source: c.next.Source}
+	err := c.read(&c.next)
+	c.hasNext = err == nil
+	if err == nil && compareMoments(&previous, &c.next) > 0 {
+		err = errUnsorted
+	}
+	if err == nil || err == io.EOF {
+		return nil
+	}
+	return c.blame(err)
+}
+
+// take appends the rows that have the time and the source of moment to dst, except those that skips selects.
+func (c *cursor) take(moment *row, dst []row, skips func(*row) bool) ([]row, error) {
+	for c.hasNext && compareMoments(&c.next, moment) == 0 {
+		if skips == nil || !skips(&c.next) {
+			dst = append(dst, c.next)
+		}
+		if err := c.advance(); err != nil {
+			return nil, err
+		}
+	}
+	return dst, nil
+}
+
+// earliest returns the first of the cursors' next rows.
+func earliest(cursors []*cursor) (first row, found bool) {
+	for _, c := range cursors {
+		if c.hasNext && (!found || compareMoments(&c.next, &first) < 0) {
+			first = c.next
+			found = true
+		}
+	}
+	return first, found
+}

@@ -1,0 +1,194 @@
+package parquetarchive
+
+import (
+	"errors"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/series"
+	"dormouse/internal/domain/retraction"
+	"dormouse/internal/testkit/seedtest"
+)
+
+// model says what an archive must contain, without files, fingerprints or logs. Each change takes effect in it at once.
+type model struct {
+	*cluster
+	random   *rand.Rand
+	owners   map[ids.Object]string
+	archived []placed
+	// doubtful are the readings that only a killed run may have archived.
+	doubtful map[row]bool
+	values   int64
+}
+
+func (m *model) randomTime() int64 {
+	border := series.BucketOf(firstDay.Start()).End() // one day lies in two periods
+	return border + []int64{-1, 0, 0, -2 * 86_400_000, 20 * 86_400_000}[m.random.IntN(5)]
+}
+
+func (m *model) remove(which func(placed) bool) {
+	m.drop(which)
+	m.archived = slices.DeleteFunc(m.archived, which)
+	maps.DeleteFunc(m.doubtful, func(r row, _ bool) bool { return which(placed{row: r}) })
+}
+
+// change makes one random change in the cluster. The sources have IDs of different lengths.
+func (m *model) change() {
+	source := ids.Object(9 + m.random.IntN(3))
+	tenant := m.owners[source]
+	ms := m.randomTime()
+	isAt := func(r placed) bool { return r.Source == source.String() && r.Time == ms }
+	isBefore := func(r placed) bool { return r.Source == source.String() && r.Time < ms }
+	store := func(copies int) {
+		m.values++
+		for i := 0; i < copies && ms >= m.cutoff(tenant, source).Until.UnixMilli(); i++ {
+			m.add(tenant, source, ms, m.values)
+		}
+	}
+	switch m.random.IntN(14) {
+	case 0: // expiry
+		m.drop(func(r placed) bool { return r.Time < ms })
+	case 1: // a deletion that does not ask for the archive
+		m.drop(isAt)
+	case 2: // one that does
+		m.remove(isBefore)
+		m.retract(retraction.Entry{Kind: retraction.Range, Tenant: tenant, Source: source, To: ms})
+	case 3: // an import that replaces
+		m.remove(isAt)
+		store(1)
+		m.retract(retraction.Entry{Kind: retraction.Readings, Tenant: tenant, Source: source, Marks: []retraction.Mark{retraction.PrintOf("water.total").MarkAll(ms)}})
+	case 4: // decoding again, which takes back one of two equal readings, or produces the same reading again
+		i := slices.IndexFunc(m.readings, isAt)
+		if i < 0 {
+			return
+		}
+		old := m.readings[i]
+		m.archived = slices.DeleteFunc(m.archived, func(r placed) bool { return r.row == old.row })
+		delete(m.doubtful, old.row)
+		if m.random.IntN(2) == 0 {
+			m.readings = slices.Delete(m.readings, i, i+1)
+			store(1)
+		}
+		m.retract(retraction.Entry{Kind: retraction.Readings, Tenant: tenant, Source: source, Marks: []retraction.Mark{retraction.PrintOf(old.Series).MarkValue(ms, old.Value)}})
+	case 5:
+		if m.random.IntN(3) == 0 {
+			m.remove(isBefore)
+			m.erase(tenant, source, ms)
+		}
+	case 6, 7:
+		if to := m.Tenants[m.random.IntN(len(m.Tenants))].ID; to != tenant {
+			m.move(source, tenant, to)
+			m.owners[source] = to
+		}
+	default:
+		store(1 + m.random.IntN(2))
+	}
+}
+
+func countRows(all []placed) map[row]int {
+	counts := map[row]int{}
+	for _, r := range all {
+		counts[r.row]++
+	}
+	return counts
+}
+
+// complete adds the cluster's readings that no partition has yet.
+func (m *model) complete() {
+	have := countRows(m.archived)
+	for _, r := range m.readings {
+		have[r.row]--
+		if have[r.row] < 0 {
+			m.archived = append(m.archived, r)
+		}
+	}
+}
+
+// check compares an archive with the model. The partitions of the readings are certain only if no run was abandoned.
+func (m *model) check(t *testing.T, store *memoryStore, comparesPlaces bool) {
+	t.Helper()
+	found := store.rows(t)
+	got := countRows(found)
+	want := countRows(m.archived)
+	for r := range m.doubtful {
+		if want[r] == 0 && got[r] <= 2 {
+			delete(got, r)
+		}
+	}
+	if !maps.Equal(got, want) {
+		t.Fatalf("the archive has\n%v\nwant\n%v", found, m.archived)
+	}
+	for _, r := range m.archived {
+		if comparesPlaces && !slices.Contains(found, r) {
+			t.Fatalf("the archive lacks %v in\n%v", r, found)
+		}
+	}
+}
+
+// Each run is killed before each of its writes in turn, and is then repeated. In half of the histories, the cluster also
+// changes between a killed run and the next one.
+func TestAgainstAModel(t *testing.T) {
+	random := seedtest.Rand(t)
+	histories := 24
+	if testing.Short() {
+		histories = 2
+	}
+	for history := range histories {
+		m := &model{cluster: newCluster("a", "b", "c"), random: random, owners: map[ids.Object]string{9: "a", 10: "a", 11: "b"}, doubtful: map[row]bool{}}
+		abandons := history%2 == 1
+		store := newStore()
+		for range 6 {
+			for range 8 {
+				m.change()
+			}
+			if abandons {
+				store.writesLeft = random.IntN(5)
+				_, _ = Run(t.Context(), Options{Feed: m, Store: store}) // it may or may not be killed
+				for _, r := range m.readings {
+					m.doubtful[r.row] = true
+				}
+				m.change()
+				m.change()
+			}
+			m.complete()
+			store = m.killAtEachWrite(t, store, !abandons)
+			store.written = nil
+			m.downloads = 0
+			mustRun(t, m.cluster, store)
+			if len(store.written) > 0 || m.downloads > 0 {
+				t.Fatalf("without a change, a run downloaded %d days and wrote %q", m.downloads, store.written)
+			}
+		}
+	}
+}
+
+// killAtEachWrite returns one of the archives that result from a killed run and a complete one.
+func (m *model) killAtEachWrite(t *testing.T, before *memoryStore, comparesPlaces bool) *memoryStore {
+	t.Helper()
+	var results []*memoryStore
+	for writes := 0; ; writes++ {
+		store := &memoryStore{objects: maps.Clone(before.objects), writesLeft: writes}
+		_, err := Run(t.Context(), Options{Feed: m, Store: store})
+		if err != nil && !errors.Is(err, errKilled) {
+			t.Fatal(err)
+		}
+		left := countRows(store.rows(t))
+		old := countRows(before.rows(t))
+		for _, r := range m.archived {
+			isStillOffered := slices.ContainsFunc(m.readings, func(other placed) bool { return other.row == r.row })
+			if old[r.row] > 0 && left[r.row] == 0 && !isStillOffered {
+				t.Fatalf("after %d writes, the only copy of %v is gone", writes, r)
+			}
+		}
+		store.writesLeft = -1
+		mustRun(t, m.cluster, store)
+		m.check(t, store, comparesPlaces)
+		results = append(results, store)
+		if err == nil {
+			return results[m.random.IntN(len(results))]
+		}
+	}
+}

@@ -1,0 +1,205 @@
+package parquetarchive
+
+import (
+	"maps"
+	"slices"
+
+	"dormouse/internal/domain/retraction"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+)
+
+// removal is a retraction with the partition of the tenant that has made it.
+type removal struct {
+	Partition string `json:"partition"`
+	retraction.Entry
+}
+
+// adoptErasure copies a cut-off and the moves of its device, and makes the days due that it newly covers. A cut-off never
+// moves back, so a restored cluster cannot bring erased readings back into the archive.
+func (s *state) adoptErasure(p *partition, e *api.Erasure) {
+	c := cutoff{Endpoint: e.Endpoint, Until: e.Until.UnixMilli(), ErasedAt: e.ErasedAt.UnixMilli()}
+	p.raiseCutoff(e.Source, c)
+	for _, move := range e.FormerTenants {
+		former := s.partitionAt(move.Tenant, move.Left.UnixMilli())
+		if former == nil {
+			continue
+		}
+		c.Until = move.Until.UnixMilli()
+		former.raiseCutoff(e.Source, c)
+		if former != p {
+			left := p.Former[e.Source]
+			put(&left, former.Name, max(left[former.Name], move.Left.UnixMilli()))
+			put(&p.Former, e.Source, left)
+		}
+	}
+}
+
+func (p *partition) raiseCutoff(source string, c cutoff) {
+	old := p.Cutoffs[source].Until
+	if c.Until <= old {
+		return
+	}
+	put(&p.Cutoffs, source, c)
+	for d := range p.files {
+		if d.Start() < c.Until && d.End() > old {
+			p.makeDue(d)
+		}
+	}
+}
+
+// isErased reports whether a row lies before the cut-off of its source.
+func (p *partition) isErased(r *row) bool { return r.Time < p.Cutoffs[r.Source].Until }
+
+// relatives returns, for each partition, the others with which it has exchanged a device.
+func (s *state) relatives() map[*partition][]*partition {
+	named := s.partitionsByName()
+	all := map[*partition][]*partition{}
+	for _, p := range s.Partitions {
+		for _, left := range p.Former {
+			for name := range left {
+				if former := named[name]; former != nil && !slices.Contains(all[p], former) {
+					all[p] = append(all[p], former)
+					all[former] = append(all[former], p)
+				}
+			}
+		}
+	}
+	return all
+}
+
+func (s *state) partitionsByName() map[string]*partition {
+	named := map[string]*partition{}
+	for _, p := range s.Partitions {
+		named[p.Name] = p
+	}
+	return named
+}
+
+// shares reports whether a source has moved between two partitions, in either direction. Without a move, equal rows
+// belong to different devices that happen to have the same name.
+func (p *partition) shares(other *partition, source string) bool {
+	return p.Former[source][other.Name] != 0 || other.Former[source][p.Name] != 0
+}
+
+// adoptRetractions stores the entries as one batch, and gives that batch to each existing file that they may concern.
+// Files that are written later are not affected, so a reading that is stored again after a retraction is safe.
+func (s *state) adoptRetractions(entries []retraction.Entry) {
+	batch := 1
+	for old := range s.Batches {
+		batch = max(batch, old+1)
+	}
+	relatives := s.relatives()
+	reached := map[*partition]map[day]bool{}
+	for _, e := range entries {
+		p := s.partitionAt(access.Named(e.Tenant), e.At)
+		if p == nil || e.Kind != retraction.Readings && e.Kind != retraction.Range {
+			continue
+		}
+		put(&s.Batches, batch, append(s.Batches[batch], removal{p.Name, e}))
+		for _, holder := range append([]*partition{p}, relatives[p]...) {
+			if holder == p || e.Source == 0 || p.Former[e.Source.String()][holder.Name] != 0 {
+				days := reached[holder]
+				for _, d := range holder.filesOf(&e) {
+					put(&days, d, true)
+				}
+				reached[holder] = days
+			}
+		}
+	}
+	for holder, days := range reached {
+		for d := range days {
+			known := holder.makeDue(d)
+			known.Batches = append(known.Batches, batch)
+			// Another tenant may still have a retracted reading, which it has not archived because it was here.
+			for _, relative := range relatives[holder] {
+				relative.makeDue(d)
+			}
+		}
+	}
+}
+
+// filesOf returns the days with a file that an entry may concern, possibly more than once.
+func (p *partition) filesOf(e *retraction.Entry) (days []day) {
+	if e.Kind == retraction.Range {
+		days = slices.Collect(maps.Keys(p.files))
+		return slices.DeleteFunc(days, func(d day) bool { return d.End() <= e.From || d.Start() >= e.To })
+	}
+	for _, m := range e.Marks {
+		if d := retraction.DayOf(m.Time); p.files[d] != 0 {
+			days = append(days, d)
+		}
+	}
+	return days
+}
+
+// sieve selects the rows that must leave one file.
+type sieve struct {
+	holder *partition
+	marks  map[sourceMark]bool
+	ranges map[string][]reach // by source; "" has those of all sources
+}
+
+type sourceMark struct {
+	source string
+	retraction.Mark
+}
+
+// reach is a retraction of a range, with the partition of the tenant that has made it.
+type reach struct {
+	by *partition
+	*retraction.Entry
+}
+
+// sieveOf returns the sieve for the file of a day.
+func (s *state) sieveOf(holder *partition, d day) *sieve {
+	v := &sieve{holder: holder}
+	if holder.Days[d] == nil || len(holder.Days[d].Batches) == 0 {
+		return v
+	}
+	named := s.partitionsByName()
+	for _, batch := range holder.Days[d].Batches {
+		for i := range s.Batches[batch] {
+			r := &s.Batches[batch][i]
+			v.add(named[r.Partition], &r.Entry, d)
+		}
+	}
+	return v
+}
+
+func (v *sieve) add(by *partition, e *retraction.Entry, d day) {
+	source := ""
+	if e.Source != 0 {
+		source = e.Source.String()
+	}
+	if by == nil || by != v.holder && source != "" && by.Former[source][v.holder.Name] == 0 {
+		return
+	}
+	if e.Kind == retraction.Range {
+		put(&v.ranges, source, append(v.ranges[source], reach{by, e}))
+	}
+	for _, m := range e.Marks {
+		if retraction.DayOf(m.Time) == d {
+			put(&v.marks, sourceMark{source, m}, true)
+		}
+	}
+}
+
+// removes reports whether a row has been erased or retracted.
+func (v *sieve) removes(r *row) bool {
+	if v.holder.isErased(r) {
+		return true
+	}
+	if len(v.marks) > 0 {
+		name := retraction.PrintOf(r.Series)
+		if v.marks[sourceMark{r.Source, name.MarkAll(r.Time)}] || v.marks[sourceMark{r.Source, name.MarkValue(r.Time, r.Value)}] {
+			return true
+		}
+	}
+	selects := func(e reach) bool {
+		// A former tenant may have used the name again after the move, and keeps what it has stored since.
+		isReached := e.by == v.holder || r.Time < e.by.Former[r.Source][v.holder.Name]
+		return isReached && e.Matches(r.Time, r.Type, r.Series)
+	}
+	return slices.ContainsFunc(v.ranges[r.Source], selects) || slices.ContainsFunc(v.ranges[""], selects)
+}

@@ -1,0 +1,73 @@
+package parquetarchive
+
+import (
+	"context"
+	"maps"
+
+	"dormouse/codec/series"
+	"dormouse/internal/domain/retraction"
+	"dormouse/node/api"
+)
+
+// listFiles finds out which days of a partition have a file. A day whose file is not as the last merge left it is due
+// again, so that a lost file is written again while the cluster still has its readings.
+func (r *run) listFiles(ctx context.Context, p *partition) error {
+	objects, err := r.Store.List(ctx, p.folder())
+	if err != nil {
+		return err
+	}
+	p.files = map[day]int64{}
+	for _, o := range objects {
+		if d, ok := p.dayOfFile(o.Name); ok {
+			p.files[d] = max(o.Size, 1) // an empty file is damaged, not absent
+		}
+	}
+	for d, known := range p.Days {
+		if known.Size != p.files[d] {
+			known.IsDue = true
+		}
+	}
+	return nil
+}
+
+// survey makes those days of a partition due whose readings have changed in the cluster.
+func (r *run) survey(ctx context.Context, p *partition) error {
+	current, err := r.Feed.Periods(ctx, p.Tenant)
+	if err != nil {
+		return err
+	}
+	exists := map[series.Bucket]bool{}
+	for i, period := range current.Periods {
+		r.Progress(Comparing, p.Name, i, len(current.Periods))
+		exists[period.Period] = true
+		if known, isKnown := p.Periods[period.Period]; isKnown && known == period.Fingerprint {
+			continue
+		}
+		days, err := r.Feed.Days(ctx, p.Tenant, period.Period)
+		if err != nil {
+			return err
+		}
+		p.adoptDigests(period.Period, &days)
+	}
+	maps.DeleteFunc(p.Periods, func(b series.Bucket, _ uint64) bool { return !exists[b] })
+	p.forgetDaysWithoutPeriod()
+	return nil
+}
+
+func (p *partition) adoptDigests(period series.Bucket, current *api.ArchiveDays) {
+	put(&p.Periods, period, current.Fingerprint)
+	digests := map[day]uint64{}
+	for _, d := range current.Days {
+		digests[d.Day] = d.Digest
+	}
+	first, last := retraction.DaysOf(period)
+	for d := first; d <= last; d++ {
+		known := p.Days[d]
+		switch {
+		case digests[d] == 0 && (known == nil || !known.IsDue): // the cluster has nothing to add
+			delete(p.Days, d)
+		case known == nil || known.Digest != digests[d]:
+			p.makeDue(d).Digest = digests[d]
+		}
+	}
+}

@@ -1,0 +1,136 @@
+// Package archivefeed is the server's side of `dormouse archive`. It tells a Parquet archive (package
+// node/ops/parquetarchive) which days have changed and which readings must be removed, and supplies the readings of a day.
+//
+// The cluster does not know its archives. Each of them remembers for itself how far it has come.
+package archivefeed
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/retraction"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/owner"
+	"dormouse/node/core/readingfile"
+	"dormouse/node/service/telemetry"
+)
+
+// Options configures a Service.
+type Options struct {
+	Door      *owner.Door
+	State     endpoint.State // reads any shard
+	Telemetry *telemetry.Service
+	// Identity returns the fields ID and Restored of api.ArchiveCluster.
+	Identity func() (cluster string, restored int64, err error)
+}
+
+// Service implements api.ArchiveFeed. Its methods may be called on any node.
+type Service struct {
+	o      Options
+	expiry *owner.Runner
+}
+
+var _ api.ArchiveFeed = (*Service)(nil)
+
+// New returns the service.
+func New(o Options) *Service {
+	s := &Service{o: o}
+	s.expiry = o.Door.NewMaintenance(owner.Task{Name: "retraction-expiry", Every: 24 * time.Hour, Delay: time.Minute}, s.Expire)
+	return s
+}
+
+// Door implements owner.Service.
+func (s *Service) Door() (*owner.Door, string) { return s.o.Door, "" }
+
+// In implements owner.Service. The service acts for the whole cluster.
+func (s *Service) In(string) *Service { return s }
+
+// Run deletes expired retractions in the shards that this node leads, until ctx is done.
+func (s *Service) Run(ctx context.Context) { s.expiry.Run(ctx) }
+
+func (s *Service) checkLevel() error {
+	return format.Require(s.o.Door.Env.FormatLevel(), format.Eighth, "feed an archive")
+}
+
+// Cluster implements api.ArchiveFeed.
+func (s *Service) Cluster(context.Context) (api.ArchiveCluster, error) {
+	c := api.ArchiveCluster{Now: time.Now().UnixMilli(), Tenants: []api.ArchiveTenant{{ID: access.Management}}}
+	err := s.checkLevel()
+	if err != nil {
+		return c, err
+	}
+	c.ID, c.Restored, err = s.o.Identity()
+	if err != nil {
+		return c, err
+	}
+	err = wire.Walk(s.o.State, ids.System, wire.ClassTenant, nil, nil, false, func(key, value []byte) (bool, error) {
+		t, err := access.ParseTenant(string(key), value)
+		if t.ID != access.Management {
+			c.Tenants = append(c.Tenants, api.ArchiveTenant{ID: t.ID, Created: t.Created.UnixMilli()})
+		}
+		return true, err
+	})
+	return c, err
+}
+
+// checkTenant returns an error unless the tenant exists, and is not a later one with the same ID.
+func (s *Service) checkTenant(t api.ArchiveTenant) error {
+	err := s.checkLevel()
+	if err != nil || t == (api.ArchiveTenant{ID: access.Management}) {
+		return err
+	}
+	value, found, err := s.o.State.Get(ids.System, wire.ClassTenant, access.TenantKey(t.ID), nil)
+	if err != nil {
+		return err
+	}
+	if found {
+		stored, err := access.ParseTenant(t.ID, value)
+		if err != nil || stored.Created.UnixMilli() == t.Created {
+			return err
+		}
+	}
+	return api.Refuse(api.ErrNotFound, "There is no tenant %.64q that was created at the specified time.", t.ID)
+}
+
+// Periods implements api.ArchiveFeed.
+func (s *Service) Periods(ctx context.Context, t api.ArchiveTenant) (api.ArchivePeriods, error) {
+	if err := s.checkTenant(t); err != nil {
+		return api.ArchivePeriods{}, err
+	}
+	return s.o.Telemetry.In(access.Stored(t.ID)).Periods(ctx)
+}
+
+// Days implements api.ArchiveFeed.
+func (s *Service) Days(ctx context.Context, t api.ArchiveTenant, period series.Bucket) (api.ArchiveDays, error) {
+	if err := s.checkTenant(t); err != nil {
+		return api.ArchiveDays{}, err
+	}
+	return s.o.Telemetry.In(access.Stored(t.ID)).Days(ctx, period)
+}
+
+// WriteDay implements api.ArchiveFeed.
+func (s *Service) WriteDay(ctx context.Context, t api.ArchiveTenant, day retraction.Day, to io.Writer) error {
+	if err := s.checkTenant(t); err != nil {
+		return err
+	}
+	file := readingfile.NewWriter(to)
+	var rows readingfile.Splitter
+	f := api.MeasurementFilter{From: time.UnixMilli(day.Start()), To: time.UnixMilli(day.End())}
+	err := s.o.Telemetry.In(access.Stored(t.ID)).EachMeasurement(ctx, f, func(m *api.StoredMeasurement) error {
+		return rows.Each(m, file.Write)
+	})
+	if err == nil {
+		err = s.checkTenant(t) // the readings may otherwise be those of a new tenant with this ID
+	}
+	if err != nil {
+		return err
+	}
+	return file.Close()
+}
