@@ -5,6 +5,7 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/compress/zstd"
+	"golang.org/x/sync/errgroup"
 )
 
 // MediaType is the media type of a Parquet file.
@@ -12,7 +13,7 @@ const MediaType = "application/vnd.apache.parquet"
 
 const (
 	// batchRows is the number of rows that are passed to the library at once.
-	batchRows = 1024
+	batchRows = 4096
 	// A row group stays in memory until it has groupRows rows, or until its dictionaries may hold groupText bytes.
 	groupRows = 128 << 10
 	groupText = 8 << 20
@@ -68,11 +69,15 @@ func (r *Row) newText(previous *Row) int {
 		size(r.Unit, previous.Unit), size(r.Endpoint, previous.Endpoint), size(r.Type, previous.Type))
 }
 
-// fileWriter writes rows of the type T in batches, and divides them into row groups.
+// fileWriter writes rows of the type T in batches, and divides them into row groups. A goroutine encodes one batch
+// while the caller fills the next. It works only in memory, so an abandoned writer never touches its output again.
 type fileWriter[T any] struct {
 	file       *parquet.GenericWriter[T]
 	batch      []T
 	rows, text int // of the current row group
+
+	encoding errgroup.Group
+	encoded  []T // the batch that belongs to the goroutine
 }
 
 func newFileWriter[T any](w io.Writer) *fileWriter[T] {
@@ -94,17 +99,32 @@ func (w *fileWriter[T]) add(row T, text int) error {
 	}
 	w.rows = 0
 	w.text = 0
+	err = w.encoding.Wait()
+	if err != nil {
+		return err
+	}
 	return w.file.Flush()
 }
 
+// writeBatch waits until the previous batch has been encoded, and begins to encode the current one.
 func (w *fileWriter[T]) writeBatch() error {
-	_, err := w.file.Write(w.batch)
-	w.batch = w.batch[:0]
-	return err
+	err := w.encoding.Wait()
+	if err != nil {
+		return err
+	}
+	w.batch, w.encoded = w.encoded[:0], w.batch
+	w.encoding.Go(func() error {
+		_, err := w.file.Write(w.encoded)
+		return err
+	})
+	return nil
 }
 
 func (w *fileWriter[T]) close() error {
 	err := w.writeBatch()
+	if err == nil {
+		err = w.encoding.Wait()
+	}
 	if err != nil {
 		return err
 	}

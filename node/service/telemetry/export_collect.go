@@ -197,7 +197,7 @@ func (c *collector) keep(key series.Key, k *kind, from int) {
 // cut sorts the measurements, and drops those that exceed the budget. It also removes duplicates, because a measurement
 // that is being packed is stored twice.
 func (c *collector) cut() {
-	slices.SortFunc(c.items, func(a, b collected) int { return compareKeys(a.key, b.key, c.args.Revert) })
+	sortCollected(c.items, c.args.Revert)
 	c.items = slices.CompactFunc(c.items, func(a, b collected) bool { return a.key == b.key })
 	if c.size <= c.budget {
 		return
