@@ -56,6 +56,7 @@ type nodeAPI struct {
 	tenant   string // in which a platform-admin acts, "" for the user's own
 	http     http.Client
 	media    string // of bodies; "": application/json
+	accept   string // the media type of responses, "" for the route's default
 	once     string // the Idempotency-Key of a request that may be repeated, "" for none
 
 	confirmed []string                           // the codes of --confirm
@@ -208,7 +209,8 @@ func (a *nodeAPI) client() *client.Client {
 func (a *nodeAPI) RoundTrip(request *http.Request) (*http.Response, error) {
 	request = request.Clone(request.Context())
 	request.Header.Del("Accept") // not every answer is JSON
-	for name, value := range map[string]string{"Content-Type": a.media, "Idempotency-Key": a.once, "X-Dormouse-Tenant": a.tenant} {
+	headers := map[string]string{"Accept": a.accept, "Content-Type": a.media, "Idempotency-Key": a.once, "X-Dormouse-Tenant": a.tenant}
+	for name, value := range headers {
 		if value != "" {
 			request.Header.Set(name, value)
 		}

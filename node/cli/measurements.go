@@ -30,7 +30,7 @@ func declareMeasurements(inv *invocation) command {
 			"as c8y_Temperature")
 	}
 	return command{
-		Use: "measurements", Short: "list and export the measurements of devices", Topic: cmdtree.Devices, Once: dataFilterOnce,
+		Use: "measurements", Short: "list, export and import the measurements of devices", Topic: cmdtree.Devices, Once: dataFilterOnce,
 		Long: dataFilterHelp + `
 
 With --json, each matching measurement is printed with all of its series, even if you select one series with --series.
@@ -60,6 +60,7 @@ If the export fails, the exit status is 1, and the last line of the output state
 						"for each device, series and `PERIOD`: hour, day or month")
 					f.BoolVar(&m.json, "json", false, "print each measurement as a line of JSON")
 				}},
+			declareMeasurementImport(inv),
 		},
 	}
 }

@@ -27,6 +27,7 @@ var helpTopics = map[string]string{
 	"consumption.xlsx":          "consumption#exports",
 	"devices/{id}/desired":      "desired-state",
 	"data":                      "web#charting-many-devices",
+	"data/import":               "history#importing-readings",
 	"devices":                   "web#finding-devices",
 	"devices.csv":               "web#finding-devices",
 	"devices/import":            "import",

@@ -1,4 +1,4 @@
-// Package data has the charts of measurements, both of one device and of many devices.
+// Package data has the charts of measurements, both of one device and of many devices, and the import of readings.
 package data
 
 import (
@@ -23,13 +23,17 @@ func Area() web.Area {
 				Show:    deviceview.WithHeader("measurements", showMeasurements),
 				Actions: map[string]web.FormAction{"record": deviceview.RecordOfDevice},
 			},
-			"data/small": {InScope: true, Show: showSmallChart},
+			"data/import": {Send: serveImport},
+			"data/small":  {InScope: true, Show: showSmallChart},
 		},
 		MainMenu: web.Menu{
 			{
 				Order: 27, Name: "Data", Address: "data", Needs: web.DataPermissions, Icon: "chart",
 				Section: "data", Keywords: "chart measurements outliers",
 			},
+		},
+		SearchItems: web.Menu{
+			{Order: 127, Name: "Import readings", Address: "data/import", Needs: importPermissions, Keywords: "history measurements csv excel parquet"},
 		},
 		DeviceTabs: web.Menu{
 			{Order: 20, Name: "Measurements", Address: "measurements", Needs: access.DataRead},

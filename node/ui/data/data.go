@@ -35,6 +35,7 @@ type dataPage struct {
 	KeptTime       []web.Choice // hidden fields of the form that changes series and filter
 	CSV, Excel     string
 	Exports        []exportLinks
+	CanImport      bool
 	Reload         string // URL to reload, set if the number of lines has changed since the page was loaded
 }
 
@@ -67,7 +68,7 @@ func showData(v *web.Visit) (web.View, error) {
 	}
 	p := &dataPage{
 		Sentence: "Data of many devices", Filter: fleetview.LoadFilterField(v, q.Get("q"), search),
-		Devices: web.DevicesURL(q.Get("q")), Zone: web.ZoneOf(v.Clock).String(),
+		Devices: web.DevicesURL(q.Get("q")), Zone: web.ZoneOf(v.Clock).String(), CanImport: v.Can(importPermissions),
 	}
 	for i := range p.Filter.Wrong {
 		if w := &p.Filter.Wrong[i]; w.Instead != "" {

@@ -39,7 +39,7 @@ func IsNotFound(err error) bool { return client.StatusCode(err) == http.StatusNo
 // API returns a client that calls the API inside the process. Its calls need v.Context(), which
 // carries the signed-in user.
 func (v *Visit) API() *client.Client {
-	c, err := client.New(client.Config{URL: "http://in-process", Transport: inProcessTransport{v.Site.API, v.Request, v.secrets}})
+	c, err := client.New(client.Config{URL: "http://in-process", Transport: inProcessTransport{v.Site.API, v.Request, v.secrets, nil}})
 	if err != nil {
 		panic(err) // the URL is valid
 	}
@@ -109,6 +109,8 @@ type inProcessTransport struct {
 	api     http.Handler
 	browser *http.Request
 	secrets *secretVersions
+
+	visitLine func([]byte) // see PostForLines
 }
 
 // RoundTrip implements http.RoundTripper.
@@ -118,7 +120,7 @@ func (t inProcessTransport) RoundTrip(sent *http.Request) (*http.Response, error
 	r.Host = t.browser.Host
 	r.RemoteAddr = t.browser.RemoteAddr
 	r.TLS = t.browser.TLS
-	w := &responseBuffer{header: http.Header{}, status: http.StatusOK}
+	w := &responseBuffer{header: http.Header{}, status: http.StatusOK, visitLine: t.visitLine}
 	tags := entityTagsOf(r)
 	if tags != nil {
 		tags.addCondition(r)
@@ -142,11 +144,17 @@ type responseBuffer struct {
 	header http.Header
 	status int
 	body   bytes.Buffer
+
+	visitLine func([]byte) // see PostForLines
 }
 
 func (w *responseBuffer) Header() http.Header { return w.header }
 
-func (w *responseBuffer) Write(b []byte) (int, error) { return w.body.Write(b) }
+func (w *responseBuffer) Write(b []byte) (int, error) {
+	n, err := w.body.Write(b)
+	w.passLines()
+	return n, err
+}
 
 func (w *responseBuffer) WriteHeader(status int) { w.status = status }
 

@@ -14,7 +14,7 @@ import (
 
 const (
 	// maxStreamedFields limits the fields before the file of a streamed form.
-	maxStreamedFields     = 16
+	maxStreamedFields     = 32
 	maxStreamedFieldBytes = 8 << 10
 	// uploadIdleTimeout limits how long the server waits for the next bytes of an upload.
 	uploadIdleTimeout = 30 * time.Second

@@ -82,7 +82,7 @@ var Fields = []Field{
 	{Name: "valueColumn", Flag: "value-column", Label: "Column of the value",
 		Help: "the `COLUMN` with the value, for a table with one value in each row", text: func(o *Options) *string { return &o.ValueColumn }},
 	{Name: "series", Flag: "series", Label: "Series", IsList: true,
-		Help: "the `SERIES` of the values, such as water.volume; for several series, give 'NAME=water.volume [m3]' for each, " +
+		Help: "the `SERIES` of the values, such as water.volume; for several series, give NAME=water.volume [m3] for each, " +
 			"where NAME is a column or a name in the column of the series, and the unit is optional"},
 	{Name: "seriesColumn", Flag: "series-column", Label: "Column of the series",
 		Help: "the `COLUMN` that names the series of each row", text: func(o *Options) *string { return &o.SeriesColumn }},
@@ -152,14 +152,16 @@ func (o Options) Query() url.Values {
 var optionMention = regexp.MustCompile(`the option [a-zA-Z]+`)
 
 // RenameOptions replaces each phrase such as "the option timeZone" in a message of this package with what a front end
-// calls that option.
-func RenameOptions(message string, name func(Field) string) string {
+// calls that option. The argument more has the options that are not among Fields.
+func RenameOptions(message string, name func(Field) string, more ...Field) string {
 	return optionMention.ReplaceAllStringFunc(message, func(phrase string) string {
-		i := slices.IndexFunc(Fields, func(f Field) bool { return phrase == "the option "+f.Name })
-		if i < 0 {
-			return phrase
+		for _, fields := range [][]Field{Fields, more} {
+			i := slices.IndexFunc(fields, func(f Field) bool { return f.Name == phrase[len("the option "):] })
+			if i >= 0 {
+				return name(fields[i])
+			}
 		}
-		return name(Fields[i])
+		return phrase
 	})
 }
 

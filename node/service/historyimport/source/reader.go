@@ -26,6 +26,7 @@ type Reader struct {
 	conclusions conclusions
 	meanings    meanings
 	repeated    repeatedHours
+	offsets     dayOffsets
 
 	visit   func(*Reading) error
 	report  func(Problem) error

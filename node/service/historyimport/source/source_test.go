@@ -161,7 +161,8 @@ func TestTimes(t *testing.T) {
 		{"3/4/25|4/13/25", "timeZone=UTC", "2025-03-04|2025-04-13"},
 		{"03/04/2025|13/04/2025|04/13/2025", "timeZone=UTC", "is ambiguous|2025-04-13|2025-04-13"},
 		{"03.04.2025|04.13.2025", "timeZone=UTC", "is ambiguous|needs another value"},
-		{"25-04-13", "timeZone=UTC", "is ambiguous"},
+		{"25-04-13|25/04/13|25.04.13", "timeZone=UTC", "is ambiguous|is ambiguous|is ambiguous"},
+		{"25.04.13", "timeZone=UTC&timeFormat=dmy", "2013-04-25"},
 		{"25.04.13", "timeZone=UTC&timeFormat=ymd", "2025-04-13"},
 
 		{"30.03.2025 01:59|30.03.2025 02:30|30.03.2025 03:00", berlin, "T00:59|clocks skipped it|T01:00"},

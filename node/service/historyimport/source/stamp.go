@@ -122,10 +122,10 @@ func (c *scanner) date(s *stamp) {
 		c.isWrong = c.isWrong || s.digits[i] == 3 || s.digits[i] > 4
 	}
 	s.hasDots = strings.HasPrefix(separator, ".")
-	s.findOrders(separator)
+	s.findOrders()
 }
 
-func (s *stamp) findOrders(separator string) {
+func (s *stamp) findOrders() {
 	fits := func(day, month, year int) bool {
 		return s.digits[day] >= 1 && s.digits[day] <= 2 && s.digits[month] <= 2 && s.digits[year] >= 2
 	}
@@ -139,7 +139,7 @@ func (s *stamp) findOrders(separator string) {
 		s.possible |= ymd
 	}
 	s.usual = s.possible
-	if s.possible != ymd && (separator != "-" || s.digits[1] == 0) { // a short year comes first only in the style of ISO 8601
+	if s.possible != ymd && (s.digits[0] == 0 || s.digits[1] == 0) { // 03-APR-25 ends with the year
 		s.usual &^= ymd
 	}
 }

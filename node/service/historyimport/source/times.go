@@ -105,7 +105,7 @@ func (r *Reader) readDay(s *stamp, text string) (day int64, cause string) {
 	e := r.evidence()
 	shown := e.orders & valid
 	if s.hasDots { // no country puts the month first in such a date
-		shown &= dmy
+		shown &^= mdy
 	}
 	if shown != 0 {
 		day, isClear = s.soleDay(shown)
@@ -151,8 +151,7 @@ func (r *Reader) place(s *stamp, wall int64, text string) (at instant, cause str
 		r.conclusions.hasBareDates = true
 		return instant{start, start}, ""
 	}
-	before := offsetAt(wall-millisPerDay, zone)
-	after := offsetAt(wall+millisPerDay, zone)
+	before, after := r.offsets.around(wall, zone)
 	at = instant{wall - before, wall - after}
 	if before == after {
 		return at, ""
@@ -177,4 +176,20 @@ func (r *Reader) place(s *stamp, wall int64, text string) (at instant, cause str
 func offsetAt(millis int64, zone *time.Location) int64 {
 	_, seconds := time.UnixMilli(millis).In(zone).Zone()
 	return int64(seconds) * 1000
+}
+
+// dayOffsets caches a zone's offsets before and after one day, because looking them up is slow.
+type dayOffsets struct {
+	day           int64 // since 1970
+	before, after int64
+	isKnown       bool
+}
+
+// around returns the offsets, in milliseconds, that the zone has one or two days before and after a local time.
+func (o *dayOffsets) around(wall int64, zone *time.Location) (before, after int64) {
+	day := wall / millisPerDay
+	if !o.isKnown || o.day != day {
+		*o = dayOffsets{day, offsetAt((day-1)*millisPerDay, zone), offsetAt((day+2)*millisPerDay, zone), true}
+	}
+	return o.before, o.after
 }
