@@ -141,7 +141,7 @@ func (r *Reader) readNumber(cell *table.Value, unit string) (n series.Number, ca
 		return n, fmt.Sprintf("the cell holds %s, but shows it as a percentage, which is a hundred times as much: format the column as numbers", text)
 	case cell.Fault == provision.CellTooManyDigits && !r.layout.isExport:
 		return n, "the cell " + cell.Fault.Reason()
-	case cell.Kind == table.TextValue:
+	case cell.Kind == table.TextValue && !r.isPlainNumber(text):
 		text, cause = r.spellNumber(withoutUnit(text, unit))
 	}
 	if cause != "" {
@@ -154,9 +154,28 @@ func (r *Reader) readNumber(cell *table.Value, unit string) (n series.Number, ca
 	return n, ""
 }
 
+// isPlainNumber is a fast path for the usual numbers, which are JSON numbers and have only one meaning.
+func (r *Reader) isPlainNumber(text string) bool {
+	text = strings.TrimPrefix(text, "-")
+	whole := countDigits(text)
+	if whole == 0 || whole > 1 && text[0] == '0' {
+		return false
+	}
+	if whole == len(text) {
+		return true
+	}
+	decimals := len(text) - whole - 1
+	if text[whole] != '.' || decimals == 0 || countDigits(text[whole+1:]) != decimals || r.layout.DecimalMark == "comma" {
+		return false
+	}
+	return decimals != 3 || whole > 3 || r.isOwnCSV // an export always has decimal points
+}
+
 // withoutUnit removes the unit from a text such as "12,5 m³", if it is the expected one.
 func withoutUnit(text, unit string) string {
-	written := strings.TrimLeft(text, "0123456789.,'’+-− \u00a0\u2009\u202f")
+	written := strings.TrimLeftFunc(text, func(r rune) bool {
+		return r >= '+' && r <= '9' && r != '/' || strings.ContainsRune("'’− \u00a0\u2009\u202f", r)
+	})
 	if written == "" || written == text || unit == "" || !isSameUnit(written, unit) {
 		return text
 	}
@@ -173,8 +192,7 @@ func (r *Reader) spellNumber(text string) (json, cause string) {
 	if mark != "comma" {
 		point = spell(text, '.')
 	}
-	isSettled := point.json != "" && !point.isGrouped && r.isOwnCSV // an export always has decimal points
-	if mark != "point" && !isSettled {
+	if mark != "point" {
 		comma = spell(text, ',')
 	}
 	switch {

@@ -31,6 +31,8 @@ type Reader struct {
 	visit   func(*Reading) error
 	report  func(Problem) error
 	reading Reading
+
+	deviceCell string // the cell from which the device of reading was made
 }
 
 func (r *Reader) adopt(header candidate) {
@@ -153,11 +155,12 @@ func (r *Reader) readDevice(cells []table.Value) (cause string) {
 		return "the device is missing"
 	case len(cell.Name) > maxName:
 		return fmt.Sprintf("the name of the device is longer than %d bytes", maxName)
-	case r.reading.Device == Device{by, cell.Name} && !strings.ContainsAny(cell.Name, guardSigns):
+	case r.deviceCell == cell.Name && r.reading.Device.By == by:
 		return ""
 	case countDigits(cell.Name) > 0 && strings.Contains(cell.Name, "E+") && provision.DamageOfName(cell.Name) != "":
 		return quote(cell.Name) + " " + provision.DamageOfName(cell.Name)
 	}
+	r.deviceCell = cell.Name
 	r.reading.Device = Device{by, l.ownText(cell.Name)}
 	return ""
 }

@@ -67,10 +67,10 @@ func (c *scanner) skip(prefix string) (found bool) {
 	return found
 }
 
-// skipAny skips the given ASCII characters, and returns what it has skipped.
+// skipAny skips the given ASCII characters, which must not be digits, and returns what it has skipped.
 func (c *scanner) skipAny(characters string) string {
 	n := 0
-	for n < len(c.rest) && strings.IndexByte(characters, c.rest[n]) >= 0 {
+	for n < len(c.rest) && c.rest[n]-'0' > 9 && strings.IndexByte(characters, c.rest[n]) >= 0 {
 		n++
 	}
 	return c.take(n)

@@ -66,6 +66,7 @@ It handles one device, or one of its records: >-
   dormouse software status, dormouse software uninstall, dormouse software update, dormouse test-device
 
 It handles the configuration, whose size does not depend on the fleet, or no stored data at all: >-
+  GET /ui/data/import,
   GET /~/schedules, POST /~/schedules, GET /~/schedules/{schedule}, PUT /~/schedules/{schedule}, DELETE /~/schedules/{schedule},
   GET /~/schedules/{schedule}/runs, GET /ui/schedules, GET /ui/schedules/_new, GET /ui/schedules/{schedule}, dormouse schedules add,
   dormouse schedules change, dormouse schedules list, dormouse schedules pause, dormouse schedules remove, dormouse schedules resume,
