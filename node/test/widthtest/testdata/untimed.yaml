@@ -117,4 +117,4 @@ It handles the tenant's one webhook for waking, or the number of one device: >-
   dormouse waking remove, dormouse waking resume, dormouse waking set, dormouse waking show
 
 Its cost depends on the size of a file, and make bench-history measures it: >-
-  POST /measurement/measurements/import
+  POST /measurement/measurements/import, dormouse measurements import
