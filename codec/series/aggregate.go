@@ -137,7 +137,7 @@ func (a *Aggregate) Value(f Function) (n Number, ok bool) {
 	default:
 		return n, false
 	}
-	n, err := Float(v)
+	n, err := Double(v)
 	return n, err == nil
 }
 
@@ -151,7 +151,7 @@ func (n Number) plus(o Number) Number {
 		return reduced(a+b, places)
 	}
 	inexact := n.Float64() + o.Float64()
-	sum, err := Float(inexact)
+	sum, err := Double(inexact)
 	if err != nil { // the sum overflowed to infinity
 		return Number{math.Float64bits(math.Copysign(math.MaxFloat64, inexact)), float}
 	}

@@ -48,6 +48,12 @@ func TestAggregates(t *testing.T) {
 	if n, _ := tenths.Value("sum"); n != Int(1) {
 		t.Errorf("ten tenths are %v", n)
 	}
+	var dial Aggregate // its mean happens to fit into 32 bits
+	dial.Add(number(t, "1234567"))
+	dial.Add(number(t, "1234567.25"))
+	if n, _ := dial.Value("avg"); n.String() != "1234567.125" {
+		t.Errorf("the mean is %v, want 1234567.125", n)
+	}
 	var one Aggregate
 	one.Add(Int(3))
 	if n, ok := one.Value("stdDevSamp"); ok {

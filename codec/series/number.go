@@ -49,12 +49,19 @@ func Uint(v uint64) Number {
 // precision becomes the shortest decimal that rounds to it. For example, a device with 32-bit floats
 // reports 21.7 as 21.700000762939453, which is stored as 21.7.
 func Float(v float64) (Number, error) {
+	if math.Abs(v) < 1<<24 && float64(float32(v)) == v {
+		return fromFloat(v, 32)
+	}
+	return Double(v)
+}
+
+// Double is like [Float] for a value that is known to have 64-bit precision, such as a computed mean. It drops no digit.
+func Double(v float64) (Number, error) { return fromFloat(v, 64) }
+
+// fromFloat returns the shortest decimal that rounds to v as a float of the given size in bits.
+func fromFloat(v float64, size int) (Number, error) {
 	if math.IsNaN(v) || math.IsInf(v, 0) {
 		return Number{}, ErrNumber
-	}
-	size := 64
-	if math.Abs(v) < 1<<24 && float64(float32(v)) == v {
-		size = 32
 	}
 	if n, ok := shortDecimal(v, size); ok {
 		return n, nil

@@ -165,7 +165,7 @@ func chartRows(c *fleetseries.Chart, zone *time.Location) [][]table.Cell {
 	count := func(n int) table.Cell { return table.Number(strconv.Itoa(n)) }
 	at := func(t time.Time) table.Cell { return table.Text(t.In(zone).Format("2006-01-02T15:04:05.000Z07:00")) }
 	add := func(kind string, s fleetseries.Sensor, r fleetseries.Row) {
-		mean, _ := series.ParseNumber(strconv.FormatFloat(r.Mean, 'e', -1, 64)) // a mean is finite
+		mean, _ := series.Double(r.Mean) // a mean is finite
 		rows = append(rows, []table.Cell{
 			table.Text(kind), at(r.Time), at(r.Until), table.Text(s.Source), table.Text(s.Name), table.Text(s.Series), table.Text(c.Unit),
 			table.Number(r.Min.String()), table.Number(mean.String()), table.Number(r.Max.String()), count(int(r.Values)), count(r.Sensors), count(r.Held),

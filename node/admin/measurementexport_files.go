@@ -141,7 +141,7 @@ type summaryRows struct {
 }
 
 func (r *summaryRows) Write(s *api.Summary) error {
-	mean, _ := series.ParseNumber(strconv.FormatFloat(s.Mean, 'e', -1, 64)) // a mean is finite
+	mean, _ := series.Double(s.Mean) // a mean is finite
 	return r.Row(r.times.of(s.Start), table.Text(s.Source.String()), table.Text(s.SourceName), table.Text(readingfile.SeriesName(s.Series)),
 		table.Number(strconv.Itoa(s.Count)), table.Number(s.Min.String()), table.Number(s.Max.String()), table.Number(mean.String()),
 		table.Number(s.Last.String()), table.Text(s.Series.Unit), table.Text(s.Endpoint))

@@ -5,12 +5,7 @@
 // ask for, so the reader walks the pages itself, and lets the library decode only what it has checked against limits.
 package readingfile
 
-import (
-	"math"
-	"strconv"
-
-	"dormouse/codec/series"
-)
+import "dormouse/codec/series"
 
 // These are the names of the columns, which are the same in CSV and in Parquet.
 const (
@@ -44,21 +39,10 @@ type Row struct {
 	Type       string // the type of the measurement
 }
 
-// numberOf returns the shortest decimal that rounds to v. It fails if v is not finite.
-func numberOf(v float64) (series.Number, error) {
-	switch {
-	case math.Abs(v) < 1<<53 && v == math.Trunc(v):
-		return series.Int(int64(v)), nil
-	case float64(float32(v)) == v: // series.Float would drop the digits that 32 bits do not need
-		return series.ParseNumber(strconv.FormatFloat(v, 'e', -1, 64))
-	}
-	return series.Float(v)
-}
-
 // splitNumber returns the double that is nearest to n, and also the text of n if the double does not identify n.
 func splitNumber(n series.Number) (nearest float64, exact string) {
 	nearest = n.Float64()
-	restored, err := numberOf(nearest)
+	restored, err := series.Double(nearest)
 	if err != nil || restored != n {
 		exact = n.String()
 	}

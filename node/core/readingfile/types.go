@@ -87,7 +87,7 @@ func numberDecoder(element *format.SchemaElement) decoder[numberCell] {
 	return func(e encoding.Encoding, data []byte, count int) ([]numberCell, error) {
 		values, err := e.DecodeDouble(nil, data)
 		return convert(values, count, func(v float64) numberCell {
-			n, err := numberOf(v)
+			n, err := series.Double(v)
 			return numberCell{n, err == nil}
 		}), err
 	}
