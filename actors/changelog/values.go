@@ -36,6 +36,11 @@ type Value struct {
 	Time  time.Time
 }
 
+// append appends the encoding of v to dst. Its time is stored relative to the previous one, in Unix nanoseconds.
+func (v *Value) append(dst []byte, previous int64) []byte {
+	return lwm2m.AppendValue(binary.AppendVarint(lwm2m.AppendPath(dst, v.Path), v.Time.UnixNano()-previous), v.Value)
+}
+
 // ValueSet is the content of a change log entry that reports resource values of a device (the kind Values).
 type ValueSet struct {
 	Source       Source
@@ -81,9 +86,8 @@ func (s *Subject) LogValues(b *wire.Batch, set *ValueSet) {
 			size = headJSON + n
 			last = start
 		}
-		at := v.Time.UnixNano()
-		body = lwm2m.AppendValue(binary.AppendVarint(lwm2m.AppendPath(body, v.Path), at-last), v.Value)
-		last = at
+		body = v.append(body, last)
+		last = v.Time.UnixNano()
 	}
 	if len(body) > head {
 		s.Append(b, Values, Created, body)

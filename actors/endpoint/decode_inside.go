@@ -55,19 +55,21 @@ func (ev *DecodedInside) handle(e *Endpoint, now time.Time, fx *Effects) {
 		e.failJob(now, &ev.At, &j, ev.Failure, true, fx)
 		return
 	}
-	out, receipt := e.historyOf(ev.Result, series.MaxTime)
+	result, discarded := withoutErasedResults(e, ev.Result, fx)
+	countDiscarded(e, now, discarded, fx)
+	out, receipt := e.historyOf(result, series.MaxTime)
 	e.changeFields(fx, func(s *decoder.State) {
 		var news []decoder.News
-		news, out.Alarms = s.Advance(now, ev.Result)
+		news, out.Alarms = s.Advance(now, result)
 		ev.withdrawStopped(s, fx)
 		e.rules().EvaluateFields(now, news, s, fx)
 		s.Refill(now, ev.Result, func(p lwm2m.Path, since time.Time) bool { return e.askForRefill(now, p, since, fx) })
 	})
-	e.followFixes(now, ev.Result.Fixes, out, fx)
+	e.followFixes(now, result.Fixes, out, fx)
 	e.restampOld(ev.Result.Arrival(), series.MaxTime, out)
 	fx.Fail(e.record(now, out, fx))
 	fx.Fail(e.clearDecodingAlarm(now, ev.At.Due, j.Path, fx))
-	if ev.Keep {
+	if ev.Keep && discarded == 0 { // otherwise the payload holds erased readings
 		kept := decoder.Kept{
 			Tenant: ev.At.Tenant, Device: j.Device, Payload: ev.Result.Payload, Receipt: receipt, Bytes: j.Value,
 		}
@@ -141,7 +143,11 @@ func (ev *DecodedAgain) replace(e *Endpoint, now time.Time, fx *Effects) error {
 	if err != nil {
 		return err
 	}
-	out, receipt := e.historyOf(ev.Result, history.EarliestOf(kept.Receipt))
+	if IsPayloadBefore(&kept, cutoffOf(e, fx)) { // an unfinished erasure is about to delete it
+		return nil
+	}
+	result, discarded := withoutErasedResults(e, ev.Result, fx)
+	out, receipt := e.historyOf(result, history.EarliestOf(kept.Receipt))
 	outdated := history.OutdatedBy(kept.Receipt, receipt, kept.At.UnixMilli(), e.receiptsAround(&kept, true, fx))
 	corrections, err := r.FindCorrections(kept.Receipt, receipt, e.receiptsAround(&kept, false, fx))
 	if err != nil {
@@ -153,8 +159,12 @@ func (ev *DecodedAgain) replace(e *Endpoint, now time.Time, fx *Effects) error {
 	kept.Receipt = receipt
 	fx.Fail(e.record(now, out, fx))
 	fx.Fail(r.Uphold(corrections, &fx.Batch))
-	fx.Batch.Put(wire.ClassPayload, ev.Key, kept.Append(nil))
-	e.changeFields(fx, func(s *decoder.State) { s.Revise(ev.Result) })
+	if discarded == 0 {
+		fx.Batch.Put(wire.ClassPayload, ev.Key, kept.Append(nil))
+	} else {
+		fx.Batch.Delete(wire.ClassPayload, ev.Key)
+	}
+	e.changeFields(fx, func(s *decoder.State) { s.Revise(result) })
 	e.recorded()
 	e.recording = nil // the recorder caches records that this batch rewrites
 	return nil

@@ -55,6 +55,7 @@ func (e *Endpoint) store(now time.Time, nodes []lwm2m.Node, from origin, fx *Eff
 // storePart saves the resource values of a message, or of one part of a large message, and derives measurements, events
 // and alarms from them. It also passes the values to data forwarding and to a running firmware update.
 func (e *Endpoint) storePart(arrival time.Time, nodes []lwm2m.Node, from origin, fx *Effects) {
+	nodes = withoutErasedValues(e, arrival, nodes, &from, fx)
 	if fx.Failed != nil {
 		return
 	}

@@ -2,15 +2,24 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"net/http"
+	"time"
 
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
+	"dormouse/node/service/erasure"
 )
 
 // Eraser erases the data of devices. Package node/service/erasure implements and documents the methods.
 type Eraser interface {
+	Erase(ctx context.Context, device ids.Object, request api.ErasureRequest) (api.ErasureResult, error)
+	EraseName(ctx context.Context, name string, request api.ErasureRequest) (api.ErasureResult, error)
+	Erasure(device ids.Object) (api.DeviceErasure, error)
 	List(ctx context.Context, after string) (api.ErasureList, error)
+	Repeat(ctx context.Context, erasures []api.Erasure, creation erasure.TenantCreation) (api.RepeatedErasures, error)
 }
 
 // ErasureRoutes returns the API routes that erase the data of devices. Its argument looks up the service of a tenant.
@@ -23,21 +32,95 @@ type erasureRoutes struct {
 	of func(tenant string) Eraser
 }
 
+const (
+	eraseExample  = `{"until":"2020-10-14T00:00:00+02:00","zone":"Europe/Berlin"}`
+	repeatExample = `{"erasures":[{"tenant":"management","endpoint":"meter-1","source":"4711",` +
+		`"until":"2020-10-13T22:00:00Z","erasedAt":"2020-10-20T08:00:00Z"}]}`
+)
+
 func (x erasureRoutes) routes() []route {
-	return inArea("cluster", []route{
-		{id: "listErasures", method: "GET", path: api.ErasuresPath, scope: denied, serve: need(access.Backup, x.list),
+	const path = platform.DevicesPath + "/{id}/" + api.ErasureResource
+	const repeating = access.PlatformAdmin | access.DeviceAdmin | access.TenantRead
+	return inArea("lwm2m", []route{
+		{id: "getErasure", method: "GET", path: path, scope: filtered, serve: need(access.InventoryRead, withInput(x.deviceNamed, x.get)),
+			summary: "Show up to which time the data of a device has been erased", answer: deviceErasureSchema},
+		{id: "eraseDevice", method: "POST", path: path, scope: denied, serve: need(access.DeviceAdmin, withJSON(x.erase)),
+			summary: "Erase what a device has reported and done before a time", quotaFree: true,
+			body: erasureRequestSchema, example: eraseExample, answer: erasureResultSchema, audit: "device.erased"},
+		{id: "listErasures", method: "GET", path: api.ErasuresPath, area: "cluster", scope: denied, serve: need(access.Backup, x.list),
 			summary: "List up to which time the data of devices has been erased, in all tenants", answer: erasureListSchema,
 			parameters: []parameter{{name: "after", schema: tree{"type": "string"}, description: "The field after of the previous page."}}},
+		{id: "repeatErasures", method: "POST", path: api.ErasuresPath, area: "cluster", scope: denied, serve: need(repeating, withJSON(x.repeat)),
+			summary: "Repeat those of the listed erasures that a restored cluster lacks", quotaFree: true, changesMany: true,
+			body: erasureListSchema, example: repeatExample, answer: repeatedErasuresSchema, audit: "erasures.repeated"},
 	})
 }
 
-var erasureListSchema = schemaOf[api.ErasureList]("ErasureList", notes{
-	"erasures.until":         "The data before this time is erased. The field is absent for a device that has only moved.",
-	"erasures.formerTenants": "The tenants out of which the device has moved. The erasure also applies to what they have archived.",
-	"after":                  "The query parameter that selects the next page. It is absent on the last page.",
-})
+var (
+	erasureRequestSchema = schemaOf[api.ErasureRequest]("ErasureRequest", notes{
+		"until":   "The data before this time is erased. It must not lie in the future.",
+		"zone":    "The time zone in which the confirmation shows the time, such as Europe/Berlin.",
+		"deleted": "The path may hold the endpoint name of a device that has been deleted.",
+	})
+	deviceErasureSchema = schemaOf[api.DeviceErasure]("DeviceErasure", notes{
+		"until":             "The data before this time is erased. The field is absent if nothing has been erased.",
+		"unfinished":        "The server is still erasing the data, and finishes by itself.",
+		"discardedReadings": "The readings that have arrived since, and were discarded because they lie before that time.",
+	})
+	erasureResultSchema = schemaOf[api.ErasureResult]("ErasureResult", notes{
+		"unfinished": "The server is still erasing the data, and finishes by itself.",
+		"erased":     "What this request erases.",
+	})
+	erasureListSchema = schemaOf[api.ErasureList]("ErasureList", notes{
+		"erasures.until":         "The data before this time is erased. The field is absent for a device that has only moved.",
+		"erasures.formerTenants": "The tenants out of which the device has moved. The erasure also applies to what they have archived.",
+		"after":                  "The query parameter that selects the next page. It is absent on the last page.",
+	})
+	repeatedErasuresSchema = schemaOf[api.RepeatedErasures]("RepeatedErasures", notes{
+		"repeated": "The erasures that the cluster lacked. They finish in the background.",
+	})
+)
+
+func (x erasureRoutes) get(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
+	_, err := x.in(r).Rhythm(r.Context(), id) // fails unless the caller may see the device
+	if err != nil {
+		return answer{}, err
+	}
+	state, err := x.of(callerOf(r).Tenant).Erasure(id)
+	return jsonAnswer("", state, err)
+}
+
+func (x erasureRoutes) erase(_ http.ResponseWriter, r *http.Request, wanted api.ErasureRequest) (answer, error) {
+	eraser := x.of(callerOf(r).Tenant)
+	var result api.ErasureResult
+	id, err := x.deviceNamed(r)
+	if err == nil {
+		result, err = eraser.Erase(r.Context(), id, wanted)
+	}
+	if wanted.Deleted && errors.Is(err, api.ErrNotFound) {
+		result, err = eraser.EraseName(r.Context(), r.PathValue("id"), wanted)
+	}
+	return jsonAnswer("", result, err)
+}
 
 func (x erasureRoutes) list(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	list, err := x.of(callerOf(r).Tenant).List(r.Context(), r.URL.Query().Get("after"))
+	q := parseQuery(r.URL.RawQuery)
+	after := q.text("after")
+	if q.err != nil {
+		return answer{}, q.err
+	}
+	list, err := x.of(callerOf(r).Tenant).List(r.Context(), after)
 	return jsonAnswer("", list, err)
+}
+
+func (x erasureRoutes) repeat(_ http.ResponseWriter, r *http.Request, list api.ErasureList) (answer, error) {
+	creation := func(id string) (time.Time, bool, error) {
+		tenant, err := x.Access.Tenant(callerOf(r), id)
+		if errors.Is(err, api.ErrNotFound) {
+			return time.Time{}, false, nil
+		}
+		return tenant.Created, err == nil, err
+	}
+	done, err := x.of(callerOf(r).Tenant).Repeat(r.Context(), list.Erasures, creation)
+	return jsonAnswer("", done, err)
 }

@@ -3,8 +3,10 @@ package admin_test
 import (
 	"context"
 
+	"dormouse/codec/ids"
 	"dormouse/node/admin"
 	"dormouse/node/api"
+	"dormouse/node/service/erasure"
 )
 
 // nothingErased is a cluster in which no device has data to erase.
@@ -14,6 +16,21 @@ func (nothingErased) List(context.Context, string) (api.ErasureList, error) {
 	return api.ErasureList{Erasures: []api.Erasure{}}, nil
 }
 
+func (nothingErased) Erase(_ context.Context, _ ids.Object, r api.ErasureRequest) (api.ErasureResult, error) {
+	return api.ErasureResult{DeviceErasure: api.DeviceErasure{Until: r.Until}}, nil
+}
+
+func (e nothingErased) EraseName(ctx context.Context, _ string, r api.ErasureRequest) (api.ErasureResult, error) {
+	return e.Erase(ctx, 0, r)
+}
+
+func (nothingErased) Erasure(ids.Object) (api.DeviceErasure, error) { return api.DeviceErasure{}, nil }
+
+func (nothingErased) Repeat(_ context.Context, all []api.Erasure, _ erasure.TenantCreation) (api.RepeatedErasures, error) {
+	return api.RepeatedErasures{Repeated: all}, nil
+}
+
 func init() {
+	openWhenFull = append(openWhenFull, "POST /"+api.ErasureResource)
 	features["ErasureRoutes"] = statelessFeature(admin.ErasureRoutes(func(string) admin.Eraser { return nothingErased{} }))
 }

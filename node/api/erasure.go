@@ -1,9 +1,10 @@
 package api
 
 import (
+	"fmt"
 	"time"
 
-	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 )
 
 const (
@@ -13,6 +14,8 @@ const (
 	ErasuresPath = "/cluster/erasures"
 	// MaxErasures is the largest number of erasures in an [ErasureList].
 	MaxErasures = 200
+	// EffectEraseData is the code of the confirmation that an erasure needs.
+	EffectEraseData = "erase-data"
 )
 
 // Erasure says up to which time a tenant has erased the data of an endpoint name.
@@ -41,7 +44,47 @@ type ErasureList struct {
 	After    string    `json:"after,omitempty"` // the query parameter that selects the next page; empty on the last page
 }
 
-// ErasurePath returns the path of the erasure of a device, whose ID or name must be escaped.
-func ErasurePath(device string) string {
-	return platform.DevicesPath + "/" + device + "/" + ErasureResource
+// RepeatedErasures lists the erasures that a cluster lacked, and has begun.
+type RepeatedErasures struct {
+	Repeated []Erasure `json:"repeated,omitempty"`
+}
+
+// ErasureRequest asks to erase what a device has reported and done before a time.
+type ErasureRequest struct {
+	Until   time.Time `json:"until"`
+	Zone    string    `json:"zone,omitempty"`    // in which the confirmation shows Until
+	Deleted bool      `json:"deleted,omitempty"` // the endpoint name need not belong to a device any more
+}
+
+// DeviceErasure says up to which time the data of one device is erased. It is zero if nothing is.
+type DeviceErasure struct {
+	Until      time.Time `json:"until,omitzero"`
+	ErasedAt   time.Time `json:"erasedAt,omitzero"`
+	Unfinished bool      `json:"unfinished,omitempty"`
+	Discarded  uint64    `json:"discardedReadings"`
+}
+
+// ErasureResult is the response to an [ErasureRequest].
+type ErasureResult struct {
+	DeviceErasure
+	Erased ErasureCounts `json:"erased"`
+}
+
+// ErasureCounts are the numbers of the items that an erasure removes.
+type ErasureCounts struct {
+	Measurements  int64 `json:"measurements"`
+	Events        int64 `json:"events"`
+	ClearedAlarms int64 `json:"clearedAlarms"`
+	Operations    int64 `json:"operations"`
+	Payloads      int64 `json:"payloads"`
+	DeadLetters   int64 `json:"deadLetters"`
+	LastValues    int64 `json:"lastValues"`
+}
+
+// String lists the counts for a sentence.
+func (n ErasureCounts) String() string {
+	return fmt.Sprintf("%s, %s, %s, %s, %s, %s, %s",
+		human.Count(n.Measurements, "measurement"), human.Count(n.Events, "event"), human.Count(n.ClearedAlarms, "cleared alarm"),
+		human.Count(n.Operations, "finished operation"), human.Count(n.Payloads, "payload"),
+		human.Count(n.DeadLetters, "dead letter"), human.Count(n.LastValues, "last value"))
 }

@@ -54,19 +54,32 @@ func replacementAddress(id ids.Object) string {
 
 // parseTime returns the values of --at and --zone. The time is zero if it is not specified.
 func (c *replaceCommand) parseTime() (at time.Time, zone *time.Location, err error) {
-	zone = time.Local
-	if c.zone != "" {
-		if zone, err = api.LoadZone(c.zone); err != nil {
-			return at, nil, wrong("--zone %q is not a valid time zone: specify a zone such as Europe/Berlin, UTC or +05:45", c.zone)
-		}
+	zone, err = parseZoneFlag(c.zone)
+	if err == nil && c.flags.Changed("at") {
+		at, err = parseTimeFlag("at", c.at, zone)
 	}
-	if c.flags.Changed("at") {
-		at, err = platform.ParseTimeIn(strings.Replace(c.at, " ", "T", 1), zone)
-		if err != nil || at.IsZero() {
-			return at, nil, wrong("--at %q is not valid: specify a time such as 2026-10-14T10:30 or 2026-10-14T08:30:00Z", c.at)
-		}
+	return at, zone, err
+}
+
+// parseZoneFlag returns the zone that --zone names, or this computer's zone if the name is empty.
+func parseZoneFlag(name string) (*time.Location, error) {
+	if name == "" {
+		return time.Local, nil
 	}
-	return at, zone, nil
+	zone, err := api.LoadZone(name)
+	if err != nil {
+		return nil, wrong("--zone %q is not a valid time zone: specify a zone such as Europe/Berlin, UTC or +05:45", name)
+	}
+	return zone, nil
+}
+
+// parseTimeFlag parses the value of a flag as a time. The zone applies unless the value has an offset.
+func parseTimeFlag(flag, value string, zone *time.Location) (time.Time, error) {
+	at, err := platform.ParseTimeIn(strings.Replace(value, " ", "T", 1), zone)
+	if err != nil || at.IsZero() {
+		return at, wrong("--%s %q is not valid: specify a time such as 2026-10-14T10:30 or 2026-10-14T08:30:00Z", flag, value)
+	}
+	return at, nil
 }
 
 func (c *replaceCommand) replace() error {

@@ -208,6 +208,8 @@ func (s System) printRestoreSummary(b *archive.Backup, o backup.RestoreOptions, 
 	}
 	fmt.Fprintf(s.Out, "Restored %s into %s.\n", what, l.Config.Data)
 	s.printAdjustments(done, " after the backup was made")
+	fmt.Fprintln(s.Out, "Erasures: data that was erased after the backup was made is back; repeat these erasures with dormouse erasures repeat "+
+		"or dormouse devices erase.")
 	if o.IsPartial() {
 		fmt.Fprintf(s.Out, "\nRestore each other part of the same backup (%s) on its own node, with the same flags.\n"+
 			"Then start all %d nodes with their cluster settings. On the nodes without part 1, --join must name the node with part 1.\n", b.Name(), o.Part.Count)

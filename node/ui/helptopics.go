@@ -56,6 +56,7 @@ var helpTopics = map[string]string{
 	"devices/{id}/measurements": "device-types#recording-a-standard-object",
 	"devices/{id}/messages":     "troubleshooting#reading-a-devices-messages",
 	"devices/{id}/operations":   "commands#why-an-operation-waits",
+	"devices/{id}/erase":        "history#erasing-a-devices-history",
 	"devices/{id}/replace":      "replacing-devices",
 	"devices/{id}/settings":     "device-fields",
 	"devices/{id}/shell":        "commands#commands",

@@ -143,6 +143,13 @@ func (w Work) CorrectClock(now, from time.Time, ahead time.Duration, fx *agenda.
 	}
 }
 
+// EraseBefore applies alarmrule.State.EraseBefore.
+func (w Work) EraseBefore(now, until time.Time, fx *agenda.Effects) {
+	if w.host.Status().HasState {
+		w.apply(now, fx, func(j *alarmrule.Judge) { j.State.EraseBefore(until) })
+	}
+}
+
 // DropInstances clears the alarms of the object instances for which isGone returns true.
 func (w Work) DropInstances(now time.Time, isGone func(lwm2m.Path) bool, fx *agenda.Effects) {
 	if w.host.Status().HasState {

@@ -28,6 +28,21 @@ func (w Work) CountWaiting() int {
 	return len(w.waitingMessages())
 }
 
+// EraseWaiting deletes the waiting messages that have arrived before a time.
+func (w Work) EraseWaiting(until time.Time, fx *agenda.Effects) {
+	if w.CountWaiting() == 0 {
+		return
+	}
+	mem := w.memory()
+	isErased := func(m gateway.Message) bool { return m.Arrival.Before(until) }
+	for _, m := range mem.waiting {
+		if isErased(m) {
+			w.host.Records().PutWaiting(&gateway.Message{Number: m.Number}, &fx.Batch)
+		}
+	}
+	mem.waiting = slices.DeleteFunc(mem.waiting, isErased)
+}
+
 func (w Work) hasRoomToWait(size int) bool { return gateway.HasRoom(w.waitingMessages(), size) }
 
 // addWaiting completes waiting with its number and with the payload of m, stores it, and schedules a Read of /25.

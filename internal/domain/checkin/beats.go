@@ -71,6 +71,14 @@ func (b *Beats) Heard(last, now time.Time, window, lost time.Duration) {
 	}
 }
 
+// EraseBefore forgets in which of the hours that ended before until the device sent messages. The argument last is the
+// time of its last message, whose hour stays.
+func (b *Beats) EraseBefore(last, until time.Time) {
+	const hour = int64(time.Hour / time.Second)
+	kept := min(max(last.Unix()/hour-until.Unix()/hour+1, 1), HoursKept)
+	b.hours &= 1<<kept - 1
+}
+
 // Forgets reports whether a message at the time now would discard the record of an hour with a message that ended after
 // since. The argument last is the time of the previous message.
 func (b *Beats) Forgets(last, now, since time.Time) bool {

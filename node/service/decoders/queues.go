@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/decoding"
 	"dormouse/actors/endpoint"
+	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
@@ -51,7 +52,14 @@ func (s *Service) readQueueState(_ context.Context, at owner.Here, a *queueArgs)
 	}
 	state.Progress, err = s.readProgress(at.Shard(), a.Decoder)
 	err = errors.Join(err, countKeys(q.Part(false), &state.Waiting), countKeys(q.Part(true), &state.Dead))
-	state.Calls = s.callTracker.recentCalls(q, at.Shard())
+	for _, call := range s.callTracker.recentCalls(q, at.Shard()) {
+		device, _ := ids.ParseObject(call.Device) // the tracker has formatted it
+		cutoff, cutoffErr := history.ReadCutoff(s.o.Env.State, at.Shard(), q.Tenant, device)
+		err = errors.Join(err, cutoffErr)
+		if !call.Time.Before(cutoff.Erased) { // the response of an earlier call may show erased readings
+			state.Calls = append(state.Calls, call)
+		}
+	}
 	return state, err
 }
 

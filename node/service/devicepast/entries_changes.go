@@ -23,6 +23,7 @@ var devicePaths = []string{platform.ObjectsPath, platform.GlobalIDsPath, platfor
 var changePhrases = map[string]string{
 	"device.created":      "added the device",
 	"device.changed":      "changed the device's configuration",
+	"device.erased":       "erased the device's older data",
 	"device.invalidated":  "ended the device's registration",
 	"device.removed":      "removed the device",
 	"device.replaced":     "replaced the device",

@@ -130,12 +130,16 @@ func (b *builder) addRingGaps(r *records) {
 		{lifecycle.OfBootstrap, "Only the newest %d bootstrap events are kept. Earlier bootstraps are counted, but their details are missing."},
 	} {
 		var oldest *lifecycle.Event
+		kept := 0
 		for i, e := range r.rings {
+			if e.Type.Ring() == ring.ring {
+				kept++
+			}
 			if e.Type.Ring() == ring.ring && (oldest == nil || e.Number < oldest.Number) {
 				oldest = &r.rings[i]
 			}
 		}
-		if oldest != nil && oldest.Number > 0 {
+		if oldest != nil && oldest.Number > 0 && (kept == lifecycle.Places || r.erased.IsZero()) {
 			b.addGap(span{r.created, oldest.At}, platform.GapTooMany, fmt.Sprintf(ring.text, lifecycle.Places))
 		}
 	}

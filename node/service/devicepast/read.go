@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/history"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -40,6 +41,7 @@ type Query struct {
 type records struct {
 	name    string
 	created time.Time
+	erased  time.Time // the device's cut-off, or zero
 	contact endpoint.Contact
 	device  diary.Device
 	shard   diary.Shard
@@ -63,6 +65,11 @@ func (s *Service) Timeline(ctx context.Context, v Viewer, q Query) (platform.Dev
 		return platform.DeviceTimeline{}, err
 	}
 	b := &builder{Query: q, now: now}
+	if r.erased.After(r.created) {
+		b.addGap(span{r.created, r.erased}, platform.GapNotRecorded, "What the device has reported and done in this time has been erased.")
+		r.created = r.erased
+		b.From = timing.Min(timing.Max(q.From, r.erased), q.To)
+	}
 	if kept.After(r.created) {
 		b.addGap(span{r.created, kept}, platform.GapNotRecorded, "Retention rules may have removed alarms, events or commands of this time.")
 	}
@@ -79,6 +86,7 @@ func (s *Service) Timeline(ctx context.Context, v Viewer, q Query) (platform.Dev
 	if err == nil && b.permits(v.User, access.AuditRead, "Users' changes") {
 		err = b.addChanges(v, r.name, objectNames(ctx, v.Inventory))
 	}
+	b.Query = q
 	return b.timeline(), err
 }
 
@@ -88,6 +96,11 @@ func (s *Service) read(id ids.Endpoint, now time.Time) (r records, err error) {
 	if err != nil {
 		return r, err
 	}
+	cutoff, err := history.ReadCutoff(s.state, shard, s.tenant, id.Object())
+	if err != nil {
+		return r, err
+	}
+	r.erased = cutoff.Until
 	// The contact record was read first, so an hour that it has lost since is in the diary.
 	r.device, err = endpoint.ReadDiary(s.state, shard, id, now)
 	if err != nil {

@@ -55,3 +55,7 @@ func present(c *history.StoredCutoff) api.Erasure {
 	}
 	return e
 }
+
+func presentState(c *history.Cutoff) api.DeviceErasure {
+	return api.DeviceErasure{Until: c.Until.UTC(), ErasedAt: c.Erased.UTC(), Unfinished: c.IsUnfinished, Discarded: c.Discarded}
+}

@@ -1,16 +1,23 @@
 // Package erasure removes what a device has reported and done before a time, and lists these erasures.
 //
-// An erasure first commits its cut-off (history.Cutoff), which from then on rejects older data from every writer.
+// An erasure first commits its cut-off (history.Cutoff), which from then on rejects older data from every writer. The
+// same commit erases the device's small records (endpoint.Erase). A background job of the shard's leader erases the
+// rest, and then marks the cut-off as finished. An erasure therefore survives the end of its request and of its node.
+// docs/formats/erasure.md lists what happens to each class of records.
 package erasure
 
 import (
 	"context"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/history"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
+	"dormouse/node/core/services"
+	"dormouse/node/service/dataout/feed"
+	"dormouse/node/service/telemetry"
 )
 
 // Service erases the data of devices. A value acts for one tenant.
@@ -20,13 +27,33 @@ type Service struct {
 }
 
 type shared struct {
-	door  *owner.Door
-	state endpoint.State
+	door      *owner.Door
+	state     endpoint.State
+	telemetry *telemetry.Service
+	changes   *feed.Log
+	runner    *owner.Runner
 }
 
 // New returns the service of the management tenant. state must be able to read all shards.
-func New(door *owner.Door, state endpoint.State) *Service {
-	return &Service{shared: &shared{door: door, state: state}}
+func New(door *owner.Door, state endpoint.State, data *telemetry.Service, changes *feed.Log) *Service {
+	s := &Service{shared: &shared{door: door, state: state, telemetry: data, changes: changes}}
+	s.runner = door.NewRunner("cannot finish erasing the data of a device yet", s.finishAll)
+	return s
+}
+
+// Run finishes erasures until ctx is done.
+func (s *Service) Run(ctx context.Context) { s.runner.Run(ctx) }
+
+// ChangeOwner is the services.Hook that continues an unfinished erasure in the tenant to which its device has moved.
+func (s *Service) ChangeOwner(_ context.Context, at owner.Here, c services.Change, commit func(services.Write) error) error {
+	err := commit(nil)
+	if c.Kind == services.Move {
+		cutoff, unread := history.ReadCutoff(s.door.Env.State, at.Shard(), c.To, c.Object)
+		if unread != nil || cutoff.IsUnfinished {
+			s.runner.Wake(at.Shard())
+		}
+	}
+	return err
 }
 
 // Door implements owner.Service.

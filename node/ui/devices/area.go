@@ -19,6 +19,7 @@ func Area() web.Area {
 			"find":                 {InScope: true, Show: showSearch},
 			"e/{endpoint...}":      {InScope: true, Show: redirectToDevice},
 			"devices/{id}/delete":  {Show: showDeletion, Actions: map[string]web.FormAction{"delete": deleteDevice}},
+			"devices/{id}/erase":   {Show: showErase, Actions: eraseActions},
 			"devices/{id}/replace": {Show: showReplace, Actions: replaceActions},
 			"devices/columns": {InScope: true, Show: showColumnsForm, Actions: map[string]web.FormAction{
 				"save": saveColumns, "reset": resetColumns, "find": web.ShowFormAgain,

@@ -69,6 +69,8 @@ type shardFigures struct {
 	kept    atomic.Int64 // bytes that remained after the last trim
 	written atomic.Int64 // bytes written since the last trim
 	lead    context.Context
+
+	deleting sync.Mutex // held while rows are trimmed or erased; taken before any lock in core.locks
 }
 
 // New creates a node's Log, and registers its handlers with o.Door and that door's Env. It must be

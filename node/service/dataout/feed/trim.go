@@ -72,9 +72,12 @@ func (l *Log) endLeases(ctx context.Context, at owner.Here, now time.Time) error
 // rows of the largest logs until all logs fit into the shard's size limit. It only deletes records, so it
 // also works when the store is full.
 //
-// No lock is needed. A reader that is concurrently rewound to deleted rows is told about the gap. A log that
+// The readers need no lock. A reader that is concurrently rewound to deleted rows is told about the gap. A log that
 // is concurrently recreated uses higher row numbers than those being deleted.
 func (l *Log) trim(ctx context.Context, at owner.Here, now time.Time, tenants []string) error {
+	deleting := &l.shards[at.Shard()].deleting
+	deleting.Lock()
+	defer deleting.Unlock()
 	floors := make([]uint64, len(tenants))
 	extents := make([]changelog.Extent, len(tenants))
 	sizes := make([]uint64, len(tenants))

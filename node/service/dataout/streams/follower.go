@@ -25,6 +25,8 @@ type Follower struct {
 	live   bool // the Hub renews the leases for this follower's kinds
 	wake   chan struct{}
 
+	started time.Time
+
 	position feed.Position
 	since    []uint64    // per shard, the value for feed.Limits.Since
 	seen     []uint64    // per shard, the tenantLog version that has been read completely; initially 0
@@ -65,6 +67,7 @@ func (h *Hub) newFollower(id Identity, kinds changelog.Kinds, live bool) *Follow
 	f := &Follower{
 		hub: h, kinds: kinds, live: live, wake: make(chan struct{}, 1), tenant: h.openTenant(id), turn: rand.N(int(n)),
 		position: make(feed.Position, n), since: make([]uint64, n), seen: make([]uint64, n), retry: make([]time.Time, n),
+		started: time.Now(),
 	}
 	f.tenant.add(f)
 	return f
@@ -121,7 +124,7 @@ func (f *Follower) Next(ctx context.Context, stop <-chan struct{}) (Batch, bool,
 // reports whether the position has changed or messages were read.
 func (f *Follower) readShard(ctx context.Context, shard ids.Shard) (b Batch, moved bool, err error) {
 	after := f.position[shard]
-	p, err := f.hub.pages.get(ctx, f.hub, pageKey{f.tenant, shard, after, f.kinds, f.since[shard]})
+	p, err := f.hub.pages.get(ctx, f.hub, pageKey{f.tenant, shard, after, f.kinds, f.since[shard]}, f.started)
 	if err != nil {
 		f.hub.o.Logger.Debug("a stream cannot read a shard", "shard", shard, "error", err)
 		f.retry[shard] = time.Now().Add(retryPause)

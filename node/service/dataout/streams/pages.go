@@ -56,12 +56,13 @@ type pageCache struct {
 
 // get returns a page of the change log, and reads it only if it is neither cached nor already being read. If
 // the shard has logged new changes since the page was cached, the page is still reused, provided that it
-// advances the caller's position. A page that does not is read again.
-func (c *pageCache) get(ctx context.Context, h *Hub, key pageKey) (*page, error) {
+// advances the caller's position. A page that does not is read again. So is a page from before the time started, at
+// which the caller began to follow the log, because the new changes may be an erasure.
+func (c *pageCache) get(ctx context.Context, h *Hub, key pageKey, started time.Time) (*page, error) {
 	version := key.tenant.versions[key.shard].Load()
 	c.mu.Lock()
 	p := c.pages[key]
-	if p == nil || p.bytes > 0 && p.version != version && p.Next == key.after {
+	if p == nil || p.bytes > 0 && p.version != version && (p.Next == key.after || p.began.Before(started)) {
 		if c.pages == nil {
 			c.pages = map[pageKey]*page{}
 		}

@@ -73,7 +73,13 @@ func newestFirst(a, b Sent) int { return strings.Compare(b.SortKey(), a.SortKey(
 func (s *Service) readMessages(_ context.Context, at owner.Here, a *readerArgs) (list []Sent, err error) {
 	e := s.findEntry(s.readerOf(a))
 	for _, l := range e.health.recentIn(at.Shard()) {
-		list = append(list, l.present(&e.definition.Record.Target))
+		isErased, err := s.isErased(at.Shard(), s.tenant, l)
+		if err != nil {
+			return nil, err
+		}
+		if !isErased {
+			list = append(list, l.present(&e.definition.Record.Target))
+		}
 	}
 	return list, nil
 }

@@ -230,7 +230,11 @@ func (s *shared) planDeadLetterWrites(shard ids.Shard, r feed.Reader, edits []le
 	sizes := map[changelog.Cursor]int{}
 	err = scanLetters(s.env.State, shard, r, func(at changelog.Cursor, value []byte) { sizes[at] = len(value) })
 	for _, e := range edits {
-		if e.letter == nil {
+		isGone := e.letter == nil
+		if !isGone && err == nil {
+			isGone, err = s.isErased(shard, r.Tenant, e.letter)
+		}
+		if isGone {
 			writes[e.at] = nil
 			delete(sizes, e.at)
 		} else {

@@ -36,6 +36,7 @@ type Header struct {
 	Tabs    []deviceTab
 
 	Replacements []replacementNote
+	Erasure      *ErasureNote // only on the first tab
 
 	Certificate *sessionCertificate
 	Desired     *campaignview.DesiredState // nil if the device has no desired state
@@ -102,6 +103,9 @@ func LoadHeader(v *web.Visit, tab string) (*Header, error) {
 	}
 	if err := top.showReplacement(v); err != nil {
 		return nil, err
+	}
+	if tab == "" {
+		top.Erasure = LoadErasure(v, d)
 	}
 	for _, p := range d.AssetParents.References {
 		link := fleetview.LinkToGroup(p.Object.ID, p.Object.Name)

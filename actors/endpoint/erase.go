@@ -1,0 +1,154 @@
+package endpoint
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"math"
+	"time"
+
+	"dormouse/actors/history"
+	"dormouse/actors/lifecycle"
+	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/decoder"
+	"dormouse/internal/domain/diary"
+)
+
+// Erase is the event that begins the erasure of what a device has reported and done before a time. It stores the
+// cut-off, and erases the device's small records in the same commit. Its caller erases the history.
+//
+// If the tenant does not have the device, only the tenant's cut-off is written.
+type Erase struct {
+	Tenant   string
+	Endpoint string // the device's name
+	Until    time.Time
+	Former   []history.FormerTenant // moves that the shard may not know of, because it was restored from a backup
+	Reply    func(error)
+}
+
+func (ev *Erase) refuse(err error) { ev.Reply(err) }
+
+func (ev *Erase) handle(e *Endpoint, now time.Time, fx *Effects) {
+	replyError(ev.Reply, nil, fx)
+	tenant, tenantErr := e.tenant()
+	c, err := history.ReadCutoff(e.shard.state(), e.shard.ID, ev.Tenant, e.id.Object())
+	fx.Fail(cmp.Or(tenantErr, err))
+	if fx.Failed != nil {
+		return
+	}
+	began := e.shard.Env.RecordTime(now)
+	created := began
+	isOurs := tenant == ev.Tenant
+	if isOurs && e.known {
+		created = e.reg().Created
+	}
+	c.Endpoint = ev.Endpoint
+	c.Begin(began, ev.Until, created)
+	for _, former := range ev.Former {
+		c.AddFormer(former)
+	}
+	fx.Fail(e.shard.Data().PutCutoff(ev.Tenant, e.id.Object(), &c, &fx.Batch))
+	if isOurs {
+		e.changeDiary(now, fx, func(d *diary.Device) { d.TrimBefore(c.Until) })
+		eraseState(e, now, c.Until, fx)
+	}
+	e.recording = nil // it remembers the previous cut-off
+}
+
+// eraseState erases what the device's own records hold of the time before until.
+func eraseState(e *Endpoint, now, until time.Time, fx *Effects) {
+	if !e.known {
+		return
+	}
+	eraseValues(e, until, fx)
+	hasFields, err := e.hasFields()
+	fx.Fail(err)
+	if hasFields {
+		e.changeFields(fx, func(s *decoder.State) { s.EraseBefore(until) })
+	}
+	e.rules().EraseBefore(now, until, fx)
+	e.gateway().EraseWaiting(until, fx)
+	fx.Replies = append(fx.Replies, e.shard.ForgetLost)
+	fx.Fail(e.shard.Decoding().DropBefore(e.reg().Tenant, e.id.Object(), until, &fx.Batch))
+	fx.Fail(eraseLifecycle(e, until, &fx.Batch))
+	e.at.Beats.EraseBefore(e.at.LastContact, until)
+	e.saveContact = true
+	e.connOwner().forgetMessages(fx)
+	e.objectChanged() // replaces the erased entries of the change log
+}
+
+// EachValueBefore calls visit for each of a device's last values that has arrived before until, or is dated before it.
+func EachValueBefore(s wire.Scanner, shard ids.Shard, id ids.Endpoint, until time.Time, visit func(lwm2m.Path, *LastValue)) error {
+	prefix := wire.EndpointKey(id)
+	return wire.EachRecord(s, shard, wire.ClassValue, prefix, func(key, record []byte) error {
+		p, _, pathErr := lwm2m.ParseStoredPath(key[len(prefix):])
+		v, err := ParseLastValue(record)
+		if errors.Join(pathErr, err) == nil && (v.Received.Before(until) || v.Time().Before(until)) { // nothing shows a damaged value
+			visit(p, &v)
+		}
+		return nil
+	})
+}
+
+func eraseValues(e *Endpoint, until time.Time, fx *Effects) {
+	const location, latitude = 6, 0
+	erased := map[lwm2m.Path]bool{}
+	fx.Fail(EachValueBefore(e.shard.state(), e.shard.ID, e.id, until, func(p lwm2m.Path, v *LastValue) {
+		erased[p] = true
+		if p.Object() == location && p.Resource() == latitude {
+			erasePosition(e, v.Value)
+		}
+	}))
+	e.dropValues(fx, func(p lwm2m.Path) bool { return erased[p] })
+}
+
+// erasePosition removes the position from the device's inventory entry if it has the given latitude. Any other position
+// is newer, or was entered by a user.
+func erasePosition(e *Endpoint, reported lwm2m.Value) {
+	const tolerance = 1e-5 // in degrees; about a metre
+	s := &e.reg().Settings
+	fragments := storedFragments(s.Fragments)
+	var position struct{ Lat float64 }
+	malformed := json.Unmarshal(fragments.Get(positionFragment), &position)
+	latitude, err := reported.As(lwm2m.KindFloat)
+	if errors.Join(malformed, err) == nil && math.Abs(position.Lat-latitude.Float64()) < tolerance {
+		s.Fragments = string(fragments.Without(positionFragment).Append(nil))
+		e.saveRegistration = true
+	}
+}
+
+// EachLifecycleEventBefore calls visit with the key of each event in the life of a device that lies before until.
+func EachLifecycleEventBefore(s wire.Scanner, shard ids.Shard, id ids.Endpoint, until time.Time, visit func(key []byte)) error {
+	return wire.EachRecord(s, shard, wire.ClassEvent, wire.EndpointKey(id), func(key, record []byte) error {
+		event, _ := lifecycle.Parse(record) // a damaged event has no time, and counts as old
+		if event.At.Before(until) {
+			visit(key)
+		}
+		return nil
+	})
+}
+
+func eraseLifecycle(e *Endpoint, until time.Time, b *wire.Batch) error {
+	return EachLifecycleEventBefore(e.shard.state(), e.shard.ID, e.id, until, func(key []byte) { b.Delete(wire.ClassEvent, key) })
+}
+
+// FinishErasure is the event that marks an erasure as finished, unless another one has begun in the meantime.
+type FinishErasure struct {
+	Done  *history.StoredCutoff
+	Reply func(error)
+}
+
+func (ev *FinishErasure) refuse(err error) { ev.Reply(err) }
+
+func (ev *FinishErasure) handle(e *Endpoint, _ time.Time, fx *Effects) {
+	replyError(ev.Reply, nil, fx)
+	c, err := history.ReadCutoff(e.shard.state(), e.shard.ID, ev.Done.Tenant, e.id.Object())
+	fx.Fail(err)
+	if c.IsUnfinished && c.Until.Equal(ev.Done.Until) && c.Erased.Equal(ev.Done.Erased) {
+		c.IsUnfinished = false
+		fx.Fail(e.shard.Data().PutCutoff(ev.Done.Tenant, e.id.Object(), &c, &fx.Batch))
+	}
+	e.recording = nil
+}

@@ -1,0 +1,83 @@
+package endpoint
+
+import (
+	"slices"
+	"time"
+
+	"dormouse/actors/history"
+	"dormouse/codec/lwm2m"
+	"dormouse/internal/domain/decoder"
+	"dormouse/internal/domain/reading"
+)
+
+// The recorder keeps erased data out of the history. This file also keeps it out of the last values, the alarm rules,
+// the queues of decoders and the change log, by discarding it before anything is derived from it.
+
+// cutoffOf returns the time before which the device's data is erased. It is zero, and needs no read, unless some tenant
+// has erased data of the device.
+func cutoffOf(e *Endpoint, fx *Effects) time.Time {
+	if e.shard.Data().LatestCutoff(e.id.Object()) == 0 {
+		return time.Time{}
+	}
+	c, err := history.ReadCutoff(e.shard.state(), e.shard.ID, e.common().Tenant, e.id.Object())
+	fx.Fail(err)
+	return c.Until
+}
+
+// withoutErasedValues returns the values of a message without those from before the device's cut-off, which it counts.
+func withoutErasedValues(e *Endpoint, arrival time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) []lwm2m.Node {
+	latest := e.shard.Data().LatestCutoff(e.id.Object())
+	if latest == 0 {
+		return nodes
+	}
+	until := time.UnixMilli(latest)
+	isErased := func(n lwm2m.Node) bool { return takenAt(arrival, &n, from).Before(until) }
+	if !slices.ContainsFunc(nodes, isErased) {
+		return nodes
+	}
+	until = cutoffOf(e, fx)
+	kept := slices.DeleteFunc(slices.Clone(nodes), isErased)
+	countDiscarded(e, from.storedAt, len(nodes)-len(kept), fx)
+	return kept
+}
+
+// takenAt returns when a value was measured. It ignores the timestamp of a clock that was never set or that shows the
+// wrong year, because such a device would otherwise lose all of its future readings.
+func takenAt(arrival time.Time, n *lwm2m.Node, from *origin) time.Time {
+	at, isStamped := n.At.Resolve(arrival)
+	if !isStamped || !reading.Trusted(at, arrival) {
+		return arrival
+	}
+	gathered := from.readings[n.Path]
+	isHistory := gathered != nil && gathered.ClockRan
+	if isHistory || reading.IsCredibleAlone(at, arrival) {
+		return at
+	}
+	return arrival
+}
+
+// withoutErasedResults returns a decoder's result without the readings from before the device's cut-off, and their number.
+func withoutErasedResults(e *Endpoint, r *decoder.Result, fx *Effects) (kept *decoder.Result, discarded int) {
+	until := cutoffOf(e, fx)
+	if until.IsZero() {
+		return r, 0
+	}
+	return r.Since(until)
+}
+
+// IsPayloadBefore reports whether a kept payload has arrived before until, or holds a reading from before it.
+func IsPayloadBefore(k *decoder.Kept, until time.Time) bool {
+	return k.At.Before(until) || k.Arrival().Before(until) || history.EarliestOf(k.Receipt) < until.UnixMilli()
+}
+
+func countDiscarded(e *Endpoint, now time.Time, readings int, fx *Effects) {
+	if readings == 0 {
+		return
+	}
+	r, err := e.recorder(now, fx)
+	if err == nil {
+		err = r.CountDiscarded(readings, &fx.Batch)
+		e.recorded()
+	}
+	fx.Fail(err)
+}

@@ -1,0 +1,52 @@
+package erasure
+
+import (
+	"cmp"
+	"fmt"
+	"unicode/utf8"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/query"
+	"dormouse/codec/wire"
+)
+
+// device is what a confirmation says about a device.
+type device struct {
+	name  string
+	notes string // sentences about related data that stays, each with a leading blank
+}
+
+// readDevice returns nil if the tenant has no such device.
+func (s *Service) readDevice(id ids.Object) (*device, error) {
+	shard := s.door.Env.Shards.OfObject(id)
+	key := wire.EndpointKey(id.Endpoint())
+	record, found, err := s.state.Get(shard, wire.ClassRegistration, key, nil)
+	if err != nil || !found {
+		return nil, err
+	}
+	contactRecord, found, err := s.state.Get(shard, wire.ClassContact, key, nil)
+	if err != nil || !found {
+		return nil, err
+	}
+	var contact endpoint.Contact
+	registration, err := endpoint.ParseRegistration(record)
+	if err = cmp.Or(err, contact.Parse(contactRecord)); err != nil {
+		return nil, fmt.Errorf("erasure: cannot decode the stored records of device %s: %w", id, err)
+	}
+	if registration.Tenant != s.tenant {
+		return nil, nil
+	}
+	d := &device{name: registration.Name, notes: " Open alarms and unfinished operations stay."}
+	if registration.Replacement().IsReplacement() {
+		d.notes += " The device that it has replaced keeps its data, unless you erase that device too."
+	}
+	if contact.AsGateway != 0 {
+		d.notes += " Its end devices keep their data, unless you erase them too."
+	}
+	return d, nil
+}
+
+func isEndpointName(name string) bool {
+	return name != "" && len(name) <= query.MaxEndpoint && utf8.ValidString(name)
+}

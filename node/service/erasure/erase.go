@@ -1,0 +1,169 @@
+package erasure
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/history"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/internal/util/timing"
+	"dormouse/node/api"
+	"dormouse/node/core/owner"
+)
+
+const (
+	// finishWait is how long a request waits for its erasure to finish. The rest is erased in the background.
+	finishWait = 5 * time.Second
+	// firstPoll is the first pause between two checks of whether an erasure has finished. Each further pause is twice as long.
+	firstPoll = 4 * time.Millisecond
+	lastPoll  = 256 * time.Millisecond
+)
+
+// deviceArgs are the arguments of a call that concerns what a device has reported and done before a time.
+type deviceArgs struct {
+	Device   ids.Object             `json:"device"`
+	Endpoint string                 `json:"endpoint"`
+	Until    time.Time              `json:"until"`
+	Former   []history.FormerTenant `json:"former,omitempty"`
+}
+
+// Shard returns the shard whose leader must run the call. It implements owner.Args.
+func (a deviceArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Device) }
+
+var beginErasure = owner.NewVoid("beginErasure", owner.Again, (*Service).begin)
+
+// Erase erases what one of the tenant's devices has reported and done before request.Until, after a confirmation.
+// If the result is unfinished, the erasure continues in the background.
+func (s *Service) Erase(ctx context.Context, device ids.Object, request api.ErasureRequest) (api.ErasureResult, error) {
+	d, err := s.readDevice(device)
+	if err != nil {
+		return api.ErasureResult{}, err
+	}
+	if d == nil {
+		return api.ErasureResult{}, api.Refuse(api.ErrNotFound, "There is no device with ID %s.", device)
+	}
+	return s.confirmAndErase(ctx, deviceArgs{Device: device, Endpoint: d.name}, request, d.notes)
+}
+
+// EraseName is like Erase for an endpoint name that the tenant may no longer have.
+func (s *Service) EraseName(ctx context.Context, name string, request api.ErasureRequest) (api.ErasureResult, error) {
+	if !isEndpointName(name) {
+		return api.ErasureResult{}, api.Refuse(api.ErrUnprocessable, "%.40q is not a valid endpoint name.", name)
+	}
+	args := deviceArgs{Device: s.door.Env.Key.Endpoint(name).Object(), Endpoint: name}
+	return s.confirmAndErase(ctx, args, request, " The tenant has no device with this endpoint name at present.")
+}
+
+func (s *Service) confirmAndErase(ctx context.Context, args deviceArgs, request api.ErasureRequest, notes string) (r api.ErasureResult, err error) {
+	zone, err := s.checkRequest(request)
+	if err != nil {
+		return r, err
+	}
+	before, err := s.readCutoff(args.Device)
+	if err != nil {
+		return r, err
+	}
+	args.Until = timing.Max(request.Until.Truncate(time.Millisecond), before.Until)
+	r.Erased, err = countErasure.Call(ctx, s, args)
+	if err == nil && (args.Until.After(before.Until) || r.Erased != api.ErasureCounts{}) {
+		err = api.RequireConfirmation(ctx, describe(args.Endpoint, showTime(args.Until, zone), r.Erased, notes))
+	}
+	if err == nil {
+		err = beginErasure.Do(ctx, s, args)
+	}
+	if err != nil {
+		return r, err
+	}
+	r.DeviceErasure = s.await(ctx, args.Device, args.Until)
+	return r, nil
+}
+
+// checkRequest validates a request, and returns the zone in which its time is to be shown.
+func (s *Service) checkRequest(request api.ErasureRequest) (zone *time.Location, err error) {
+	_, offset := request.Until.Zone()
+	zone = time.FixedZone("", offset)
+	if request.Zone != "" {
+		zone, err = api.LoadZone(request.Zone)
+	}
+	if err != nil {
+		return nil, api.RefuseField(api.ErrUnprocessable, "zone", "specify a time zone such as Europe/Berlin.")
+	}
+	return zone, s.checkTime(request.Until, zone)
+}
+
+func (s *Service) checkTime(until time.Time, zone *time.Location) error {
+	now := s.door.Env.RecordTime(time.Now())
+	switch {
+	case until.UnixMilli() <= 0:
+		return api.RefuseField(api.ErrUnprocessable, "until", "specify a time after 1970, such as 2026-10-14T10:30:00+02:00.")
+	case until.After(now):
+		return api.RefuseField(api.ErrUnprocessable, "until", "%s lies in the future. The server's time is %s.", showTime(until, zone), showTime(now, zone))
+	}
+	return format.Require(s.door.Env.FormatLevel(), format.Eighth, "erase the data of a device")
+}
+
+// showTime returns a time with its offset from UTC, and with the name of its zone if that is known.
+func showTime(t time.Time, zone *time.Location) string {
+	text := t.In(zone).Format("2006-01-02T15:04:05.999Z07:00")
+	_, offset := t.In(zone).Zone()
+	switch {
+	case zone.String() != "":
+		return text + " (" + zone.String() + ")"
+	case offset == 0:
+		return text + " (UTC)"
+	}
+	return text
+}
+
+// describe returns the effect that the user must confirm.
+func describe(name, until string, n api.ErasureCounts, notes string) platform.Effect {
+	return platform.Effect{
+		Code: api.EffectEraseData,
+		Message: fmt.Sprintf("This erases for good what the device %q has reported and done before %s: %s, and its timeline. "+
+			"Data from before that time can never be stored again, and the next run of each archive removes it there.%s", name, until, n, notes),
+		Counts: map[string]int64{
+			"measurements": n.Measurements, "events": n.Events, "clearedAlarms": n.ClearedAlarms, "operations": n.Operations,
+			"payloads": n.Payloads, "deadLetters": n.DeadLetters, "lastValues": n.LastValues,
+		},
+	}
+}
+
+// begin commits a device's cut-off, and starts the background job that erases its history.
+func (s *Service) begin(ctx context.Context, at owner.Here, a *deviceArgs) error {
+	if s.door.Env.Full() {
+		return api.ErrFull
+	}
+	defer s.runner.Wake(at.Shard())
+	return at.Tell(context.WithoutCancel(ctx), a.Device.Endpoint(), func(reply func(error)) endpoint.Event {
+		return &endpoint.Erase{Tenant: s.tenant, Endpoint: a.Endpoint, Until: a.Until, Former: a.Former, Reply: reply}
+	})
+}
+
+// await waits a short time for an erasure to finish, and returns its state. It cannot fail, because the erasure has
+// begun and must be audited.
+func (s *Service) await(ctx context.Context, device ids.Object, until time.Time) api.DeviceErasure {
+	ctx, cancel := context.WithTimeout(ctx, finishWait)
+	defer cancel()
+	state := api.DeviceErasure{Until: until.UTC(), Unfinished: true}
+	for pause := firstPoll; state.Unfinished && timing.Sleep(ctx, pause); pause = min(2*pause, lastPoll) {
+		stored, err := s.Erasure(device)
+		if err == nil && !stored.Until.Before(until) {
+			state = stored
+		}
+	}
+	return state
+}
+
+// Erasure returns up to which time the tenant has erased the data of a device. The result is zero if it has erased nothing.
+func (s *Service) Erasure(device ids.Object) (api.DeviceErasure, error) {
+	c, err := s.readCutoff(device)
+	return presentState(&c), err
+}
+
+func (s *Service) readCutoff(device ids.Object) (history.Cutoff, error) {
+	return history.ReadCutoff(s.state, s.door.Env.Shards.OfObject(device), s.tenant, device)
+}

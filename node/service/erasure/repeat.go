@@ -1,0 +1,107 @@
+package erasure
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"dormouse/actors/history"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/core/owner"
+)
+
+// TenantCreation returns when the tenant with an ID was created. found is false if there is no such tenant.
+type TenantCreation func(id string) (created time.Time, found bool, err error)
+
+// repetition is an erasure that a cluster lacks in one tenant.
+type repetition struct {
+	tenant string // the stored name
+	deviceArgs
+}
+
+// Repeat begins those of the erasures that the cluster lacks, after a confirmation. They finish in the background.
+// It skips tenants that no longer exist, and later tenants with the same ID.
+func (s *Service) Repeat(ctx context.Context, erasures []api.Erasure, creation TenantCreation) (done api.RepeatedErasures, err error) {
+	if len(erasures) > api.MaxErasures {
+		return done, api.RefuseField(api.ErrUnprocessable, "erasures", "a request can have at most %d erasures.", api.MaxErasures)
+	}
+	var missing []repetition
+	for _, e := range erasures {
+		some, err := s.findMissing(e, creation)
+		if err != nil {
+			return done, err
+		}
+		if len(some) > 0 {
+			done.Repeated = append(done.Repeated, e)
+		}
+		missing = append(missing, some...)
+	}
+	if len(missing) == 0 {
+		return done, nil
+	}
+	err = api.RequireConfirmation(ctx, describeRepetitions(done.Repeated))
+	if err != nil {
+		return done, err
+	}
+	shardOf := func(r repetition) ids.Shard { return r.Shard(s.door.Env) }
+	return done, owner.ChangeAll(ctx, s.door, missing, shardOf, func(r repetition) error {
+		return beginErasure.Do(ctx, s.In(r.tenant), r.deviceArgs)
+	})
+}
+
+// findMissing returns what the cluster lacks of an erasure. A restored device may still be in one of its former tenants.
+func (s *Service) findMissing(e api.Erasure, creation TenantCreation) (missing []repetition, err error) {
+	if e.Until.IsZero() {
+		return nil, nil
+	}
+	device, err := ids.ParseObject(e.Source)
+	if err != nil || !isEndpointName(e.Endpoint) || e.ErasedAt.IsZero() {
+		return nil, api.RefuseField(api.ErrUnprocessable, "erasures", "each erasure needs a valid source, endpoint and erasedAt.")
+	}
+	var moves []history.FormerTenant
+	for _, f := range e.FormerTenants {
+		moves = append(moves, history.FormerTenant{Tenant: access.Stored(f.Tenant), Left: f.Left, Until: f.Until})
+	}
+	places := append(slices.Clone(moves), history.FormerTenant{Tenant: access.Stored(e.Tenant), Left: e.ErasedAt, Until: e.Until})
+	for i, place := range places {
+		isMissing, err := s.In(place.Tenant).lacks(device, place, creation)
+		if err != nil {
+			return nil, err
+		}
+		if isMissing {
+			missing = append(missing, repetition{place.Tenant, deviceArgs{device, e.Endpoint, place.Until, moves[:i]}})
+		}
+	}
+	return missing, nil
+}
+
+// lacks reports whether the tenant existed at the time place.Left, and has not erased the device up to place.Until.
+func (s *Service) lacks(device ids.Object, place history.FormerTenant, creation TenantCreation) (bool, error) {
+	if place.Until.IsZero() {
+		return false, nil
+	}
+	if err := s.checkTime(place.Until, time.UTC); err != nil {
+		return false, err
+	}
+	created, found, err := creation(access.Named(s.tenant))
+	if err != nil || !found || s.tenant != "" && created.After(place.Left) {
+		return false, err
+	}
+	c, err := s.readCutoff(device)
+	return c.Until.Before(place.Until.Truncate(time.Millisecond)), err
+}
+
+func describeRepetitions(all []api.Erasure) platform.Effect {
+	first := all[0]
+	return platform.Effect{
+		Code: api.EffectEraseData,
+		Message: fmt.Sprintf("This erases for good the older data of %s, beginning with what %q of the tenant %q has reported and done before %s.",
+			human.Count(int64(len(all)), "device"), first.Endpoint, first.Tenant, showTime(first.Until, time.UTC)),
+		Counts: map[string]int64{"devices": int64(len(all))},
+	}
+}

@@ -1,0 +1,58 @@
+package telemetry
+
+import (
+	"context"
+	"time"
+
+	"dormouse/actors/history"
+	"dormouse/codec/ids"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+	"dormouse/node/core/owner"
+)
+
+// EraseBefore deletes a device's measurements, events with their files, and cleared alarms from before a time. It must
+// be called at the leader of the device's shard, after the device's cut-off has been committed, and can be repeated.
+func (s *Service) EraseBefore(ctx context.Context, at owner.Here, device ids.Object, until time.Time) error {
+	err := s.finishTransfers(ctx, at, func(t history.Transfer) bool { return t.Device == device })
+	if err != nil {
+		return err
+	}
+	defer s.forgetAlarmCounts(s.tenant)
+	to := until.UnixMilli()
+	steps := []erasingStep{
+		func(r *history.Recorder, from int64, b *wire.Batch) (int64, error) {
+			return r.Remove(from, to, func(*series.Point, *series.Shape) bool { return true }, b)
+		},
+		func(r *history.Recorder, from int64, b *wire.Batch) (int64, error) {
+			return r.RemoveReports(from, to, func(e *series.Event) { dropFile(b, device, e) }, b)
+		},
+		func(r *history.Recorder, _ int64, b *wire.Batch) (int64, error) { return 0, r.StripUnusedShapes(b) },
+	}
+	for _, step := range steps {
+		if err := s.repeatStep(ctx, at, device, step); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// erasingStep deletes some data from the time from on. It returns the time at which to resume, or 0 at the end.
+type erasingStep func(r *history.Recorder, from int64, b *wire.Batch) (behind int64, err error)
+
+// repeatStep commits one step after another, until nothing is left.
+func (s *Service) repeatStep(ctx context.Context, at owner.Here, device ids.Object, step erasingStep) error {
+	for from := int64(0); s.Options.Door.YieldToDevices(ctx, owner.ShortYield); {
+		behind, err := owner.Result(func(behind *int64) error {
+			return s.rewriteQuietly(ctx, at, device, func(r *history.Recorder, b *wire.Batch) (err error) {
+				*behind, err = step(r, from, b)
+				return err
+			})
+		})
+		if err != nil || behind == 0 {
+			return err
+		}
+		from = behind
+	}
+	return ctx.Err()
+}

@@ -1,0 +1,25 @@
+package browser
+
+import (
+	"testing"
+	"time"
+
+	"dormouse/node/app/apptest"
+)
+
+func TestEraseTheHistoryOfAMeter(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	meter := n.waterMeter(t, "quay-1", 10, func(int) bool { return false })
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit("/ui/devices/" + meter + "/erase")
+	w.picture("erase")
+	w.until("the time", `document.querySelector("#erase-until").value = "`+time.Now().AddDate(0, 0, -10).Format("2006-01-02T15:04")+`"`)
+	w.press("Erase the history…")
+	w.see("This erases for good")
+	w.picture("erase-confirmation")
+	w.press("Go ahead")
+	w.see("The data of this device before")
+	w.picture("erased")
+}

@@ -1,0 +1,51 @@
+package devices
+
+import (
+	"net/http"
+
+	"dormouse/codec/platform"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/ui/parts/deviceview"
+	"dormouse/node/ui/web"
+)
+
+// erasePage has the form that erases a device's history. The API's confirmation then shows the counts.
+type erasePage struct {
+	Device  *deviceview.Device
+	Back    string
+	Erasure *deviceview.ErasureNote
+	Form    *web.ChangeForm
+}
+
+var eraseActions = map[string]web.FormAction{"erase": web.ChangeAction(eraseDevice)}
+
+func showErase(v *web.Visit) (web.View, error) {
+	if err := v.User.Must(access.DeviceAdmin); err != nil {
+		return web.View{}, err
+	}
+	d, err := deviceview.LoadDevice(v, v.PathValue("id"))
+	if err != nil {
+		return web.View{}, err
+	}
+	form := web.NewChangeForm(v, "erase", "Erase the history…", "danger", web.Input{
+		Name: "until", Label: "Erase everything before", Type: "datetime-local", Required: true,
+		Hint: "In the time zone " + web.ZoneOf(v.Clock).String() + ". The next page shows what will be erased, and asks you to confirm.",
+	})
+	p := erasePage{Device: d, Back: web.DeviceURL(d.ID, ""), Erasure: deviceview.LoadErasure(v, d), Form: form}
+	return web.View{Template: "erase-device", Title: "Erase the history of " + d.Name, Section: "devices", Data: p}, nil
+}
+
+func eraseDevice(v *web.Visit) (web.APIChange, error) {
+	zone := web.ZoneOf(v.Clock)
+	text := v.FormText("until")
+	until, err := platform.ParseTimeIn(text, zone)
+	if err != nil || until.IsZero() {
+		return web.APIChange{}, web.InvalidField("until", "%.40q is not a valid time. Enter a time such as 2026-10-14T10:30.", text)
+	}
+	id := v.PathValue("id")
+	return web.APIChange{
+		Method: http.MethodPost, Path: platform.DeviceAddress(id, api.ErasureResource),
+		Body: api.ErasureRequest{Until: until.In(zone), Zone: zone.String()}, Next: web.DeviceURL(id, ""),
+	}, nil
+}
