@@ -89,6 +89,8 @@ scenario: build
 ##   STORE=folder keeps or reuses the store, and ONLY="move|reboot" selects parts.
 ## bench-backup: Measures full and incremental backups and restores, with 40 and 400 days of
 ##   history (15 minutes). It needs rclone, and takes MB and STORE as bench-transfer does.
+## bench-recover: Deletes 1000 of 100 000 devices with a year of history, and recovers them from
+##   a backup beside 500 Sends per second (15 minutes).
 ## bench-restore: Backs up six nodes with an aged store of MB=2000 megabytes, and restores the
 ##   backup onto one node, six and five (15 minutes). STORE=folder keeps or reuses
 ##   the store.
@@ -109,6 +111,9 @@ bench-transfer:
 		$(if $(MISSED),-missed $(MISSED)) $(if $(RATE),-transfer-rate $(RATE))
 bench-backup:
 	$(AGED) -bench Backup -store="$(abspath $(STORE))" $(if $(MB),-megabytes $(MB))
+.PHONY: bench-recover
+bench-recover:
+	$(AGED) -bench Recover
 bench-cold:
 	against=$$(GO="$(GO)" .ci/build-release $(AGAINST)) && \
 		$(AGED) -bench 'Cold/($(ONLY))' -store="$(abspath $(STORE))" -against="$$(realpath "$$against/src")"

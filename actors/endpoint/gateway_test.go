@@ -336,8 +336,8 @@ func TestWhatAnEndDeviceRefuses(t *testing.T) {
 		ev   Event
 		want error
 	}{
-		{"A", &ForTenant{"", &Suspend{true, reply}}, ErrStatus},
-		{"A", &ForTenant{"other", &Suspend{true, reply}}, ErrNotFound},
+		{"A", &ForTenant{"", &Suspend{Suspended: true, Reply: reply}}, ErrStatus},
+		{"A", &ForTenant{"other", &Suspend{Suspended: true, Reply: reply}}, ErrNotFound},
 		{"A", &Invalidate{reply}, ErrStatus},
 		{"gateway", &Move{Tenant: "other", Reply: reply}, errEndDevices},
 		{"gateway", &Remove{Reply: func(_ []string, err error) { got = err }}, errEndDevices},

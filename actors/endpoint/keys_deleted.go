@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"bytes"
 	"slices"
 
 	"dormouse/actors/keyring"
@@ -33,8 +34,43 @@ func (e *Endpoint) deletion(tenant string) (keyring.Deletion, error) {
 	return keyring.ParseDeletion(record)
 }
 
-func (e *Endpoint) fingerprint(key []byte) keyring.Fingerprint {
-	return keyring.FingerprintOf(key, wire.EndpointKey(e.id))
+func (e *Endpoint) fingerprint(key []byte) keyring.Fingerprint { return e.keyPrinter().of(key) }
+
+// keyPrinter computes the fingerprints of the keys of one device.
+type keyPrinter struct {
+	seal  Sealer
+	place []byte // the key of the device's records
+}
+
+func (e *Endpoint) keyPrinter() keyPrinter {
+	return keyPrinter{e.shard.Env.Seal, wire.EndpointKey(e.id)}
+}
+
+func (p keyPrinter) of(key []byte) keyring.Fingerprint { return keyring.FingerprintOf(key, p.place) }
+
+// ofSealed is like of, for an encrypted key of the credentials or the ring. A key that cannot be decrypted counts as none.
+func (p keyPrinter) ofSealed(sealed []byte) keyring.Fingerprint {
+	key, _ := p.seal.Open(nil, sealed, SealPlace(wire.ClassCredentials, p.place))
+	return p.of(key)
+}
+
+// ofOthers returns the value of keyring.Deletion.Others for a device configuration with its keys.
+func (p keyPrinter) ofOthers(device *provision.Device) keyring.Fingerprint {
+	all := slices.Concat(device.PrivateKey.Bytes(), []byte(device.PinnedKey()), []byte(device.BootstrapKey()))
+	for _, s := range device.Servers {
+		all = append(all, s.Security.PSKKey.Bytes()...)
+	}
+	return p.of(all)
+}
+
+// hasServerStandIn reports whether a recovered device still lacks a real key for the LwM2M server. A stand-in becomes a
+// real key when a bootstrap delivers it.
+func (p keyPrinter) hasServerStandIn(d *keyring.Deletion, c *Credentials) bool {
+	return d.ServerStandIn != 0 && c.ring.Server.Progress == keyring.Waiting && p.ofSealed(c.Key) == d.ServerStandIn
+}
+
+func (p keyPrinter) hasBootstrapStandIn(d *keyring.Deletion, device *provision.Device) bool {
+	return d.BootstrapStandIn != 0 && p.of(device.BootstrapPSKKey.Bytes()) == d.BootstrapStandIn
 }
 
 // revivesDeletedServerKey reports whether a device with the credentials c would get a key that was replaced before or
@@ -44,7 +80,8 @@ func (e *Endpoint) revivesDeletedServerKey(tenant string, c *Credentials, key []
 		return false
 	}
 	d, err := e.deletion(tenant)
-	return err != nil || d.HasEndedServerKey(e.fingerprint(key), c.Exist() || len(c.ring.Server.Ended) > 0)
+	hasSuccessor := c.Exist() || len(c.ring.Server.Ended) > 0
+	return err != nil || d.HasEndedServerKey(e.fingerprint(key), hasSuccessor && !e.keyPrinter().hasServerStandIn(&d, c))
 }
 
 // revivesDeletedBootstrapKey is like revivesDeletedServerKey, for a new bootstrap key of a device with the
@@ -54,7 +91,8 @@ func (e *Endpoint) revivesDeletedBootstrapKey(tenant string, c *Credentials, pre
 		return false
 	}
 	d, err := e.deletion(tenant)
-	return err != nil || d.HasEndedBootstrapKey(e.fingerprint(key), !hasOpenBootstrap(previous) || len(c.ring.Bootstrap.Ended) > 0)
+	hasSuccessor := !hasOpenBootstrap(previous) || len(c.ring.Bootstrap.Ended) > 0
+	return err != nil || d.HasEndedBootstrapKey(e.fingerprint(key), hasSuccessor && !e.keyPrinter().hasBootstrapStandIn(&d, previous))
 }
 
 func hasOpenBootstrap(d *provision.Device) bool {
@@ -77,41 +115,61 @@ func (e *Endpoint) planDeletion() *storedDeletion {
 	if configuration != nil {
 		device, _ = configuration.Open(e.shard.Env.Seal, wire.EndpointKey(e.id))
 	}
-	wasSuspended := d.WasSuspended
+	before := d.Append(nil)
 	if e.known {
-		d.WasSuspended = e.Suspended()
+		d.WasSuspended = e.Suspended() && !d.IsUnderWay || isReplaced(e)
 	}
-	if !c.Exist() && c.ring.IsZero() && device.BootstrapPSKKey.IsZero() && d.WasSuspended == wasSuspended {
+	d.IsUnderWay = false
+	if configuration != nil || c.Exist() {
+		d.WasAlwaysOpen = configuration != nil && configuration.Gate.IsAlwaysOpen
+		d.WasKeyUnused = c.Exist() && e.exposedConfiguration() != nil && !e.mayHaveUsedKey(configuration)
+	}
+	e.keyPrinter().addKeys(&d, &c, &device)
+	if bytes.Equal(before, d.Append(nil)) {
 		return nil
 	}
-	e.addKeys(&d, &c, &device)
 	return &storedDeletion{d, tenant}
 }
 
+// noteCauseOfSuspension is called before a request suspends or resumes a device. It lets the deletion of a gateway tell its
+// own suspension from an operator's.
+func (e *Endpoint) noteCauseOfSuspension(ev *Suspend, fx *Effects) {
+	if !e.isGateway() || ev.IsForDeletion && e.at.Suspended || e.shard.Env.FormatLevel() < format.Eighth {
+		return
+	}
+	tenant := e.common().Tenant
+	d, _ := e.deletion(tenant) // a failed read fails the event
+	if d.IsUnderWay != ev.IsForDeletion {
+		d.IsUnderWay = ev.IsForDeletion
+		e.storeDeletion(&storedDeletion{d, tenant}, fx)
+	}
+}
+
 // addKeys adds the keys of a device to d. An account without security counts the key that it had last as its current one.
-func (e *Endpoint) addKeys(d *keyring.Deletion, c *Credentials, device *provision.Device) {
-	open := func(sealed []byte) keyring.Fingerprint {
-		key, _ := c.open(e.shard.Env.Seal, wire.EndpointKey(e.id), sealed)
-		return e.fingerprint(key)
+func (p keyPrinter) addKeys(d *keyring.Deletion, c *Credentials, device *provision.Device) {
+	if device.Endpoint != "" {
+		d.Others = p.ofOthers(device)
 	}
 	ring := c.Ring()
 	for _, account := range []keyring.Account{ring.Bootstrap, ring.Server} {
 		for _, key := range slices.Backward(slices.Concat(account.Older, account.Ended)) {
-			d.End(open(key.Encrypted))
+			d.End(p.ofSealed(key.Encrypted))
 		}
 	}
 	switch {
+	case p.hasServerStandIn(d, c):
 	case c.Exist():
 		d.KeyChanged = c.Changed
-		d.ReplaceServerKey(open(c.Key))
+		d.ReplaceServerKey(p.ofSealed(c.Key))
 	case len(ring.Server.Ended) > 0:
-		d.ReplaceServerKey(open(ring.Server.Ended[0].Encrypted))
+		d.ReplaceServerKey(p.ofSealed(ring.Server.Ended[0].Encrypted))
 	}
 	switch {
+	case p.hasBootstrapStandIn(d, device):
 	case !hasOpenBootstrap(device):
-		d.ReplaceBootstrapKey(e.fingerprint(device.BootstrapPSKKey.Bytes()))
+		d.ReplaceBootstrapKey(p.of(device.BootstrapPSKKey.Bytes()))
 	case len(ring.Bootstrap.Ended) > 0:
-		d.ReplaceBootstrapKey(open(ring.Bootstrap.Ended[0].Encrypted))
+		d.ReplaceBootstrapKey(p.ofSealed(ring.Bootstrap.Ended[0].Encrypted))
 	}
 }
 

@@ -31,6 +31,8 @@ type learned struct {
 	replacement *replacement.Record // may be nil
 	units       devicetype.Units    // from format level 8 on
 	sealedURL   string              // see Env.OpenSettings
+
+	isRecovering bool // see Registration.IsRecovering
 }
 
 // learn returns the registration's optional fields for modification. It allocates them on first use.
@@ -81,6 +83,9 @@ func (l *learned) appendSections(dst []byte) []byte {
 	dst = section(dst, tagDoubtedPackages, l.doubted.Append)
 	dst = section(dst, tagReplacement, l.replacement.Append)
 	dst = section(dst, tagUnits, l.units.Append)
+	if l.isRecovering {
+		dst = append(dst, tagRecovering, 1, 1)
+	}
 	return section(dst, tagSealedURL, func(b []byte) []byte { return append(b, l.sealedURL...) })
 }
 
@@ -110,6 +115,8 @@ func (l *learned) parseSection(tag byte, f *wire.Fields) {
 		l.doubted = installed.ParseDoubts(f)
 	case tagUnits:
 		l.units = devicetype.ParseUnits(f)
+	case tagRecovering:
+		l.isRecovering = f.Byte() == 1
 	case tagSealedURL:
 		l.sealedURL = string(f.Rest())
 	case tagReplacement:

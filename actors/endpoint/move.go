@@ -123,6 +123,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	if l := e.reg().learned; l != nil {
 		l.replacement = nil // it names devices and groups of the old tenant
 		l.skips = nil       // they name decoders of the old tenant
+		l.isRecovering = false
 	}
 	// The measurements of the old tenant may follow the device.
 	old, _ := history.ParseMark(e.at.Data) // a device without data has no mark

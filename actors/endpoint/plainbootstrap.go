@@ -56,12 +56,17 @@ func (e *Endpoint) checkPlainBootstrap(now time.Time) error {
 	if p.Gate.IsAlwaysOpen || e.shard.Env.Settings().PlainBootstrapAlways {
 		return nil
 	}
-	_, hasBootstrapped, err := e.shard.state().Get(e.shard.ID, wire.ClassBootstrap, wire.EndpointKey(e.id), nil)
-	gate := e.gateOf(p)
-	if err == nil && gate.MayBeUsed(e.secretUsage(), hasBootstrapped) {
+	if e.mayHaveUsedKey(p) {
 		return ErrPlainBootstrapCloses
 	}
-	return err
+	return nil
+}
+
+// mayHaveUsedKey applies keyring.PlainGate.MayBeUsed to the device's configuration p.
+func (e *Endpoint) mayHaveUsedKey(p *Provision) bool {
+	_, hasBootstrapped, _ := e.shard.state().Get(e.shard.ID, wire.ClassBootstrap, wire.EndpointKey(e.id), nil) // a failed read fails the event
+	gate := e.gateOf(p)
+	return gate.MayBeUsed(e.secretUsage(), hasBootstrapped)
 }
 
 // exposedConfiguration returns the device configuration if a plain bootstrap gives secrets to the device, and otherwise nil.

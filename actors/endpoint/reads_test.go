@@ -46,6 +46,8 @@ func TestAFailedReadChangesNothing(t *testing.T) {
 		"lost address": playLostAddress,
 		"replacement":  playReplacement,
 		"permission":   playBootstrapPermission,
+		"recovery":     TestADeviceReturnsWithoutItsSession,
+		"end devices":  TestAGatewayReturnsWithItsEndDevices,
 		"rules":        TestAlarmRules,
 		"wrong clock":  TestRulesCountOnAfterAClockThatWasAhead,
 		"renewals":     TestObservationsOfEndDevicesAreRenewed,

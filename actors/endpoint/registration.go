@@ -116,6 +116,7 @@ const (
 	tagReplacement     = 32
 	tagUnits           = 33 // from the eighth format level on
 	tagSealedURL       = 34 // from the eighth format level on
+	tagRecovering      = 40 // from the eighth format level on
 )
 
 const (
@@ -278,7 +279,7 @@ func (r *Registration) parseSection(tag byte, f *wire.Fields) {
 	case tagLooked:
 		r.Looked = f.Time()
 	case tagOwners, tagRefusals, tagHistory, tagEndDevice, tagHeldAlarms, tagDefaultPeriods, tagBasicAttempts, tagSkips,
-		tagDoubtedPackages, tagReplacement, tagUnits, tagSealedURL:
+		tagDoubtedPackages, tagReplacement, tagUnits, tagSealedURL, tagRecovering:
 		r.learn().parseSection(tag, f)
 	case tagDialect:
 		r.Dialect = command.Dialect(f.Byte())

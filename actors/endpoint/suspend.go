@@ -19,6 +19,8 @@ var ErrSuspended = errors.New("endpoint: the device or its tenant is suspended")
 type Suspend struct {
 	Suspended bool // false: resume
 	Reply     func(error)
+
+	IsForDeletion bool // the device is a gateway whose end devices are about to be deleted
 }
 
 func (ev *Suspend) handle(e *Endpoint, now time.Time, fx *Effects) { e.suspend(now, ev, fx) }
@@ -33,6 +35,7 @@ func (e *Endpoint) suspend(now time.Time, ev *Suspend, fx *Effects) {
 		replyError(ev.Reply, replacement.ErrReplaced, fx)
 		return
 	}
+	e.noteCauseOfSuspension(ev, fx)
 	setSuspended(e, now, ev.Suspended, fx)
 	replyError(ev.Reply, nil, fx)
 }

@@ -17,6 +17,15 @@ const (
 	maxFingerprints = 128
 )
 
+const (
+	deletionWasSuspended byte = 1 << iota
+	deletionIsUnderWay
+	deletionHasMoreKeys
+	deletionWasKeyUnused
+	deletionWasAlwaysOpen
+	knownDeletionFlags = 1<<iota - 1
+)
+
 // ErrDeletionRecord is returned for bytes that are no encoded Deletion.
 var ErrDeletionRecord = errors.New("keyring: malformed record of a deleted device")
 
@@ -40,6 +49,15 @@ type Deletion struct {
 	KeyChanged        time.Time
 	Server, Bootstrap Fingerprint   // the keys that were current; nothing had replaced them
 	Ended             []Fingerprint // the keys that had been replaced, beginning with the newest
+
+	// IsUnderWay says that a gateway is suspended only because it is being deleted.
+	IsUnderWay bool
+	// These describe the plain bootstrap: the device had not used its secrets yet, or might fetch them at any time.
+	WasKeyUnused, WasAlwaysOpen bool
+	// Others stands for all other keys together, such as a key pair and the keys for other servers.
+	Others Fingerprint
+	// The stand-ins are the random keys that a recovered device got instead of those in the backup. They replace no key.
+	ServerStandIn, BootstrapStandIn Fingerprint
 }
 
 // End adds keys to the ended ones. The oldest key always stays, because it is in the factory's lists.
@@ -84,14 +102,28 @@ func (d *Deletion) hasEnded(current, key Fingerprint, hasSuccessor bool) bool {
 	return slices.Contains(d.Ended, key)
 }
 
+func (d *Deletion) flags() map[byte]*bool {
+	return map[byte]*bool{
+		deletionWasSuspended: &d.WasSuspended, deletionIsUnderWay: &d.IsUnderWay,
+		deletionWasKeyUnused: &d.WasKeyUnused, deletionWasAlwaysOpen: &d.WasAlwaysOpen,
+	}
+}
+
 // Append appends the encoding of d, a record of wire.ClassDeletion, to dst.
 func (d *Deletion) Append(dst []byte) []byte {
 	var flags byte
-	if d.WasSuspended {
-		flags = 1
+	for flag, isSet := range d.flags() {
+		if *isSet {
+			flags |= flag
+		}
+	}
+	keys := []Fingerprint{d.Server, d.Bootstrap}
+	if d.Others|d.ServerStandIn|d.BootstrapStandIn != 0 {
+		flags |= deletionHasMoreKeys
+		keys = append(keys, d.Others, d.ServerStandIn, d.BootstrapStandIn)
 	}
 	dst = wire.AppendTime(append(dst, deletionVersion, flags), d.KeyChanged)
-	for _, key := range slices.Concat([]Fingerprint{d.Server, d.Bootstrap}, d.Ended) {
+	for _, key := range append(keys, d.Ended...) {
 		dst = binary.BigEndian.AppendUint64(dst, uint64(key))
 	}
 	return dst
@@ -102,14 +134,21 @@ func ParseDeletion(record []byte) (d Deletion, err error) {
 	f := wire.NewFields(record)
 	version := f.Byte()
 	flags := f.Byte()
-	d.WasSuspended = flags == 1
+	for flag, isSet := range d.flags() {
+		*isSet = flags&flag != 0
+	}
 	d.KeyChanged = f.Time()
 	d.Server = Fingerprint(f.Uint64())
 	d.Bootstrap = Fingerprint(f.Uint64())
+	if flags&deletionHasMoreKeys != 0 {
+		d.Others = Fingerprint(f.Uint64())
+		d.ServerStandIn = Fingerprint(f.Uint64())
+		d.BootstrapStandIn = Fingerprint(f.Uint64())
+	}
 	for f.Len() >= 8 {
 		d.Ended = append(d.Ended, Fingerprint(f.Uint64()))
 	}
-	if f.Err() != nil || f.Len() > 0 || version != deletionVersion || flags > 1 {
+	if f.Err() != nil || f.Len() > 0 || version != deletionVersion || flags&^knownDeletionFlags != 0 {
 		return Deletion{}, ErrDeletionRecord
 	}
 	return d, nil

@@ -135,6 +135,7 @@ func (a *App) listServices() serviceList {
 		waking,
 		a.desiredStateEntry(),
 		{Name: "replacement of devices", Routes: admin.ReplacementRoutes(func(tenant string) admin.DeviceReplacer { return a.fleet.In(access.Stored(tenant)) })},
+		a.newRecovery(),
 		a.newObserveNow(),
 		alarmRules,
 		{

@@ -80,7 +80,7 @@ To read a certificate or key from a file, write @FILE as the value, for example 
 			{Use: "remove-all FILE", Short: "delete the devices that are listed in a CSV or .xlsx file", Long: "If FILE is a dash (-), the list " +
 				"is read from standard input.",
 				Run: func() error { return p.sendFile(http.MethodDelete, files{form: "csv", encoding: file.encoding}) }, Flags: file.encodingFlag},
-		}, slices.Concat(replaceVerbs(p), eraseVerbs(p), desiredVerbs(p), trafficVerbs(p), timelineVerbs(p))...),
+		}, slices.Concat(replaceVerbs(p), recoverVerbs(p), eraseVerbs(p), desiredVerbs(p), trafficVerbs(p), timelineVerbs(p))...),
 	}
 }
 

@@ -43,15 +43,20 @@ func (w Work) ObjectListReceived(now time.Time, objects []link.Object, restarted
 		if !slices.ContainsFunc(objects, isGatewayObject) || !w.host.Facts().CanBeGateway {
 			return
 		}
-		// The store is not read, because the deletion of an earlier gateway's records may not be committed yet.
-		mem := w.memory()
-		mem.directory = w.host.Records().EmptyDirectory()
-		mem.state = &gateway.State{Salt: uint16(w.host.Random())}
+		w.becomeGateway()
 	}
 	s := w.state()
 	s.Relisted(gateway.Listed(w.host.Registration().Objects), gateway.Listed(objects), !restarted)
 	s.Restarted = s.Restarted || restarted
 	w.outdate(now)
+}
+
+// becomeGateway gives a device an empty directory and state.
+func (w Work) becomeGateway() {
+	// The store is not read, because the deletion of an earlier gateway's records may not be committed yet.
+	mem := w.memory()
+	mem.directory = w.host.Records().EmptyDirectory()
+	mem.state = &gateway.State{Salt: uint16(w.host.Random())}
 }
 
 // Adopt begins to serve the end devices of a gateway that registered below format level 4, at which it was

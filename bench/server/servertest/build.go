@@ -14,7 +14,7 @@ import (
 // Build builds the node itself, for tests that need no stand-in. All packages share one
 // file below bin, which the go tool leaves alone as long as it is up to date; each test
 // gets a name of its own for it, so that a later build changes nothing under it.
-func Build(t *testing.T) (program string) {
+func Build(t testing.TB) (program string) {
 	t.Helper()
 	return buildAs(t, "dormouse", "dormouse/node/cmd/dormouse")
 }
@@ -25,7 +25,7 @@ func BuildBench(t *testing.T) (program string) {
 	return buildAs(t, "dormouse-bench", "dormouse/bench/cmd/dormouse-bench")
 }
 
-func buildAs(t *testing.T, name, pkg string) (program string) {
+func buildAs(t testing.TB, name, pkg string) (program string) {
 	t.Helper()
 	program = filepath.Join(t.TempDir(), name)
 	if err := errors.Join(build(program, pkg), look(pkg)); err != nil {

@@ -105,7 +105,7 @@ func TestArgumentsAreGolden(t *testing.T) {
 		`{"endpoint":"e","record":"AQ==","keys":"Ag==","call":1,"watch":true}`:       registerArgs{"e", []byte{1}, []byte{2}, 1, true, false, false, keyring.Consent{}, provision.Details{}},
 		`{"endpoint":"e","record":"AQ==","keys":"Ag==","call":1,"unclaimed":true}`:   registerArgs{"e", []byte{1}, []byte{2}, 1, false, true, false, keyring.Consent{}, provision.Details{}},
 		`{"hasDetails":true}`:                                                        registerResult{true},
-		`{"id":7,"suspended":true}`:                                                  suspendArgs{7, true},
+		`{"id":7,"suspended":true}`:                                                  suspendArgs{ID: 7, Suspended: true},
 		`{"id":7,"tenant":"t1"}`:                                                     moveArgs{7, "t1"},
 		`{"object":0,"shard":3,"after":"YwE=","skipRegistrations":true}`:             Migration{In: 3, After: []byte("c\x01"), SkipRegistrations: true},
 	} {

@@ -14,25 +14,11 @@ import (
 	"dormouse/node/core/owner"
 )
 
-// endpointsNamed returns all endpoint IDs that a device with the given endpoint name could have. There may be
-// several, because a device behind a gateway is named GATEWAY/DEVICE-ID and both parts may contain slashes.
-// Each way of splitting the name yields one candidate ID.
-func (v view) endpointsNamed(name string) []ids.Endpoint {
-	const longest = 1024 + 1 + 255 // a gateway's endpoint name, a slash and a Device ID
-	list := []ids.Endpoint{v.env.Key.Endpoint(name)}
-	for i := 0; i < len(name) && len(name) <= longest; i++ {
-		if name[i] == '/' {
-			list = append(list, v.env.Key.EndDevice(v.env.Shards, v.env.Key.Endpoint(name[:i]), name[i+1:]))
-		}
-	}
-	return list
-}
-
 // deviceNamed returns the ID of the device with the given endpoint name, or 0 if there is no such
 // device. A directly connected device takes precedence over end devices behind gateways. If several end
 // devices have the name, deviceNamed returns api.ErrConflict.
 func (v view) deviceNamed(name string) (device ids.Object, err error) {
-	for _, id := range v.endpointsNamed(name) {
+	for _, id := range gateway.EndpointsNamed(v.env.Key, v.env.Shards, name) {
 		switch r, found, err := v.records(id); {
 		case err != nil:
 			return 0, err
@@ -90,7 +76,7 @@ func (f *Fleet) deleteEndDevices(ctx context.Context, id ids.Object, c api.Casca
 	if err := f.checkMoveComplete(id); err != nil {
 		return err
 	}
-	if err := f.Suspend(ctx, id, true); err != nil {
+	if err := suspendDevice.Do(ctx, f, suspendArgs{ID: id, Suspended: true, IsForDeletion: true}); err != nil {
 		return err
 	}
 	if list, err = f.request().endDevicesOf(id); err != nil {

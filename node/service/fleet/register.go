@@ -306,6 +306,8 @@ func (f *Fleet) tell(ctx context.Context, at owner.Here, id ids.Object, event fu
 type suspendArgs struct {
 	ID        ids.Object `json:"id"`
 	Suspended bool       `json:"suspended"`
+
+	IsForDeletion bool `json:"forDeletion,omitempty"` // a leader of release 0.6.0 ignores it
 }
 
 func (a suspendArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
@@ -314,11 +316,13 @@ var suspendDevice = owner.NewVoid("suspendDevice", owner.Again, (*Fleet).suspend
 
 // Suspend implements api.Devices.
 func (f *Fleet) Suspend(ctx context.Context, id ids.Object, suspended bool) error {
-	return suspendDevice.Do(ctx, f, suspendArgs{id, suspended})
+	return suspendDevice.Do(ctx, f, suspendArgs{ID: id, Suspended: suspended})
 }
 
 func (f *Fleet) suspend(ctx context.Context, at owner.Here, a *suspendArgs) error {
-	return f.tell(ctx, at, a.ID, func(reply func(error)) endpoint.Event { return &endpoint.Suspend{Suspended: a.Suspended, Reply: reply} })
+	return f.tell(ctx, at, a.ID, func(reply func(error)) endpoint.Event {
+		return &endpoint.Suspend{Suspended: a.Suspended, IsForDeletion: a.IsForDeletion, Reply: reply}
+	})
 }
 
 // Carried out twice, the device bootstraps twice at most. Only nodes of release 0.6.0 and earlier make this call.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/gateway"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/filter"
@@ -101,7 +102,7 @@ func (w *walk) lookUp() {
 	if names, named := plan.Texts["lwm2mEndpoint"]; named {
 		var list []ids.Object
 		for _, name := range names {
-			for _, id := range w.endpointsNamed(name) {
+			for _, id := range gateway.EndpointsNamed(w.env.Key, w.env.Shards, name) {
 				list = append(list, id.Object())
 			}
 		}

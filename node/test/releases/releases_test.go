@@ -65,6 +65,7 @@ func TestFixtures(t *testing.T) {
 		{"cluster", "*", openKilledCluster},
 		{"single", "*", openSingleNode},
 		{"backup", "*", restoreBackup},
+		{"recover", "*", recoverFromBackup},
 		{"later", "*", openTenYearsLater},
 		{"killed", "level[16]-*", killSingleNodeWhileItStarts}, // the oldest and the newest level that is migrated
 	}

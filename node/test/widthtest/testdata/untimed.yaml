@@ -20,6 +20,7 @@ It lasts as long as the caller wants, or belongs to a stream that does: >-
 It manages the cluster or its files, and the long ones have benchmarks of their own: >-
   GET /cluster/archive, POST /cluster/archive/runs, GET /cluster/archive/retractions, GET /cluster/archive/periods,
   GET /cluster/archive/days, GET /cluster/archive/readings, dormouse archive,
+  POST /recovery/devices, POST /recovery/history, dormouse devices recover,
   GET /cluster/backup/destinations/{name}, POST /cluster/backup/destinations/{name}, POST /cluster/backup/saved, POST /cluster/clock/confirm,
   GET /cluster/erasures, POST /cluster/erasures, dormouse erasures list, dormouse erasures repeat,
   POST /cluster/format/finalize, POST /cluster/keys, DELETE /cluster/nodes/{name}/drain, POST /cluster/nodes/{name}/drain,

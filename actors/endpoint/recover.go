@@ -1,0 +1,233 @@
+package endpoint
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"dormouse/actors/desired"
+	"dormouse/actors/gateway/gatewaywork"
+	"dormouse/actors/history"
+	"dormouse/actors/lifecycle"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/attributes"
+	"dormouse/internal/util/timing"
+)
+
+// ErrUnverifiedKey is returned if a device from a backup has a key about which the operator has not decided.
+var ErrUnverifiedKey = errors.New("endpoint: a key may have been replaced after the backup")
+
+// Recover is the event that brings a deleted device back from a backup, together with its end devices. One batch has them
+// all, so that a gateway cannot create its end devices anew before they have returned. If the device exists, only the
+// missing end devices return. An end device for which there is no room is left out.
+//
+// The caller must have reserved the device's identities. The event requires format level 8.
+type Recover struct {
+	Tenant     string
+	Device     *Returning // nil if only end devices return
+	EndDevices []*Returning
+	Unverified UnverifiedKeys
+	NewKey     func() []byte // returns a random pre-shared key
+	Until      time.Time     // as in SetCredentials
+	Reply      func(before []string, err error)
+}
+
+func (ev *Recover) refuse(err error) { ev.Reply(nil, err) }
+
+func (ev *Recover) handle(e *Endpoint, now time.Time, fx *Effects) {
+	var err error
+	switch {
+	case ev.Device != nil:
+		err = ev.recoverDevice(e, now, fx)
+	case !e.known || !e.BelongsTo(ev.Tenant):
+		err = ErrNotFound
+	}
+	if err == nil {
+		ev.recoverEndDevices(e, now, fx)
+	}
+	replyIdentities(ev.Reply, nil, err, fx)
+}
+
+// recoverDevice changes nothing if it returns an error.
+func (ev *Recover) recoverDevice(e *Endpoint, now time.Time, fx *Effects) error {
+	d := new(*ev.Device) // the caller may repeat the event
+	if d.configuration != nil {
+		d.configuration = new(*d.configuration)
+	}
+	err := e.mayBe(now, d.Name(), ev.Tenant, ev.Until)
+	if err != nil {
+		return err
+	}
+	if e.known || e.at.Secured {
+		return ErrAnnounced
+	}
+	err = e.room(ev.Tenant)
+	if err != nil {
+		return err
+	}
+	plan, err := d.PlanKeys(e.shard.state(), e.shard.ID, ev.Unverified)
+	if err != nil {
+		return err
+	}
+	if !plan.IsPossible {
+		return ErrUnverifiedKey
+	}
+	deletion, err := e.deletion(ev.Tenant)
+	if err != nil {
+		return err
+	}
+	d.applyKeyPlan(now, &plan, ev.NewKey, &deletion)
+	err = d.sealKeys(unsealed{}, e.shard.Env.Seal)
+	if err != nil {
+		return err
+	}
+	e.create(now, d.Name(), ev.Tenant, fx)
+	e.takeRecords(now, d, plan.IsSuspended, fx)
+	e.takeKeys(now, d, fx)
+	if plan.WithholdsKey() {
+		e.storeDeletion(&storedDeletion{deletion, ev.Tenant}, fx)
+	}
+	return nil
+}
+
+func (ev *Recover) recoverEndDevices(g *Endpoint, now time.Time, fx *Effects) {
+	for _, d := range ev.EndDevices {
+		plan, err := d.PlanKeys(g.shard.state(), g.shard.ID, ev.Unverified)
+		fx.Fail(err)
+		g.gateway().Recover(now, d.registration.EndDevice().DeviceID, fx, func(device gatewaywork.EndDevice, place uint16) {
+			e := endpointOf(device)
+			e.takeRecords(now, d, plan.IsSuspended, fx)
+			e.reg().learned.endDevice.place = place
+		})
+	}
+}
+
+// takeRecords gives a device that has just been created what it had in the backup, except for its keys.
+func (e *Endpoint) takeRecords(now time.Time, d *Returning, isSuspended bool, fx *Effects) {
+	r := *d.registration
+	r.Registered = false
+	r.Count = e.reg().Count
+	r.learned = new(*r.learn())
+	r.learned.units = nil // they belong to the last values
+	r.learned.isRecovering = true
+	r.Observations = slices.Clone(r.Observations)
+	for i := range r.Observations {
+		r.Observations[i].Token = e.randomToken()
+		r.Observations[i].Pending = true
+	}
+	*e.reg() = r
+	e.saveRegistration = true
+	e.at.Suspended = isSuspended
+	erasedUntil := e.takeCutoff(fx)
+	e.at.Located = d.contact.Located && erasedUntil.IsZero()
+	if d.contact.Located && !e.at.Located { // the device has reported this position at an unknown time
+		fragments := storedFragments(r.Settings.Fragments).Without(attributes.PositionFragment)
+		e.reg().Settings.Fragments = string(fragments.Append(nil))
+	}
+	e.takeAlarms(now, d, erasedUntil, fx)
+	for _, record := range d.lifecycle {
+		event, err := lifecycle.Parse(record)
+		if err == nil && !event.At.Before(erasedUntil) { // no reader shows a malformed event
+			event.Put(e.id, &fx.Batch)
+		}
+	}
+	if d.profile != nil {
+		k, err := desired.Parse(d.profile.Append(nil)) // makes a copy
+		fx.Fail(err)
+		k.Repair = 0 // that operation does not return
+		e.profile().bind(now, k, e.shard.lastOperation, fx)
+		k.Recheck(lwm2m.NewPath())
+		e.at.Desired = d.contact.Desired
+	}
+}
+
+// takeCutoff returns up to when the device's data is erased. An erasure in a tenant to which the device moved after the backup
+// counts too, and becomes the cut-off of this tenant.
+func (e *Endpoint) takeCutoff(fx *Effects) time.Time {
+	device := e.id.Object()
+	tenant := e.reg().Tenant
+	latest := e.shard.Data().LatestCutoff(device)
+	if latest == 0 {
+		return time.Time{}
+	}
+	own, err := history.ReadCutoff(e.shard.state(), e.shard.ID, tenant, device)
+	fx.Fail(err)
+	if own.Until.UnixMilli() >= latest {
+		return own.Until
+	}
+	before := own.Until
+	fx.Fail(history.WalkCutoffs(e.shard.state(), e.shard.ID, nil, nil, func(other *history.StoredCutoff) bool {
+		for _, former := range other.Former {
+			if other.Device == device && former.Tenant == tenant && former.Until.After(own.Until) {
+				own.Until = former.Until
+				own.Erased = timing.Max(own.Erased, other.Erased)
+			}
+		}
+		return true
+	}))
+	if own.Until.After(before) {
+		own.Endpoint = e.reg().Name
+		fx.Fail(e.shard.Data().PutCutoff(tenant, device, &own, &fx.Batch))
+	}
+	return own.Until
+}
+
+// takeAlarms opens the alarms from the backup again, together with the state from which the server knows when to clear them.
+func (e *Endpoint) takeAlarms(now time.Time, d *Returning, erasedUntil time.Time, fx *Effects) {
+	e.adoptKeptAlarms(e.reg().Tenant, now.After)
+	e.at.Missing = d.contact.Missing
+	isErased := func(a *series.Alarm) bool { return a.Time < erasedUntil.UnixMilli() }
+	alarms := slices.DeleteFunc(slices.Clone(d.alarms), isErased)
+	if len(d.ruleState) > 0 && (erasedUntil.IsZero() || len(alarms) > 0) {
+		fx.Batch.Put(wire.ClassRuleState, wire.EndpointKey(e.id), d.ruleState)
+		e.at.Rules = true
+		e.at.RulesSilence = d.contact.RulesSilence
+	}
+	if len(alarms) == 0 {
+		return
+	}
+	r, err := e.openRecorder(fx)
+	if err != nil {
+		fx.Fail(err)
+		return
+	}
+	for _, a := range alarms {
+		_, err = r.RecoverReport(history.Report{Key: a.First, Alarm: a}, &fx.Batch)
+		fx.Fail(err)
+	}
+	e.recorded()
+	e.recording = nil // it may know an earlier cut-off
+}
+
+// takeKeys stores the configuration and the credentials of a returning device. A key keeps the time of its last change,
+// with which a later recovery compares it.
+func (e *Endpoint) takeKeys(now time.Time, d *Returning, fx *Effects) {
+	if d.configuration != nil {
+		d.configuration.Serial = NewSerial(now, d.configuration.Serial, e.shard.Env.Random())
+		e.storeProvision(d.configuration, fx)
+	}
+	if d.credentials.Exist() {
+		d.credentials.Tenant = e.reg().Tenant
+		d.credentials.Serial = nextSerial(now, d.credentials.Serial)
+		e.installCredentials(now, &d.credentials, fx)
+	}
+}
+
+// IsRecovering reports whether the device has returned from a backup, but may still lack its groups, external IDs or history.
+func (r *Registration) IsRecovering() bool { return r.learned != nil && r.learned.isRecovering }
+
+// FinishRecovery is the event that ends the state which [Registration.IsRecovering] reports.
+type FinishRecovery struct{ Reply func(error) }
+
+func (ev *FinishRecovery) refuse(err error) { ev.Reply(err) }
+
+func (ev *FinishRecovery) handle(e *Endpoint, now time.Time, fx *Effects) {
+	if e.known && e.reg().IsRecovering() {
+		e.reg().learned.isRecovering = false
+		e.saveRegistration = true
+		e.rules().KeepOnly(now, rulesInForce(e, now), fx) // a rule may have been deleted after the backup
+	}
+	replyError(ev.Reply, nil, fx)
+}

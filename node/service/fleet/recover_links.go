@@ -1,0 +1,275 @@
+package fleet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/provision"
+	"dormouse/node/api"
+	"dormouse/node/core/owner"
+	"dormouse/node/service/groups"
+	"dormouse/node/service/recovery"
+)
+
+// This file gives recovered devices their groups, relations and external IDs.
+
+func (r *recoverer) connectDevices(ctx context.Context) error {
+	present, err := r.recoverGroups(ctx, false)
+	if err != nil {
+		return err
+	}
+	var recovered []ids.Object
+	for _, d := range r.devices {
+		if d.Status.IsRecovered() {
+			recovered = append(recovered, d.id)
+		}
+	}
+	return r.changeAll(ctx, recovered, func(id ids.Object) error { return r.connect(ctx, r.byID[id], present) })
+}
+
+// connect gets the present ID of each group of the backup. It leaves out a relation to any other object that does not exist,
+// because that object makes the relation if it returns later.
+func (r *recoverer) connect(ctx context.Context, d *returningDevice, present map[ids.Object]ids.Object) error {
+	for _, l := range d.Links {
+		link := groups.Link{Object: d.id, Relation: l.Relation, Other: l.Other}
+		if present[l.Other] != 0 {
+			link.Other = present[l.Other]
+		}
+		err := d.note("A relation did not return.", unlessGone(r.ensureLink(ctx, link)))
+		if err != nil {
+			return err
+		}
+	}
+	for _, name := range d.ExternalIDs {
+		err := r.ensureExternalID(ctx, platform.ExternalID{Type: name.Type, ID: name.ID, Object: d.id})
+		err = d.note(fmt.Sprintf("The external ID %q did not return.", name.ID), err)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// note adds a refusal to the notes of the device, and returns any other error.
+func (d *returningDevice) note(what string, err error) error {
+	if !api.IsClientError(err) {
+		return err
+	}
+	_, reason := api.Describe(err)
+	d.Notes = append(d.Notes, what+" "+reason)
+	return nil
+}
+
+// ensureLink makes a relation, which may be given from either end, unless it exists.
+func (f *Fleet) ensureLink(ctx context.Context, l groups.Link) error {
+	v := f.request()
+	exists, err := v.exists(l.Other)
+	if err != nil || !exists {
+		return err
+	}
+	if !l.Relation.Parents() {
+		l = l.Reverse()
+	}
+	stamp, err := v.graph().Stamp(l)
+	if err != nil || stamp != 0 {
+		return err
+	}
+	return f.AddChild(ctx, l.Other, l.Relation.Reverse(), l.Object)
+}
+
+// ensureExternalID is AddExternalID, but also completes a call that was interrupted after its first step.
+func (f *Fleet) ensureExternalID(ctx context.Context, e platform.ExternalID) error {
+	has, err := f.ExternalID(ctx, e.Type, e.ID)
+	if err == nil && has == e || err != nil && !errors.Is(err, api.ErrNotFound) {
+		return err
+	}
+	n := Name{Tenant: f.whose.tenant, ExternalID: e}
+	claim, err := f.request().claimed(n.Identity(f.env.Key))
+	if err != nil {
+		return err
+	}
+	if claim.Same(&n) && claim.Object == e.Object {
+		f.free(ctx, claim)
+	}
+	return f.AddExternalID(ctx, e)
+}
+
+// groupRecoverer finds or creates the groups of one request.
+type groupRecoverer struct {
+	*recoverer
+	isDryRun bool
+	saved    map[ids.Object]*recovery.Group
+	present  map[ids.Object]ids.Object // by the ID in the backup; 0 while the group's parents are being handled
+}
+
+// recoverGroups makes sure that the selected groups and the groups of the recovered devices exist, and returns their present
+// IDs. A dry run only lists the missing groups in the result.
+func (r *recoverer) recoverGroups(ctx context.Context, isDryRun bool) (map[ids.Object]ids.Object, error) {
+	g := groupRecoverer{r, isDryRun, map[ids.Object]*recovery.Group{}, map[ids.Object]ids.Object{}}
+	var wanted []ids.Object
+	for i, group := range r.request.Groups {
+		g.saved[group.ID] = &r.request.Groups[i]
+		if group.IsSelected {
+			wanted = append(wanted, group.ID)
+		}
+	}
+	for _, d := range r.devices {
+		for _, l := range d.Links {
+			if d.Status.IsRecovered() && l.Relation == platform.AssetParents {
+				wanted = append(wanted, l.Other)
+			}
+		}
+	}
+	for _, id := range wanted {
+		_, err := g.ensure(ctx, id)
+		if err != nil {
+			return nil, err
+		}
+	}
+	return g.present, nil
+}
+
+// ensure returns the present ID of a group. It returns 0 for an object that is no group, and for a group within a cycle.
+func (g *groupRecoverer) ensure(ctx context.Context, id ids.Object) (ids.Object, error) {
+	present, isKnown := g.present[id]
+	if isKnown || g.saved[id] == nil {
+		return present, nil
+	}
+	g.present[id] = 0
+	saved, err := g.parseSavedObject(id, g.saved[id].Object, isGroup)
+	if err != nil {
+		return 0, err
+	}
+	isSettled, err := g.isSettled(&saved)
+	if err != nil || isSettled {
+		g.present[id] = id
+		return id, err
+	}
+	var parents []ids.Object
+	for _, l := range g.saved[id].Parents {
+		parent, err := g.ensure(ctx, l.Other)
+		if err != nil {
+			return 0, err
+		}
+		if parent != 0 {
+			parents = append(parents, parent)
+		}
+	}
+	g.present[id], err = g.create(ctx, &saved, parents)
+	return g.present[id], err
+}
+
+// isSettled reports whether a group exists under its former ID, and needs no parents from the backup.
+func (g *groupRecoverer) isSettled(saved *platform.ManagedObject) (bool, error) {
+	v := g.Fleet.request()
+	m, found, err := v.other(saved.ID)
+	if err != nil || !found || m.Created.Equal(saved.Created) {
+		return found, err
+	}
+	parents, err := v.graph().Related(saved.ID, platform.AssetParents)
+	return isSameGroup(&m, saved) && len(parents) > 0, err
+}
+
+// isSameGroup reports whether a newer object with the ID of a deleted group takes its place. The ID of a group can follow
+// from its first path, so an unrelated group may have it.
+func isSameGroup(m, saved *platform.ManagedObject) bool {
+	return m.Has(isGroup) && provision.GroupName(m.Name) == provision.GroupName(saved.Name)
+}
+
+func (g *groupRecoverer) create(ctx context.Context, saved *platform.ManagedObject, parents []ids.Object) (ids.Object, error) {
+	a := recoverGroupArgs{atCoordinator: g.coordinator(), Group: *saved, Backup: g.request.Backup, DryRun: g.isDryRun}
+	if len(parents) > 0 {
+		a.Parent = parents[0]
+	}
+	result, err := recoverGroup(ctx, g.Fleet, a)
+	if err != nil {
+		return 0, err
+	}
+	if g.isDryRun {
+		if result.IsNew {
+			g.result.Groups = append(g.result.Groups, recovery.ReturnedGroup{ID: saved.ID, Name: saved.Name})
+		}
+		return result.ID, nil
+	}
+	if !result.IsNew && result.ID != saved.ID { // a user has placed this group
+		return result.ID, nil
+	}
+	for _, parent := range parents {
+		err = g.ensureLink(ctx, groups.Link{Object: result.ID, Relation: platform.AssetParents, Other: parent})
+		if err != nil {
+			return 0, err
+		}
+	}
+	return result.ID, nil
+}
+
+type recoverGroupArgs struct {
+	atCoordinator
+	Group  platform.ManagedObject `json:"group"`
+	Parent ids.Object             `json:"parent,omitempty"`
+	Backup time.Time              `json:"backup"`
+	DryRun bool                   `json:"dryRun,omitempty"`
+}
+
+type recoveredGroup struct {
+	ID    ids.Object `json:"id"`
+	IsNew bool       `json:"new,omitempty"`
+}
+
+var recoverGroup = coordinated("recoverGroup", owner.Again, (*Fleet).recoverGroup)
+
+// recoverGroup creates a deleted group again, unless a user has created one in its place. The group gets its former ID if that
+// is free, so that filters and rules apply to it again. It is newly created all the same, and that keeps it out of the scope
+// of the users who were limited to the deleted group (see access.ScopeGroup).
+func (f *Fleet) recoverGroup(ctx context.Context, a *recoverGroupArgs) (result recoveredGroup, err error) {
+	x, unlock, err := f.lockForNewGroups(ctx, 1)
+	if err != nil {
+		return result, err
+	}
+	defer unlock()
+	name := provision.GroupName(a.Group.Name)
+	_, unlockPlace, err := f.groupIndexes.places.Lock(ctx, tenantPlace{f.whose.tenant, groupPlace{a.Parent, strings.ToLower(name)}})
+	if err != nil {
+		return result, err
+	}
+	defer unlockPlace()
+	namesake, err := f.findGroup(x, a.Parent, name, false)
+	if err != nil {
+		return result, err
+	}
+	for _, id := range []ids.Object{a.Group.ID, namesake} {
+		m, found, err := f.request().other(id)
+		if err != nil || found && isSameGroup(&m, &a.Group) && m.Created.After(a.Group.Created) && (id == a.Group.ID || m.Created.After(a.Backup)) {
+			return recoveredGroup{ID: id}, err
+		}
+	}
+	result = recoveredGroup{ID: a.Group.ID, IsNew: true}
+	err = x.checkRoom(1)
+	if err != nil || a.DryRun {
+		return result, err
+	}
+	_, isTaken, err := f.everybodys().tenantOf(a.Group.ID)
+	if err != nil {
+		return result, err
+	}
+	var m platform.ManagedObject
+	if isTaken {
+		m, err = createObject.Call(ctx, f, createObjectArgs{In: f.home(api.IdempotencyKey{}), Change: changeThatCreates(a.Group)})
+	} else {
+		m, err = makeObject.Call(ctx, f, objectArgs{ID: a.Group.ID, Change: changeThatCreates(a.Group)})
+	}
+	if err == nil {
+		err = f.join(ctx, a.Parent, m.ID)
+	}
+	if err != nil {
+		f.groupIndexes.set(f.whose.tenant, nil) // the group may exist nevertheless
+		return result, err
+	}
+	result.ID = m.ID
+	return result, f.reindexGroup(x, m.ID)
+}
