@@ -3,6 +3,7 @@ package history
 import (
 	"errors"
 	"slices"
+	"sync"
 
 	"dormouse/actors/changelog"
 	"dormouse/codec/series"
@@ -76,6 +77,8 @@ func (r *Recorder) Import(all []Measurement, mode ImportMode, b *wire.Batch) (Im
 		return Imported{}, err
 	}
 	im := importer{recorder: r, batch: b, mode: mode, all: all, shapes: shapes, sequences: map[seriesKey]*comparison{}}
+	im.stretchPlan = stretchPlans.Get().(*stretchPlan)
+	defer stretchPlans.Put(im.stretchPlan)
 	for im.Done < len(all) && im.read < maxRead {
 		end, err := im.readStretch()
 		if err != nil {
@@ -100,8 +103,11 @@ type importer struct {
 	shapes    *ShapeTable
 	sequences map[seriesKey]*comparison
 	read      int // the number of stored values that have been read
+	*stretchPlan
+}
 
-	// The following fields describe the current stretch, and their memory is reused.
+// stretchPlan describes the current stretch of an importer. Its memory is reused.
+type stretchPlan struct {
 	stored   []storedPoint // the stored measurements at the times of the stretch
 	values   []series.Number
 	removed  []storedPoint // those that lose a value
@@ -110,6 +116,8 @@ type importer struct {
 	prepared []entry
 	points   []series.Point
 }
+
+var stretchPlans = sync.Pool{New: func() any { return new(stretchPlan) }}
 
 type storedPoint struct {
 	series.Point

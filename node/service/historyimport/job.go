@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 
+	"golang.org/x/sync/errgroup"
+
 	"dormouse/node/api"
 	"dormouse/node/service/historyimport/source"
 )
@@ -15,6 +17,8 @@ const (
 	MaxReadings = 250_000_000
 	// progressStep is the number of readings after which the reading of a file reports its progress.
 	progressStep = 1 << 14
+	// batchCount batches of batchLength items circulate between the parser and the sorter.
+	batchCount, batchLength = 8, 1024
 )
 
 var errTooManyReadings = api.Refuse(api.ErrTooLarge, "The file has more than %d million readings or rows. Import it in parts.", MaxReadings/1_000_000)
@@ -50,7 +54,7 @@ func (s *Service) run(ctx context.Context, to Tenant, file *tempFile, r Request,
 		sorter:  sorter{file: runs, runLength: s.runLength},
 		report:  Report{DryRun: r.DryRun, FirstProblems: []source.Problem{}},
 	}
-	err = reader.Read(func(r *source.Reading) error { return j.take(ctx, r) }, j.reject)
+	err = j.sortAll(ctx, reader)
 	if err == nil {
 		err = j.sorter.finish()
 	}
@@ -62,6 +66,67 @@ func (s *Service) run(ctx context.Context, to Tenant, file *tempFile, r Request,
 	err = j.storeAll(ctx)
 	j.trimProblems()
 	return j.report, err
+}
+
+// item is a reading of the file, or a problem if that is not nil.
+type item struct {
+	reading source.Reading
+	problem *source.Problem
+}
+
+// sortAll passes the readings of a file to the sorter, which runs on another goroutine. The parser stays on the request's
+// goroutine, where a panic cannot end the node.
+func (j *job) sortAll(ctx context.Context, reader *source.Reader) (err error) {
+	group, ctx := errgroup.WithContext(ctx)
+	full := make(chan []item, batchCount)
+	empty := make(chan []item, batchCount)
+	for range batchCount - 1 {
+		empty <- nil
+	}
+	group.Go(func() error {
+		for batch := range full {
+			for i := range batch {
+				if err := j.takeItem(ctx, &batch[i]); err != nil {
+					return err
+				}
+			}
+			empty <- batch[:0]
+		}
+		return nil
+	})
+	defer func() {
+		close(full)
+		err = cmp.Or(group.Wait(), err)
+	}()
+	var batch []item
+	add := func(one item) error {
+		batch = append(batch, one)
+		if len(batch) < batchLength {
+			return nil
+		}
+		full <- batch
+		select {
+		case batch = <-empty:
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	err = reader.Read(
+		func(r *source.Reading) error { return add(item{reading: *r}) },
+		func(p source.Problem) error { return add(item{problem: &p}) },
+	)
+	if err == nil {
+		full <- batch
+	}
+	return err
+}
+
+func (j *job) takeItem(ctx context.Context, one *item) error {
+	if one.problem != nil {
+		return j.reject(*one.problem)
+	}
+	return j.take(ctx, &one.reading)
 }
 
 // take passes a reading of the file to the sorter.

@@ -16,6 +16,8 @@ import (
 const (
 	// runLength is the number of readings that are sorted in memory, where each takes 44 bytes.
 	runLength = 1 << 18
+	// smallRun is the number of readings from which on the memory for a whole run is allocated.
+	smallRun = 1 << 12
 	// mergeMemory is the size of the buffers through which all runs together are read.
 	mergeMemory = 8 << 20
 	// maxEncoded is more than the size of one encoded reading.
@@ -49,6 +51,9 @@ type sorter struct {
 }
 
 func (s *sorter) add(r reading) error {
+	if len(s.unsorted) == smallRun { // growing step by step would leave several runs' worth of garbage
+		s.unsorted = slices.Grow(s.unsorted, s.runLength-smallRun)
+	}
 	s.unsorted = append(s.unsorted, r)
 	if len(s.unsorted) < s.runLength {
 		return nil
