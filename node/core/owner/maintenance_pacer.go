@@ -2,6 +2,7 @@ package owner
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dormouse/actors/overload"
@@ -76,6 +77,9 @@ type Pacer struct {
 	// Messages returns a number that changes whenever the node receives a message from a device. It may be nil.
 	Messages func() uint64
 
+	// unpaidExports is the time that finished exports have worked since their last rest, in nanoseconds.
+	unpaidExports atomic.Int64
+
 	mu        sync.Mutex
 	restUntil [classes]time.Time // the end of the rests of all steps so far
 	messages  uint64             // the last result of Messages
@@ -85,8 +89,8 @@ type Pacer struct {
 // activeFor is how long devices count as active after a message has been noticed.
 const activeFor = 20 * time.Millisecond
 
-// areDevicesActive reports whether messages of devices are arriving, even if none of them has to wait.
-func (p *Pacer) areDevicesActive() bool {
+// AreDevicesActive reports whether messages of devices are arriving, even if none of them has to wait.
+func (p *Pacer) AreDevicesActive() bool {
 	if p.Messages == nil {
 		return false
 	}
@@ -105,6 +109,9 @@ func (p *Pacer) charge(class WorkClass, now time.Time, step, lag time.Duration) 
 	pressure := p.Pressure()
 	if class == ScrubWork && p.hasOtherWork(now) {
 		pressure = PressureWaiting
+	}
+	if class == ExportWork && p.AreDevicesActive() { // it could otherwise delay every message, without ever causing a queue
+		pressure = max(pressure, PressureBusy)
 	}
 	factor := rests[class][pressure]
 	if lag >= OverdueAfter {

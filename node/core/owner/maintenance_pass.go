@@ -53,6 +53,10 @@ type passKey struct{}
 func (p *Pass) Run(ctx context.Context, work func(context.Context) error) error {
 	p.stepBegan = time.Now()
 	p.savedAt = time.Now()
+	if p.Class == ExportWork { // an export of many devices consists of many passes, each of which is shorter than a step
+		p.stepBegan = p.stepBegan.Add(-time.Duration(p.Pacer.unpaidExports.Swap(0)))
+		defer func() { p.Pacer.unpaidExports.Add(int64(time.Since(p.stepBegan))) }()
+	}
 	p.isStored = p.From != nil
 	ctx = context.WithValue(ctx, passKey{}, p)
 	err := work(ctx)

@@ -63,3 +63,41 @@ func TestShardsAreSpreadOverTheInterval(t *testing.T) {
 		}
 	}
 }
+
+func TestExportsRestWhileDevicesAreActive(t *testing.T) {
+	const steps = 1000
+	for name, tc := range map[string]struct {
+		areActive    bool
+		stepsPerPass int
+		want         time.Duration
+	}{
+		"an idle node":      {false, steps, time.Second},
+		"one long pass":     {true, steps, 2 * time.Second},
+		"many short passes": {true, 1, 2 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			messages := uint64(0)
+			pacer := Pacer{Pressure: func() Pressure { return PressureCalm }, Messages: func() uint64 { return messages }}
+			work := func(ctx context.Context) (err error) {
+				for i := 0; i < tc.stepsPerPass && err == nil; i++ {
+					<-time.After(time.Millisecond)
+					if tc.areActive {
+						messages++
+					}
+					err = Pause(ctx)
+				}
+				return err
+			}
+			began := time.Now()
+			for range steps / tc.stepsPerPass {
+				err := pacer.Run(t.Context(), ExportWork, work)
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+			if took := time.Since(began); took != tc.want {
+				t.Errorf("%s: a second of work took %v, want %v", name, took, tc.want)
+			}
+		})
+	}
+}

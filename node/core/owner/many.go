@@ -48,7 +48,7 @@ func ChangeAll[T any](ctx context.Context, d *Door, items []T, shardOf func(T) i
 				if !d.YieldToDevices(ctx, ShortYield) {
 					return ctx.Err()
 				}
-				size := pace.next(d.Pacer.areDevicesActive())
+				size := pace.next(d.Pacer.AreDevicesActive())
 				size = min(len(rest), max(1, size/int(d.changing.Load())))
 				began := time.Now()
 				err := workers.changeTogether(rest[:size])

@@ -74,23 +74,16 @@ func (s *Service) eachInPages(ctx context.Context, f api.MeasurementFilter, visi
 
 // mergeShards visits the measurements of several shards in the order of the heap open, which must be empty.
 func (s *Service) mergeShards(ctx context.Context, a findArgs, shards []ids.Shard, open shardHeap, visit func(*api.StoredMeasurement) error) error {
-	err := listing.AskAllInOrder(s.State, shards, func(shard ids.Shard) (*shardReader, error) {
-		r := &shardReader{rest: &blockArgs{findArgs: a, Bytes: minBlockBytes}}
-		r.rest.In = shard
-		return r, s.loadBlock(ctx, r)
-	}, func(r *shardReader) (more bool, err error) {
-		found, err := s.advance(ctx, r)
+	for len(shards) > 0 {
+		together := len(shards)
+		if s.Options.Door.Pacer.AreDevicesActive() { // concurrent reads would occupy all processors, and pause only rarely
+			together = 1
+		}
+		err := s.openShards(ctx, a, shards[:together], &open)
 		if err != nil {
-			return false, err
+			return err
 		}
-		if found {
-			open.notePeriod(r)
-			heap.Push(&open, r)
-		}
-		return true, owner.Pause(ctx)
-	})
-	if err != nil {
-		return err
+		shards = shards[together:]
 	}
 	for count := 1; open.Len() > 0; count++ {
 		first := open.readers[0]
@@ -113,6 +106,26 @@ func (s *Service) mergeShards(ctx context.Context, a findArgs, shards []ids.Shar
 		}
 	}
 	return nil
+}
+
+// openShards reads the first blocks of some shards concurrently, and adds the readers of those that have any
+// measurements to the heap.
+func (s *Service) openShards(ctx context.Context, a findArgs, shards []ids.Shard, open *shardHeap) error {
+	return listing.AskAllInOrder(s.State, shards, func(shard ids.Shard) (*shardReader, error) {
+		r := &shardReader{rest: &blockArgs{findArgs: a, Bytes: minBlockBytes}}
+		r.rest.In = shard
+		return r, s.loadBlock(ctx, r)
+	}, func(r *shardReader) (more bool, err error) {
+		found, err := s.advance(ctx, r)
+		if err != nil {
+			return false, err
+		}
+		if found {
+			open.notePeriod(r)
+			heap.Push(open, r)
+		}
+		return true, owner.Pause(ctx)
+	})
 }
 
 // shardReader is the position of an export in one shard.
