@@ -152,6 +152,12 @@ func (s *Service) UpdateAlarm(ctx context.Context, id string, c platform.AlarmCh
 // storage key that is encoded in the alarm's ID. An alarm's key can change, so if nothing is stored there,
 // changeAlarm looks up the current key and tries again.
 func (s *Service) changeAlarm(ctx context.Context, at owner.Here, a *alarmArgs) (report, error) {
+	if a.Status != 0 && a.Status != series.Cleared && s.openAlarms != nil {
+		ctx = context.WithoutCancel(ctx) // the change must be counted until its outcome is known; see openRows.fitsSnapshot
+		reopening := &s.openAlarms[at.Shard()].reopening
+		reopening.Add(1)
+		defer reopening.Add(-1)
+	}
 	made, err := s.changeAlarmAt(ctx, at, a.key(), a)
 	if !isNotFound(err) {
 		return made, err

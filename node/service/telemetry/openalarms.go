@@ -14,10 +14,10 @@ import (
 	"dormouse/node/api"
 )
 
-// fitsAlarmTable reports whether the rows of an alarmTable suffice to select the requested alarms. A list that also has
-// cleared alarms does not qualify, because it must read both kinds from one snapshot.
+// fitsAlarmTable reports whether the rows of an alarmTable suffice to select the requested alarms.
 func (a *reportArgs) fitsAlarmTable() bool {
-	return onlyOpen(a.Statuses) && a.Fragment == "" && a.Created == api.Span{} && a.Updated == api.Span{}
+	isForAllSources := len(a.Devices) == 0 && len(a.Candidates) == 0
+	return a.Alarms && isForAllSources && !onlyCleared(a.Statuses) && a.Fragment == "" && a.Created == api.Span{} && a.Updated == api.Span{}
 }
 
 // addFromTable adds the matching open alarms to the list. It reads only those that may belong on the page.
@@ -26,6 +26,7 @@ func (f *reportFinder) addFromTable(t *alarmTable) error {
 	if err != nil {
 		return err
 	}
+	cleared := f.total
 	matches := func(r *alarmRow) bool {
 		return f.args.matchesKind(r.alarmType.Value(), r.severity, r.status) && !leaving[r.source] && f.members.contains(r.source)
 	}
@@ -50,7 +51,7 @@ func (f *reportFinder) addFromTable(t *alarmTable) error {
 			return f.ctx.Err()
 		}
 	}
-	f.total = 0
+	f.total = cleared
 	for i := 0; f.args.Count && i < len(rows); i++ {
 		if matches(&rows[i]) {
 			f.total++

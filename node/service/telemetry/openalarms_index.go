@@ -12,6 +12,7 @@ import (
 	"time"
 	"unique"
 
+	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -55,7 +56,9 @@ func (r *alarmRow) position() position {
 
 // alarmIndex has the tables of one shard's open alarms, for the tenants that have recently asked for them.
 type alarmIndex struct {
-	followed atomic.Bool // there are tables
+	followed  atomic.Bool  // there are tables
+	writes    atomic.Int64 // the number of writes to open alarms that have been noted
+	reopening atomic.Int64 // the number of running changes that may reopen a cleared alarm
 
 	mu     sync.Mutex // never held while the store is read
 	tables map[series.Tenant]*alarmTable
@@ -73,7 +76,7 @@ type alarmTable struct {
 	expiry  *time.Timer
 
 	mu   sync.Mutex // held by the request that uses rows
-	rows []alarmRow // oldest first
+	rows []alarmRow // oldest first; a refresh replaces the slice, and never changes it
 }
 
 // noteBatch notes the changes of open alarms in a committed batch. It must be called before the commit is acknowledged.
@@ -92,6 +95,7 @@ func (x *alarmIndex) noteBatch(b *wire.Batch) {
 func (x *alarmIndex) noteWrite(w *wire.Write) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	x.writes.Add(1)
 	if w.Kind == wire.DeleteRange || len(w.Key) < alarmTypeOffset {
 		for _, t := range x.tables {
 			t.changed = nil
@@ -120,6 +124,37 @@ func (s *Service) withAlarmTable(ctx context.Context, shard ids.Shard, tenant se
 		return fmt.Errorf("telemetry: cannot read the alarms of shard %d: %w", shard, err)
 	}
 	return use(t)
+}
+
+// openRows are the rows that an alarmTable had shortly before a snapshot of the store was taken.
+type openRows struct {
+	rows   []alarmRow
+	index  *alarmIndex
+	writes int64 // index.writes before the table was refreshed
+}
+
+// openRowsFor returns the rows of the open alarms in a shard, or nil if they cannot serve the request.
+func (s *Service) openRowsFor(ctx context.Context, a *reportArgs) (*openRows, error) {
+	if s.openAlarms == nil || !a.fitsAlarmTable() {
+		return nil, nil
+	}
+	tenant, found, err := history.TenantOf(s.Env.State, a.In, s.tenant)
+	if err != nil || !found {
+		return nil, err
+	}
+	open := &openRows{index: &s.openAlarms[a.In]}
+	open.writes = open.index.writes.Load()
+	return open, s.withAlarmTable(ctx, a.In, tenant, func(t *alarmTable) error {
+		open.rows = t.rows
+		return nil
+	})
+}
+
+// fitsSnapshot reports whether each alarm is either among the rows or cleared in the snapshot, which must have been taken
+// before the call. A snapshot can have a commit that has not been noted yet. Only a reopened alarm would then be in neither
+// place, so these changes are counted while they run.
+func (o *openRows) fitsSnapshot() bool {
+	return o.index.reopening.Load() == 0 && o.index.writes.Load() == o.writes
 }
 
 // getOrCreate returns a tenant's table, and postpones its expiry.
@@ -170,7 +205,7 @@ func (t *alarmTable) refresh(ctx context.Context, changed map[ids.Object]bool) (
 		t.rows = nil
 		fresh, err = t.appendRows(ctx, nil, t.prefix())
 	case len(changed) > 0:
-		t.rows = slices.DeleteFunc(t.rows, func(r alarmRow) bool { return changed[r.source] })
+		t.rows = slices.DeleteFunc(slices.Clone(t.rows), func(r alarmRow) bool { return changed[r.source] })
 		for source := range changed {
 			fresh, err = t.appendRows(ctx, fresh, source.Append(t.prefix()))
 			if err != nil {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"reflect"
+	"sync"
 	"testing"
 	"time"
 
@@ -12,7 +13,9 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/storetest"
 	"dormouse/node/api"
+	"dormouse/node/service/telemetry"
 	"dormouse/node/service/telemetry/telemetrytest"
 )
 
@@ -34,6 +37,7 @@ func TestOpenAlarmsAreListedAndSummarizedWithoutReadingOthers(t *testing.T) {
 	must[api.AlarmGroups](t)(n.AlarmGroups(ctx))
 	for total, f := range map[int64]api.AlarmFilter{
 		3000: {Statuses: openStatuses},
+		1200: {ReportFilter: api.ReportFilter{Types: []string{"type0", "type1"}}},
 		1000: {Statuses: openStatuses, Severities: []series.Severity{series.Major}},
 		600:  {Statuses: openStatuses, ReportFilter: api.ReportFilter{Types: []string{"type2"}}},
 		0:    {Statuses: []series.Status{series.Cleared}},
@@ -84,7 +88,7 @@ func TestTablesOfOpenAlarmsAgreeWithTheStore(t *testing.T) {
 		raise(4*random.IntN(sources/4), fmt.Sprint("rare", i))
 		raise(random.IntN(sources), fmt.Sprint("common", random.IntN(3)))
 	}
-	for round := range 16 {
+	for round := range 24 {
 		for range 10 {
 			a := raise(random.IntN(sources), fmt.Sprint("common", random.IntN(3)))
 			change := platform.AlarmChange{Status: series.Status(random.IntN(4)), Severity: series.Severity(random.IntN(3))}
@@ -101,9 +105,11 @@ func TestTablesOfOpenAlarmsAgreeWithTheStore(t *testing.T) {
 		f := []api.AlarmFilter{
 			{Statuses: openStatuses},
 			{Statuses: openStatuses[1:]},
+			{},
+			{Statuses: []series.Status{series.Acknowledged, series.Cleared}},
 			{Statuses: openStatuses, Severities: []series.Severity{series.Major}, ReportFilter: api.ReportFilter{Types: []string{"common1"}}},
 			{Statuses: openStatuses, ReportFilter: api.ReportFilter{At: api.Span{From: now.Add(-9 * time.Second), To: now.Add(-3 * time.Second)}}},
-		}[round/2%4]
+		}[round/2%6]
 		f.Revert = round%2 == 0
 		got := allAlarmPages(t, n, f)
 		f.Groups = everyone
@@ -114,5 +120,53 @@ func TestTablesOfOpenAlarmsAgreeWithTheStore(t *testing.T) {
 		if want := must[api.AlarmGroups](t)(n.AlarmGroupsIn(ctx, everyone)); !reflect.DeepEqual(summary, want) {
 			t.Fatalf("round %d: the summary is %+v, want %+v", round, summary, want)
 		}
+	}
+}
+
+// commitHook calls during after a commit has become visible, and before the service is told of it.
+type commitHook struct {
+	countingDisk
+	during func()
+}
+
+func (d *commitHook) Commit(batches []wire.ShardBatch, durable bool) error {
+	defer d.during()
+	return d.countingDisk.Commit(batches, durable)
+}
+
+type clonedSnapshot struct{ *storetest.Store }
+
+func (clonedSnapshot) Close() error { return nil }
+
+func TestAnAlarmIsListedOnceWhileItsStatusChanges(t *testing.T) {
+	n, ctx, disk := newNode(), t.Context(), &commitHook{during: func() {}}
+	n.Disk = disk
+	beforeSnapshot := func() {}
+	n.Snapshot = func() (telemetry.Snapshot, error) {
+		beforeSnapshot()
+		return clonedSnapshot{disk.Clone()}, nil
+	}
+	alarm := must[platform.Alarm](t)(n.CreateAlarm(ctx, platform.Alarm{
+		Source: alarmSource(4), Type: "leak", Text: "Leak", Severity: series.Major, Status: series.Active, Time: now,
+	}))
+	wantOnce := func(status series.Status) {
+		list, err := n.Alarms(ctx, api.AlarmFilter{}, api.Page{Size: 10})
+		if err != nil || len(list.Items) != 1 || list.Items[0].Status != status {
+			t.Errorf("the list has %+v and the error %v, want one alarm with the status %v", list.Items, err, status)
+		}
+	}
+	change := func(status series.Status) {
+		_, err := n.UpdateAlarm(ctx, alarm.ID, platform.AlarmChange{Status: status})
+		if err != nil {
+			t.Error(err)
+		}
+	}
+	for _, status := range []series.Status{series.Cleared, series.Active} {
+		beforeSnapshot = sync.OnceFunc(func() { change(status) })
+		wantOnce(status)
+	}
+	for _, status := range []series.Status{series.Cleared, series.Active} {
+		disk.during = func() { wantOnce(status) }
+		change(status)
 	}
 }

@@ -61,11 +61,25 @@ type report struct {
 	Source string `json:"source,omitempty"` // the name of the source, if the shard had to look it up anyway
 }
 
-var findReports = owner.New("findReports", owner.Again, onSnapshot((*Service).findReports))
+var findReports = owner.New("findReports", owner.Again, (*Service).findReports)
 
 // findReports returns one shard's part of a list of events or alarms, including lifecycle events and
 // open alarms.
-func (s *Service) findReports(ctx context.Context, _ owner.Here, a *reportArgs) (reports, error) {
+func (s *Service) findReports(ctx context.Context, at owner.Here, a *reportArgs) (reports, error) {
+	open, err := s.openRowsFor(ctx, a)
+	if err != nil {
+		return reports{}, err
+	}
+	return onSnapshot(func(s *Service, ctx context.Context, _ owner.Here, a *reportArgs) (reports, error) {
+		if open != nil && !onlyOpen(a.Statuses) && !open.fitsSnapshot() {
+			open = nil
+		}
+		return s.collectReports(ctx, a, open)
+	})(s, ctx, at, a)
+}
+
+// collectReports is findReports on a snapshot. If open is nil, it scans the open alarms.
+func (s *Service) collectReports(ctx context.Context, a *reportArgs, open *openRows) (reports, error) {
 	tenant, found, err := history.TenantOf(s.local(), a.In, s.tenant)
 	if err != nil {
 		return reports{}, err
@@ -94,8 +108,8 @@ func (s *Service) findReports(ctx context.Context, _ owner.Here, a *reportArgs) 
 	case !a.Alarms:
 		err = f.addLifecycleEvents(s)
 	case !found || onlyCleared(a.Statuses):
-	case s.openAlarms != nil && len(f.sources) == 0 && a.fitsAlarmTable():
-		err = s.withAlarmTable(ctx, a.In, tenant, f.addFromTable)
+	case open != nil:
+		err = f.addFromTable(&alarmTable{state: s.local(), shard: a.In, tenant: tenant, rows: open.rows})
 	default:
 		err = f.addOpen()
 	}
