@@ -121,16 +121,17 @@ func (c *computation) rowCount() int {
 }
 
 // deviceRows passes the rows of all devices to emit, each with the attributes of its device.
-func (c *computation) deviceRows(ctx context.Context, emit func(DeviceRow, []attribute) error) error {
+func (c *computation) deviceRows(ctx context.Context, emit func(DeviceRow, attributeList) error) error {
 	c.selection.sortByName()
 	return c.eachDevice(ctx, func(d *device, results *DeviceResults) error {
 		id := d.id.String()
+		name, attributes := c.selection.textsOf(*d)
 		for i, r := range results.Periods {
 			if r.OutOfService {
 				continue
 			}
 			row := DeviceRow{
-				ID: id, Name: d.name, Endpoint: results.Endpoint, Period: c.rowNames[i],
+				ID: id, Name: name, Endpoint: results.Endpoint, Period: c.rowNames[i],
 				Unallocated: r.Unallocated, Readings: r.Readings, Flags: r.Flags.Names(),
 			}
 			if r.HasValue() {
@@ -142,7 +143,7 @@ func (c *computation) deviceRows(ctx context.Context, emit func(DeviceRow, []att
 			if r.Dials != nil {
 				row.setDials(r.Dials, c.query.From.Location())
 			}
-			if err := emit(row, d.attributes); err != nil {
+			if err := emit(row, attributes); err != nil {
 				return err
 			}
 		}
@@ -151,7 +152,7 @@ func (c *computation) deviceRows(ctx context.Context, emit func(DeviceRow, []att
 }
 
 // groupRows passes the rows of all groups to emit, after it has read all devices.
-func (c *computation) groupRows(ctx context.Context, emit func(GroupRow, []attribute) error) error {
+func (c *computation) groupRows(ctx context.Context, emit func(GroupRow, attributeList) error) error {
 	c.selection.sortByID()
 	c.sums = newGroupSums(c.groups, c.rowGroups, len(c.rowNames))
 	err := c.eachDevice(ctx, func(_ *device, results *DeviceResults) error {
@@ -173,7 +174,7 @@ func (c *computation) groupRows(ctx context.Context, emit func(GroupRow, []attri
 
 // summaryRows passes the rows that follow those of groupRows in a file, and that have no ID: the devices that are in
 // none of the listed groups, if there are any, and then the totals.
-func (c *computation) summaryRows(emit func(GroupRow, []attribute) error) error {
+func (c *computation) summaryRows(emit func(GroupRow, attributeList) error) error {
 	if slices.ContainsFunc(c.sums.others, func(t metering.Tally) bool { return t != metering.Tally{} }) {
 		name := "(in no group)"
 		if c.query.Parent != 0 {
@@ -187,9 +188,9 @@ func (c *computation) summaryRows(emit func(GroupRow, []attribute) error) error 
 }
 
 // emitTallies passes one row for each of c.rowNames to emit.
-func (c *computation) emitTallies(id, name string, tallies []metering.Tally, emit func(GroupRow, []attribute) error) error {
+func (c *computation) emitTallies(id, name string, tallies []metering.Tally, emit func(GroupRow, attributeList) error) error {
 	for i, tally := range tallies {
-		if err := emit(GroupRow{id, name, newTotal(c.rowNames[i], tally)}, nil); err != nil {
+		if err := emit(GroupRow{id, name, newTotal(c.rowNames[i], tally)}, ""); err != nil {
 			return err
 		}
 	}

@@ -40,7 +40,8 @@ const (
 	MaxGroupRows = 1_000_000
 	// MaxExportTextBytes limits the names and attributes of all devices, which an export keeps in memory.
 	MaxExportTextBytes = 128 << 20
-	// MaxAttributeColumns limits the number of different attribute names among the devices.
+	// MaxAttributeColumns limits the number of different attribute names among the devices. An attributeList has one byte
+	// for the index of a name.
 	MaxAttributeColumns = 256
 )
 

@@ -71,7 +71,7 @@ func (s *Service) export(ctx context.Context, w io.Writer, q Query, format strin
 			err = c.summaryRows(f.addGroupRow)
 		}
 	} else {
-		f.setAttributeColumns(c.selection.sortedAttributeNames())
+		f.setAttributeColumns(c.selection.attributeNames)
 		err = c.deviceRows(ctx, f.addDeviceRow)
 	}
 	if err != nil {
@@ -97,28 +97,31 @@ var (
 
 // exportFile writes the rows of an export.
 type exportFile struct {
-	out            *bufio.Writer
-	format, unit   string
-	withReadings   bool
-	redactsURLs    bool
-	header         []string
-	attributeNames []string     // sorted
-	table          table.Writer // nil until the first row is written
-	cells          []table.Cell // reused for each row
+	out          *bufio.Writer
+	format, unit string
+	withReadings bool
+	redactsURLs  bool
+	header       []string
+	columns      []int        // for each of selection.attributeNames, its position among the columns of attributes
+	table        table.Writer // nil until the first row is written
+	cells        []table.Cell // reused for each row
 }
 
 func (f *exportFile) setAttributeColumns(names []string) {
-	f.attributeNames = names
+	sorted := slices.Sorted(slices.Values(names))
+	for _, name := range names {
+		f.columns = append(f.columns, slices.Index(sorted, name))
+	}
 	f.header = slices.Clone(deviceColumns)
 	if f.withReadings {
 		f.header = append(f.header, readingColumns...)
 	}
-	for _, name := range names {
+	for _, name := range sorted {
 		f.header = append(f.header, attributes.Prefix+name)
 	}
 }
 
-func (f *exportFile) addDeviceRow(r DeviceRow, deviceAttributes []attribute) error {
+func (f *exportFile) addDeviceRow(r DeviceRow, deviceAttributes attributeList) error {
 	expected := table.Text("")
 	if r.Expected != nil {
 		expected = countCell(*r.Expected)
@@ -131,15 +134,14 @@ func (f *exportFile) addDeviceRow(r DeviceRow, deviceAttributes []attribute) err
 			amountCell(r.LastReading), table.Text(r.LastReadingTime))
 	}
 	firstAttribute := len(f.cells)
-	f.cells = append(f.cells, make([]table.Cell, len(f.attributeNames))...)
-	for _, a := range deviceAttributes {
-		column, _ := slices.BinarySearch(f.attributeNames, a.name)
-		f.cells[firstAttribute+column] = table.Text(a.value)
+	f.cells = append(f.cells, make([]table.Cell, len(f.columns))...)
+	for index, value := range deviceAttributes.all {
+		f.cells[firstAttribute+f.columns[index]] = table.Text(value)
 	}
 	return f.addRow(f.cells...)
 }
 
-func (f *exportFile) addGroupRow(r GroupRow, _ []attribute) error {
+func (f *exportFile) addGroupRow(r GroupRow, _ attributeList) error {
 	return f.addRow(
 		table.Text(r.ID), table.Text(r.Name), table.Text(r.Period), amountCell(r.Value), table.Text(f.unit),
 		amountCell(&r.Unallocated), countCell(r.Devices), countCell(r.Complete), countCell(r.Incomplete),

@@ -3,13 +3,14 @@ package consumption
 import (
 	"cmp"
 	"context"
-	"maps"
+	"encoding/binary"
 	"slices"
 	"strings"
 	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/codec/wire"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
@@ -34,23 +35,45 @@ const (
 var errUnavailable = api.Refuse(api.ErrBusy,
 	"The consumption cannot be computed because the data of some devices is temporarily unavailable. Try again.")
 
-// device is a device that a query has selected.
+// device is a device that a query has selected. An export keeps all of its devices in memory, because it sorts them and
+// must neither omit nor repeat one that is renamed meanwhile. A device is therefore as small as possible.
 type device struct {
-	id         ids.Object
-	name       string
-	attributes []attribute
+	id ids.Object
+	// The device's texts begin at this position in selection.texts.
+	chunk, offset uint32
 }
 
-// attribute is one attribute of a selected device. A slice of them takes much less memory than a map.
-type attribute struct {
-	name, value string
+// attributeList is the attributes of one device. Each has its index in selection.attributeNames, and its value with its
+// length.
+type attributeList string
+
+// all yields the index of each attribute's name, and its value.
+func (l attributeList) all(yield func(int, string) bool) {
+	for rest := string(l); rest != ""; {
+		index := int(rest[0])
+		var value string
+		value, rest = cutText(rest[1:])
+		if !yield(index, value) {
+			return
+		}
+	}
 }
+
+// cutText splits off the text that wire.AppendText has written at the beginning of encoded.
+func cutText(encoded string) (text, rest string) {
+	length, n := binary.Uvarint([]byte(encoded[:min(len(encoded), binary.MaxVarintLen32)]))
+	return encoded[n:][:length], encoded[n:][length:]
+}
+
+// textChunkBytes is the usual size of an element of selection.texts.
+const textChunkBytes = 32 << 10
 
 // selection holds the devices that match the search filter of a query.
 type selection struct {
 	devices []device
-	// attributeNames maps each attribute name that occurs to itself, so that all devices share one copy of the name.
-	attributeNames map[string]string
+	// texts has the name and the attributeList of each device, each with its length.
+	texts          []*strings.Builder
+	attributeNames []string // in the order of their first occurrence
 	textBytes      int
 	sortedIDs      []ids.Object // built by the first call of has
 }
@@ -83,7 +106,7 @@ func (s *Service) selectDevices(ctx context.Context, search search.Search, check
 	if err := checkCount(first.Count.Total); err != nil {
 		return nil, err
 	}
-	all := &selection{devices: make([]device, 0, first.Count.Total), attributeNames: map[string]string{}}
+	all := &selection{devices: make([]device, 0, first.Count.Total)}
 	if first.Count.Total <= MaxDevices {
 		return all, all.addPages(ctx, findAll)
 	}
@@ -99,7 +122,7 @@ func (s *Service) selectDevices(ctx context.Context, search search.Search, check
 
 // selectDevice returns a selection of one device, or api.ErrNotFound if that device does not match the search.
 func (s *Service) selectDevice(ctx context.Context, search search.Search, id ids.Object) (*selection, error) {
-	one := &selection{attributeNames: map[string]string{}}
+	one := &selection{}
 	text := id.String()
 	err := one.addPages(ctx, func(p api.Page) (api.Found, error) {
 		found, err := s.Finder.FindInShard(ctx, s.Shards.OfObject(id), search, p)
@@ -136,17 +159,16 @@ func (s *selection) add(found *api.FoundDevice) error {
 	if err != nil {
 		return err
 	}
-	d := device{id, found.Name, make([]attribute, 0, len(found.Attributes))}
-	s.textBytes += len(d.name)
+	var attributes []byte
 	for name, value := range found.Attributes {
-		if _, known := s.attributeNames[name]; !known {
-			s.attributeNames[name] = name
+		index := slices.Index(s.attributeNames, name)
+		if index < 0 {
+			index = len(s.attributeNames)
+			s.attributeNames = append(s.attributeNames, name)
 		}
-		d.attributes = append(d.attributes, attribute{s.attributeNames[name], strings.Clone(value)})
-		const attributeOverhead = 32 // the size of an attribute without its texts
-		s.textBytes += attributeOverhead + len(value)
+		attributes = wire.AppendText(append(attributes, byte(index)), value) // more names are rejected below
 	}
-	s.devices = append(s.devices, d)
+	s.keep(id, wire.AppendText(wire.AppendText(nil, found.Name), string(attributes)))
 	switch {
 	case len(s.attributeNames) > MaxAttributeColumns:
 		return api.Refuse(api.ErrUnprocessable, "The devices have more than %d different attributes, which is "+
@@ -158,19 +180,36 @@ func (s *selection) add(found *api.FoundDevice) error {
 	return nil
 }
 
+// keep adds a device with its encoded texts.
+func (s *selection) keep(id ids.Object, texts []byte) {
+	last := len(s.texts) - 1
+	if last < 0 || s.texts[last].Len()+len(texts) > s.texts[last].Cap() {
+		last++
+		s.texts = append(s.texts, new(strings.Builder))
+		s.texts[last].Grow(max(textChunkBytes, len(texts)))
+	}
+	s.devices = append(s.devices, device{id, uint32(last), uint32(s.texts[last].Len())})
+	s.texts[last].Write(texts)
+	s.textBytes += len(texts)
+}
+
+// textsOf returns the name and the attributes of a selected device.
+func (s *selection) textsOf(d device) (string, attributeList) {
+	name, rest := cutText(s.texts[d.chunk].String()[d.offset:])
+	attributes, _ := cutText(rest)
+	return name, attributeList(attributes)
+}
+
 // sortByName sorts the devices as the device list does, so that meter-9 comes before meter-10.
 func (s *selection) sortByName() {
 	slices.SortFunc(s.devices, func(a, b device) int {
-		return cmp.Or(search.CompareTexts(a.name, b.name), cmp.Compare(a.id, b.id))
+		nameOfA, _ := s.textsOf(a)
+		nameOfB, _ := s.textsOf(b)
+		return cmp.Or(search.CompareTexts(nameOfA, nameOfB), cmp.Compare(a.id, b.id))
 	})
 }
 
 // sortByID sorts the devices in the order of their stored records, in which they are read fastest.
 func (s *selection) sortByID() {
 	slices.SortFunc(s.devices, func(a, b device) int { return cmp.Compare(a.id, b.id) })
-}
-
-// sortedAttributeNames returns the names of all attributes that any selected device has.
-func (s *selection) sortedAttributeNames() []string {
-	return slices.Sorted(maps.Keys(s.attributeNames))
 }

@@ -83,7 +83,7 @@ func (s *Service) ByGroup(ctx context.Context, q Query) (Result[GroupRow], error
 
 // collect runs a query within the limits of a JSON response, and returns all rows that the function rows produces.
 func collect[Row any](
-	ctx context.Context, s *Service, q Query, rows func(*computation, context.Context, func(Row, []attribute) error) error,
+	ctx context.Context, s *Service, q Query, rows func(*computation, context.Context, func(Row, attributeList) error) error,
 ) (Result[Row], error) {
 	result := Result[Row]{Series: q.Series, Unit: q.Unit, TimeZone: q.From.Location().String(), Rows: []Row{}}
 	err := withinMaxTime(ctx, func(ctx context.Context) error {
@@ -92,7 +92,7 @@ func collect[Row any](
 			return err
 		}
 		result.Rows = slices.Grow(result.Rows, c.rowCount())
-		err = rows(c, ctx, func(row Row, _ []attribute) error {
+		err = rows(c, ctx, func(row Row, _ attributeList) error {
 			result.Rows = append(result.Rows, row)
 			return nil
 		})
