@@ -7,9 +7,11 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/codec/wire"
 	"dormouse/internal/domain/filter"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
+	"dormouse/node/core/listing"
 	"dormouse/node/service/groups"
 )
 
@@ -133,9 +135,21 @@ func (f *Fleet) loadGroupTree(ctx context.Context) (groupTree, error) {
 // their records need not be read; all other members are returned as managed objects.
 func (f *Fleet) GroupMembers(ctx context.Context, group ids.Object) (devices []ids.Object, others []platform.ManagedObject, err error) {
 	s, err := filter.Language{Groups: true}.Selection(url.Values{"query": {"bygroupid(" + group.String() + ")"}})
-	if err == nil {
-		others, err = f.request().listNonDeviceObjects(ctx, s)
+	if err != nil {
+		return nil, nil, err
 	}
+	children, err := f.graph().Related(group, platform.ChildAssets)
+	if err != nil {
+		return nil, nil, err
+	}
+	v := f.request()
+	if len(children) <= maxChildLookups {
+		s.IDs, err = v.nonDevicesAmong(ctx, children)
+		if err != nil || len(s.IDs) == 0 {
+			return children, nil, err
+		}
+	}
+	others, err = v.listNonDeviceObjects(ctx, s)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -143,8 +157,23 @@ func (f *Fleet) GroupMembers(ctx context.Context, group ids.Object) (devices []i
 	for i := range others {
 		isOther[others[i].ID] = true
 	}
-	devices, err = f.graph().Related(group, platform.ChildAssets)
-	return slices.DeleteFunc(devices, func(id ids.Object) bool { return isOther[id] }), others, err
+	return slices.DeleteFunc(children, func(id ids.Object) bool { return isOther[id] }), others, nil
+}
+
+// maxChildLookups is the number of a group's children up to which GroupMembers looks up each of them. For a larger group,
+// it is usually faster to read all objects that are not LwM2M devices.
+const maxChildLookups = 5000
+
+// nonDevicesAmong returns those of the IDs that belong to stored objects other than LwM2M devices.
+func (v view) nonDevicesAmong(ctx context.Context, all []ids.Object) (others []ids.Object, err error) {
+	err = listing.ReadAll(ctx, v.state, all, func(id ids.Object) error {
+		_, found, err := v.get(v.env.Shards.OfObject(id), wire.ClassObject, wire.ObjectKey(id))
+		if found {
+			others = append(others, id)
+		}
+		return err
+	})
+	return sortedIDs(others), err
 }
 
 // listNonDeviceObjects returns the managed objects that match s and are not LwM2M devices.

@@ -114,6 +114,27 @@ func TestAGroupIsListedWithoutReadingTheFleet(t *testing.T) {
 	})
 }
 
+func TestTheMembersOfAGroupAreFoundWithoutReadingOtherGroups(t *testing.T) {
+	inCountedFleet(t, func(t *testing.T, f *countedFleet) {
+		expect := func(wantOthers ...ids.Object) {
+			t.Helper()
+			synctest.Wait()
+			f.counted.records.Store(0)
+			devices, others, err := f.GroupMembers(t.Context(), f.group)
+			f.check(err)
+			hasOthers := slices.EqualFunc(others, wantOthers, func(m platform.ManagedObject, id ids.Object) bool { return m.ID == id })
+			if records := f.counted.records.Load(); !slices.Equal(devices, f.members) || !hasOthers || records > 5*countedMembers {
+				t.Errorf("%d devices and %d other members took %d records", len(devices), len(others), records)
+			}
+		}
+		expect()
+		subgroup, err := f.EnsureGroup(t.Context(), "District 0")
+		f.check(err)
+		f.check(f.AddChild(t.Context(), f.group, platform.ChildAssets, subgroup))
+		expect(subgroup)
+	})
+}
+
 func TestAGroupIsFoundByNameWithoutReadingOthers(t *testing.T) {
 	inCountedFleet(t, func(t *testing.T, f *countedFleet) {
 		const named = "has(c8y_IsDeviceGroup) and not(has(lwm2mEndpoint)) and name eq "
