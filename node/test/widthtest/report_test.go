@@ -28,7 +28,7 @@ type result struct {
 	nodes, size int
 	items       int
 	wall, cpu   time.Duration
-	memory      int64 // the largest increase of resident memory, in bytes
+	memory      int64 // for an export, the largest increase in bytes; see watchMemory
 	err         error
 
 	latencyAlone, latencyBeside time.Duration // the 99th percentiles of Sends

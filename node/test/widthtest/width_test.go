@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/bench/api"
 	"dormouse/bench/load"
 	"dormouse/bench/server"
 	"dormouse/internal/util/timing"
@@ -108,7 +109,10 @@ func (s *site) timeOnce(r result) result {
 	j := r.job
 	line, input := s.expand(j.Run), s.expand(j.Input)
 	var commands commandUsage
-	stopWatching := s.watchMemory(&commands)
+	stopWatching := func() (int64, error) { return 0, nil }
+	if j.Export {
+		stopWatching = s.watchMemory(&commands)
+	}
 	cpuBefore, began := s.cpu(), time.Now()
 	output, err := s.run(line, input, j.Type, &commands)
 	if err == nil && j.Until != nil {
@@ -116,9 +120,10 @@ func (s *site) timeOnce(r result) result {
 		err = cmp.Or(err, s.runAll(j.Until))
 	}
 	r.wall, r.cpu = time.Since(began), s.cpu()-cpuBefore+commands.cpu
-	r.memory = stopWatching()
+	memory, memoryErr := stopWatching()
+	r.memory = memory
 
-	r.err = cmp.Or(err, s.verify(j.step, output))
+	r.err = cmp.Or(err, memoryErr, s.verify(j.step, output))
 	if j.Items != "" || j.Want != "" {
 		r.items = max(1, s.number(cmp.Or(j.Items, j.Want)))
 	} else {
@@ -138,27 +143,50 @@ func longestList(output []byte) (length int) {
 	return length
 }
 
-// watchMemory samples the resident memory of the nodes and of the running command. stop returns the largest increase.
-func (s *site) watchMemory(commands *commandUsage) (stop func() int64) {
-	resident := func() int64 {
-		ofNodes, _ := s.nodes.Memory()                                       // a node that has ended fails the job
-		ofCommand, _ := server.Meter{PID: int(commands.pid.Load())}.Memory() // 0 while no command runs
-		return ofNodes + ofCommand
-	}
-	before := resident()
-	peak := before
+// watchMemory samples the live memory of the nodes and the resident memory of the running command. stop returns the
+// largest increase.
+func (s *site) watchMemory(commands *commandUsage) (stop func() (int64, error)) {
+	before, err := s.liveMemory()
+	ofNodes, ofCommand := before, int64(0)
 	ctx, cancel := context.WithCancel(s.b.Context())
 	var sampling sync.WaitGroup
 	sampling.Go(func() {
-		for timing.Sleep(ctx, 20*time.Millisecond) {
-			peak = max(peak, resident())
+		// Each sample costs a collection, so the pauses grow to keep this cost small beside that of the job.
+		for pause := 100 * time.Millisecond; err == nil && timing.Sleep(ctx, pause); pause = min(2*pause, 2*time.Second) {
+			var live int64
+			live, err = s.liveMemory()
+			ofNodes = max(ofNodes, live)
 		}
 	})
-	return func() int64 {
+	sampling.Go(func() {
+		for timing.Sleep(ctx, 20*time.Millisecond) {
+			resident, _ := server.Meter{PID: int(commands.pid.Load())}.Memory() // 0 while no command runs
+			ofCommand = max(ofCommand, resident)
+		}
+	})
+	return func() (int64, error) {
 		cancel()
 		sampling.Wait()
-		return peak - before
+		return ofNodes - before + ofCommand, err
 	}
+}
+
+// liveMemory makes the nodes collect their garbage, and returns the size of their heaps without the block cache. Resident
+// memory would not show what a job keeps: any long read fills the cache and the collector's headroom up to their limits.
+func (s *site) liveMemory() (total int64, err error) {
+	const heap, cache = "go_gc_heap_live_bytes", "dormouse_store_cache_bytes"
+	for _, node := range s.nodes.List() {
+		_, err = api.Call(s.b.Context(), "GET", node.API()+"/debug/pprof/heap?gc=1", nil)
+		if err != nil {
+			return 0, err
+		}
+		sizes, err := server.Metrics(s.b.Context(), node.API(), []string{heap, cache})
+		if err != nil || len(sizes) != 2 {
+			return 0, cmp.Or(err, errors.New("a metric of the node's memory is missing"))
+		}
+		total += int64(sizes[heap] - sizes[cache])
+	}
+	return total, nil
 }
 
 // timeBesideSends measures the latency of Sends, first alone and then while the job of r runs.

@@ -182,7 +182,7 @@ jobs:
       - {run: 'DELETE /measurement/measurements?type={{.tag}}&dateFrom={{.today}}'}
   - run: DELETE /measurement/measurements?type={{.tag}}&dateFrom={{.today}}
     before: [*postMeasurements]
-    items: "{{.batch}}"
+    items: "{{.size}}" # Measurements are stored by device, so a deletion without a source looks at every device.
     after: [{run: 'GET /measurement/measurements?type={{.tag}}', count: '"heat"', want: 0}]
   - run: DELETE /event/events?type={{.tag}}&dateFrom={{.today}}
     before: [{run: POST /event/events, forEach: true, input: '{"source":{"id":"{{.each}}"},"time":"{{.today}}T00:00:00Z","type":"{{.tag}}","text":"Opened"}'}]
