@@ -2,7 +2,6 @@ package parquetarchive
 
 import (
 	"context"
-	"maps"
 
 	"dormouse/codec/series"
 	"dormouse/internal/domain/retraction"
@@ -36,10 +35,9 @@ func (r *run) survey(ctx context.Context, p *partition) error {
 	if err != nil {
 		return err
 	}
-	exists := map[series.Bucket]bool{}
+	p.dropPeriodsExcept(current.Periods)
 	for i, period := range current.Periods {
 		r.Progress(Comparing, p.Name, i, len(current.Periods))
-		exists[period.Period] = true
 		if known, isKnown := p.Periods[period.Period]; isKnown && known == period.Fingerprint {
 			continue
 		}
@@ -49,9 +47,25 @@ func (r *run) survey(ctx context.Context, p *partition) error {
 		}
 		p.adoptDigests(period.Period, &days)
 	}
-	maps.DeleteFunc(p.Periods, func(b series.Bucket, _ uint64) bool { return !exists[b] })
 	p.forgetDaysWithoutPeriod()
 	return nil
+}
+
+// dropPeriodsExcept forgets the periods that the cluster no longer has. Their first and last days may continue in other
+// periods, and then have new digests.
+func (p *partition) dropPeriodsExcept(current []api.ArchivePeriod) {
+	exists := map[series.Bucket]bool{}
+	for _, period := range current {
+		exists[period.Period] = true
+	}
+	for b := range p.Periods {
+		if !exists[b] {
+			delete(p.Periods, b)
+			first, last := retraction.DaysOf(b)
+			p.doubtPeriodsOf(first)
+			p.doubtPeriodsOf(last)
+		}
+	}
 }
 
 func (p *partition) adoptDigests(period series.Bucket, current *api.ArchiveDays) {
