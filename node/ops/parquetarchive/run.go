@@ -272,7 +272,7 @@ func (r *run) readCutoffs(ctx context.Context) error {
 	r.MissingErasures = 0
 	for id, p := range living {
 		for source, c := range p.Cutoffs {
-			if r.Restored != 0 && c.ErasedAt < r.Restored && inCluster[[2]string{id, source}] < c.Until {
+			if r.Restored != 0 && inCluster[[2]string{id, source}] < c.Until {
 				r.MissingErasures++
 			}
 		}
