@@ -122,7 +122,7 @@ func (e *Endpoint) planDeletion() *storedDeletion {
 	d.IsUnderWay = false
 	if configuration != nil || c.Exist() {
 		d.WasAlwaysOpen = configuration != nil && configuration.Gate.IsAlwaysOpen
-		d.WasKeyUnused = c.Exist() && e.exposedConfiguration() != nil && !e.mayHaveUsedKey(configuration)
+		d.WasKeyUnused = c.Exist() && configuration != nil && keyring.ExposesSecrets(&configuration.Device) && !e.mayHaveUsedKey(configuration)
 	}
 	e.keyPrinter().addKeys(&d, &c, &device)
 	if bytes.Equal(before, d.Append(nil)) {
