@@ -1,6 +1,7 @@
 package recovery_test
 
 import (
+	"context"
 	"errors"
 	"testing"
 
@@ -228,5 +229,29 @@ func TestRecoveryNeedsAConfirmationLevel8AndAnOwnBackup(t *testing.T) {
 		w.Env.Level = func() format.Level { return format.Seventh }
 		_, err = w.job().Preview(w.t.Context(), all)
 		w.equal("level 7 is refused", api.IsClientError(err), true)
+	})
+}
+
+// newerTenant is a cluster whose tenant was created after the one in the backup had been removed.
+type newerTenant struct{ recovery.Cluster }
+
+func (c newerTenant) Recover(ctx context.Context, r *recovery.Request) (recovery.Result, error) {
+	r.IsOtherTenant = true
+	return c.Cluster.Recover(ctx, r)
+}
+
+func TestANewerTenantWithTheSameIDNeedsAConfirmation(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.add(meter("m"))
+		w.backUp()
+		w.deleteDevice()
+		j := w.job()
+		j.Cluster = newerTenant{j.Cluster}
+		must(j.Preview(w.t.Context(), all))
+		_, err := j.Run(w.confirming())
+		w.equal("the missing confirmation", platform.ConfirmationOf(api.UnconfirmedEffects(err)), recovery.ConfirmOtherTenant)
+		w.equal("the device exists", w.exists("m"), false)
+		w.run(j, all, recovery.ConfirmOtherTenant)
+		w.equal("the device exists", w.exists("m"), true)
 	})
 }

@@ -1,6 +1,7 @@
 package agedtest
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"net/http"
@@ -8,33 +9,37 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"dormouse/bench/api"
 	"dormouse/bench/server/servertest"
 	"dormouse/codec/platform"
-	"dormouse/node/app/apptest"
 )
 
 // BenchmarkRecover deletes a hundredth of the fleet, and recovers it from a backup while the other devices send.
 func BenchmarkRecover(b *testing.B) {
 	program := servertest.Build(b)
-	s := openStoresOfAge(b, program, b.TempDir(), 365*day)
-	deleted := s.Devices / 100
-	s.Devices -= deleted // only the others send
+	devices := cmp.Or(*devicesFlag, fullDevices)
+	deleted := devices / 100
+	data := b.TempDir()
+	n := startNode(b, program, data, time.Now())
+	check(b, api.MapTemperature(b.Context(), n.API()))
+	n.join(devices, false)
+	n.round()
+	check(b, n.Stop())
+	names := loadPast(b, data, time.Now().Add(-time.Hour).Truncate(time.Hour), 365*day)
+	n = startNode(b, program, data, time.Now())
+	n.join(devices-deleted, false) // only the others send
 	scratch := b.TempDir()
-	r := backupRun{node: s.start(b, program, agedDir), program: program, env: []string{"TMPDIR=" + scratch}, age: "365 days"}
+	r := backupRun{node: n, program: program, env: []string{"TMPDIR=" + scratch}, age: "365 days"}
 	directory := b.TempDir()
 	r.command("backup", func() {}, "backup", "--api", r.API(), directory)
 	report("  size", megabytesIn(directory), "MB")
 
 	args := []string{"devices", "recover", "--api", r.API(), "--confirm", "recover-devices", directory}
 	for i := range deleted {
-		name := fmt.Sprint(namePrefix, s.Devices+i)
-		body, err := api.Call(b.Context(), http.MethodGet, r.API()+"/identity/externalIds/"+platform.Serial+"/"+name, nil)
-		check(b, err)
-		device, err := apptest.DecodeExternalID(body)
-		check(b, err)
-		_, err = api.Call(b.Context(), http.MethodDelete, r.API()+platform.ObjectsPath+"/"+device.Object.String(), nil)
+		name := fmt.Sprint(namePrefix, devices-1-i)
+		_, err := api.Call(b.Context(), http.MethodDelete, r.API()+platform.ObjectsPath+"/"+names[name].String(), nil)
 		check(b, err)
 		args = append(args, name)
 	}
