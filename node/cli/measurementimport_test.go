@@ -46,6 +46,7 @@ func TestMeasurementImport(t *testing.T) {
 			Failed, "2 rows or values were left out", "row 3: use --other-units\nrow 7: use --zone\n"},
 		{"a response that breaks off", "", "", []historyimport.Event{problem(3, "unknown")}, Failed, "", "repeat the command"},
 		{"an error", "", "", []historyimport.Event{{Error: &platform.Fault{Message: "Specify the option encoding."}}}, Failed, "", "Specify --encoding."},
+		{"two columns of values", "--value-column a --value-column b", "", nil, Usage, "", "only once"},
 		{"a wrong flag", "--zone Mars", "", nil, Usage, "", `"Mars" is not valid for --zone`},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -91,6 +91,7 @@ func execute(cmd *cobra.Command, words []string) error {
 	if len(line.arguments) > 0 {
 		if verb := findChild(cmd, line.arguments[0]); verb != nil {
 			cmd = verb
+			once = append(once, strings.Fields(verb.Annotations[onceKey])...)
 			line.arguments = line.arguments[1:]
 		}
 	}
