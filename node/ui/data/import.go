@@ -70,6 +70,9 @@ func serveImport(v *web.Visit, w http.ResponseWriter) error {
 }
 
 func (p *importPage) takeResult(v *web.Visit, err error) {
+	if err == nil && p.Report == nil { // StreamForm has answered a repeated submission
+		return
+	}
 	if err == nil {
 		p.Summary = view.SummarizeImport(p.Report)
 		p.File = view.DescribeImportFile(&p.Report.File)
