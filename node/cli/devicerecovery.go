@@ -61,7 +61,7 @@ func (c *recoverCommand) run() error {
 		return wrong("select the devices either with DEVICE arguments and --group, or with --all")
 	}
 	c.api.tenant = c.tenant
-	var current struct{ Name string }
+	var current platform.CurrentTenant
 	err := c.ask(http.MethodGet, platform.CurrentTenantPath, nil, &current)
 	if err != nil {
 		return err

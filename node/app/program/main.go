@@ -16,7 +16,8 @@ import (
 
 // Main runs the program with the arguments of the process, and exits with the program's status code.
 func Main() {
-	if len(os.Args) > 1 && (os.Args[1] == "backup" || os.Args[1] == "restore") && os.Getenv("GOMEMLIMIT") == "" {
+	isRecovery := len(os.Args) > 2 && os.Args[1] == "devices" && os.Args[2] == "recover"
+	if len(os.Args) > 1 && (os.Args[1] == "backup" || os.Args[1] == "restore" || isRecovery) && os.Getenv("GOMEMLIMIT") == "" {
 		go limitBackupMemory()
 	}
 	os.Exit(run(os.Args[1:], cli.System{In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Getenv: os.Getenv}))

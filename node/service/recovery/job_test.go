@@ -272,7 +272,7 @@ func TestErasedAndExpiredHistoryStaysAway(t *testing.T) {
 				w.step(w.Do(w.Env.Shards.OfObject(id), func(_ time.Time, s *endpoint.Shard, fx *endpoint.Effects) {
 					fx.Fail(s.Data().PutCutoff(tenant, id, &c, &fx.Batch))
 				}, nil))
-				time.Sleep(200 * 24 * time.Hour)
+				w.advance(200 * 24 * time.Hour)
 
 				w.equal("the history", w.run(w.job(), all).History, recovery.HistoryResult{Devices: 1, Readings: 1, Expired: 1, Erased: 4})
 				w.equal("the readings", w.values(id), "4")

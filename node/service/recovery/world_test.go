@@ -53,8 +53,11 @@ func (w *world) step(err error) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	time.Sleep(time.Second)
+	w.advance(time.Second)
 }
+
+// advance moves the simulated clock.
+func (w *world) advance(d time.Duration) { <-time.After(d) }
 
 func (w *world) equal(what string, got, want any) {
 	w.t.Helper()
