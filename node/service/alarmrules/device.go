@@ -21,6 +21,7 @@ import (
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/reading"
 	"dormouse/internal/domain/search"
+	"dormouse/node/service/groups"
 )
 
 // device provides a device's stored state to the alarm rule evaluation, by implementing alarmrule.Device. It
@@ -29,6 +30,8 @@ type device struct {
 	env     *endpoint.Env
 	shard   ids.Shard
 	outages endpoint.Outages
+	// groupsOf returns the groups that directly contain a device.
+	groupsOf func(ids.Object) ([]ids.Object, error)
 
 	id      ids.Endpoint
 	tenant  string
@@ -82,7 +85,7 @@ func (d *device) ManagedObject() (name, fragments []byte) { return d.glimpse.Nam
 
 func (d *device) Groups() []ids.Object {
 	if d.groups == nil {
-		groups, err := d.env.Groups(d.ID())
+		groups, err := d.groupsOf(d.ID())
 		d.fail(err)
 		d.groups = append([]ids.Object{}, groups...)
 	}
@@ -217,6 +220,7 @@ func (s *scan) chunk(visit func(*device) bool) error {
 	if err != nil || read == 0 {
 		return err
 	}
+	s.groupsOf = s.groupsBetween(from, s.next)
 	contacts := wire.NewFields(s.contacts)
 	err = s.env.State.Scan(s.shard, wire.ClassRegistration, from, s.next, false, func(key, record []byte) bool {
 		for contacts.Len() > 0 && bytes.Compare(contacts.Peek()[:8], key) <= 0 {
@@ -230,6 +234,43 @@ func (s *scan) chunk(visit func(*device) bool) error {
 		return true
 	})
 	return cmp.Or(err, s.err)
+}
+
+// groupsBetween returns a function that looks up the groups of the devices in a range of keys. Its first call reads the
+// groups of all of them with one scan.
+func (s *scan) groupsBetween(from, to []byte) func(ids.Object) ([]ids.Object, error) {
+	var byMember map[ids.Object][]ids.Object
+	return func(id ids.Object) (_ []ids.Object, err error) {
+		if byMember == nil {
+			byMember = make(map[ids.Object][]ids.Object, scanChunk)
+			err = groups.EachMembership(s.env.State, s.shard, from, to, func(member, group ids.Object) {
+				byMember[member] = append(byMember[member], group)
+			})
+		}
+		return byMember[id], err
+	}
+}
+
+// lookUp calls visit for each of the given devices that exists, until visit returns false or a read fails.
+func (s *scan) lookUp(devices []ids.Endpoint, visit func(*device) bool) error {
+	s.groupsOf = s.env.Groups
+	for _, id := range devices {
+		key := wire.EndpointKey(id)
+		contact, hasContact, contactErr := s.env.State.Get(s.shard, wire.ClassContact, key, nil)
+		record, hasRecord, recordErr := s.env.State.Get(s.shard, wire.ClassRegistration, key, nil)
+		if contactErr != nil || recordErr != nil {
+			return cmp.Or(contactErr, recordErr)
+		}
+		isLoaded := hasContact && hasRecord && s.load(id, contact, record)
+		if !isLoaded {
+			continue
+		}
+		more := visit(&s.device)
+		if !more || s.err != nil {
+			return s.err
+		}
+	}
+	return nil
 }
 
 // load reuses d for the device with the given ID, based on that device's stored contact and registration

@@ -87,7 +87,15 @@ func (s *Service) sweep(ctx context.Context, at owner.Here) (next time.Time, err
 		return next, err
 	}
 	isFirstRule := len(last.library.books) == 0 && len(l.books) > 0
-	p := sweepRun{Service: s, at: at, before: last, swept: *last, isWhole: recount || isFirstRule || !now.Before(last.nextWhole)}
+	isWhole := recount || isFirstRule || !now.Before(last.nextWhole)
+	if !isWhole && !last.isSmall {
+		last, err = s.sweepChangedGroups(ctx, at, last, l)
+		state.swept.Store(last)
+		if err != nil {
+			return now.Add(wholeEvery), err
+		}
+	}
+	p := sweepRun{Service: s, at: at, before: last, swept: *last, isWhole: isWhole}
 	p.lead = ctx
 	p.library = l
 	p.began = now
@@ -154,11 +162,15 @@ func (p *sweepRun) plan() bool {
 			}
 			p.scopes[tenant] = sc
 			for _, r := range sc.judged {
-				p.tallies[tenant][r.Name] = &tally{Revision: b.rules[r.Name].Revision, AsOf: p.began, Expected: map[string]int{}, Missing: map[string]int{}}
+				p.tallies[tenant][r.Name] = p.newTally(b, r)
 			}
 		}
 	}
 	return p.isWhole || len(p.scopes) > 0
+}
+
+func (p *sweepRun) newTally(b *book, r *alarmrule.Rule) *tally {
+	return &tally{Revision: b.rules[r.Name].Revision, AsOf: p.began, Expected: map[string]int{}, Missing: map[string]int{}}
 }
 
 func hasShelfEnded(rules *alarmrule.Set, from, to time.Time) bool {
@@ -188,12 +200,17 @@ func (p *sweepRun) run(ctx context.Context) error {
 			err = cmp.Or(err, reviewErr, ctx.Err())
 		}
 		if all.next != nil {
-			timing.Sleep(ctx, min(time.Since(began), lookEvery)) // leave half of the core to the devices
-			p.door.YieldToDevices(ctx, owner.ShortYield)
+			p.rest(ctx, began)
 		}
 	}
 	p.schedule(worked)
 	return err
+}
+
+// rest pauses after a chunk that began at the given time, to leave half of the core to the devices.
+func (p *sweepRun) rest(ctx context.Context, began time.Time) {
+	timing.Sleep(ctx, min(time.Since(began), lookEvery))
+	p.door.YieldToDevices(ctx, owner.ShortYield)
 }
 
 // schedule sets the times of the shard's next device scans, so that a costly scan runs less often. The

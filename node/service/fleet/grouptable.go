@@ -40,10 +40,11 @@ func (f *Fleet) GroupTable(ctx context.Context, q groups.TableQuery) (groups.Tab
 
 // tableWithCounts returns the page that a query selects, and counts its devices if the query asks for that.
 func (f *Fleet) tableWithCounts(ctx context.Context, q groups.TableQuery, loaded groupTree, tree *groups.TableTree) (groups.Table, error) {
+	uncounted := tree.Table(q, nil)
 	if !q.WithCounts || len(loaded) == 0 {
-		return tree.Table(q, nil), nil
+		return uncounted, nil
 	}
-	all, gaps, err := f.searchCluster(ctx, search.Search{}, searchRequest{ByGroup: true, Tree: loaded})
+	all, gaps, err := f.searchCluster(ctx, search.Search{}, searchRequest{ByGroup: true, Tree: loaded.countedIn(&uncounted, tree)})
 	if err != nil {
 		return groups.Table{}, err
 	}
@@ -51,6 +52,25 @@ func (f *Fleet) tableWithCounts(ctx context.Context, q groups.TableQuery, loaded
 	table.Gaps = gaps
 	table.AsOf = apiTime(all.AsOf)
 	return table, nil
+}
+
+// countedIn returns the part of the tree whose members count for a page: its groups and all groups below them.
+func (t groupTree) countedIn(page *groups.Table, tree *groups.TableTree) groupTree {
+	rows := page.Groups
+	if page.Parent != nil {
+		rows = []groups.TableRow{*page.Parent}
+	}
+	part := groupTree{}
+	for _, row := range rows {
+		top, _ := ids.ParseObject(row.ID) // the tree has formatted the ID
+		if !part.lacks(top) {
+			continue
+		}
+		for _, id := range tree.WithSubgroups(top) {
+			part[id] = t[id]
+		}
+	}
+	return part
 }
 
 // GroupWithSubgroups returns the sorted IDs of a group and of all groups below it. It implements groups.TableSource.

@@ -3,6 +3,8 @@ package fleet
 import (
 	"context"
 	"errors"
+	"iter"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -305,7 +307,7 @@ func (l *searcher) scanTable(t *searchindex.Table, column *searchindex.ValueColu
 	}
 	values := searchindex.ValueCursor{Column: column}
 	members := t.Memberships()
-	for e := range t.All() {
+	for e := range l.possibleMatches(t) {
 		if !l.whose.has(e.Tenant()) {
 			continue
 		}
@@ -346,6 +348,21 @@ func (l *searcher) scanTable(t *searchindex.Table, column *searchindex.ValueColu
 			l.more = true
 		}
 	}
+}
+
+// possibleMatches returns the devices of a table that may match. If the search, the count or the user is limited to
+// groups, it skips the devices outside them.
+func (l *searcher) possibleMatches(t *searchindex.Table) iter.Seq[*searchindex.Entry] {
+	required, isRequired := groups.Required(&l.search, l.args.Groups)
+	switch {
+	case isRequired:
+		return t.InGroups(required)
+	case l.args.ByGroup:
+		return t.InGroups(slices.Collect(maps.Keys(l.args.Tree)))
+	case l.scope != nil:
+		return t.InGroups(l.args.Scope)
+	}
+	return t.All()
 }
 
 // countClasses adds the devices that [searcher.scanTable] matched in one shard to the counts by attribute and

@@ -50,7 +50,8 @@ type Select struct {
 	// Scope restricts the turn to these groups and the objects that are directly in them. If it is nil,
 	// there is no restriction.
 	Scope []ids.Object
-	// ParentsOnly allows the turn to omit the references to the objects' children, which saves reading them.
+	// ParentsOnly allows the turn to omit the references to the objects' children, which saves reading them. A list
+	// of all groups may then have only their IDs, names and parent assets.
 	ParentsOnly bool
 }
 
@@ -110,6 +111,10 @@ func (v view) turn(ctx context.Context, q Select) (Selected, error) {
 	t.counts = t.isUnfiltered() && v.counts()
 	t.hasRoster = v.roster != nil && v.state == v.env.State
 	t.files = q.What.IDs == nil && slices.Contains(q.What.Query.Plan().Has, platform.IsBinary)
+	if t.listsGroupTree() {
+		err := t.listGroupOutlines(ctx)
+		return t.Selected, err
+	}
 	if t.mayOnlyCount() {
 		isDone, err := t.countShard(ctx)
 		if isDone || err != nil {

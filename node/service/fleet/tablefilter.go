@@ -21,6 +21,7 @@ func (f *Fleet) Follow(name func(ids.Node) string) *searchindex.Roster {
 		ObjectName: f.objectName})
 	f.objectCounts = searchindex.NewMemo[objectCountQuery, int64](f.roster)
 	f.keyCounts = searchindex.NewMemo[keyCountQuery, credentials.RotationStatus](f.roster)
+	f.groupOutlines = searchindex.NewMemo[whose, []groupOutline](f.roster)
 	f.nodeName = name
 	f.door.Handle(owner.KindLook, f.serveSearch)
 	return f.roster

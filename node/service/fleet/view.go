@@ -25,8 +25,9 @@ type view struct {
 	roster  *searchindex.Roster // of what is here, shared too; nil: there is none
 
 	// These are shared too, and are set together with roster.
-	objectCounts *searchindex.Memo[objectCountQuery, int64]
-	keyCounts    *searchindex.Memo[keyCountQuery, credentials.RotationStatus]
+	objectCounts  *searchindex.Memo[objectCountQuery, int64]
+	groupOutlines *searchindex.Memo[whose, []groupOutline]
+	keyCounts     *searchindex.Memo[keyCountQuery, credentials.RotationStatus]
 
 	// skipsAlarms: objects are read without their counts of alarms, which take reading them all.
 	skipsAlarms bool

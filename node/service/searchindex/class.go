@@ -36,7 +36,7 @@ type classKey struct {
 // necessary.
 func (c *Classes) Add(e *Entry) {
 	key := classKey{traits: uint64(e.row.shared)<<24 | uint64(e.row.desired)<<16 | uint64(e.row.state)<<8 | uint64(e.row.refused), alarm: e.WorstAlarm()}
-	c.groups = e.table.groups(e.ID(), c.groups[:0])
+	c.groups = e.appendGroups(c.groups[:0])
 	for _, g := range c.groups {
 		key.groups = (key.groups + uint64(g)) * 0x9e3779b97f4a7c15
 	}

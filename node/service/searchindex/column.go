@@ -36,10 +36,7 @@ func (c *column[T]) note(w *wire.Write) {
 	if !c.followed.Load() {
 		return
 	}
-	id, isSingle := endpointOfKey(w.Key)
-	if w.Kind == wire.DeleteRange {
-		id, isSingle = singleEndpointOfRange(w.Key, w.Value)
-	}
+	id, isSingle := endpointOfWrite(w, 0)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !isSingle || len(c.changed) >= maxChanged {

@@ -8,6 +8,7 @@
 //
 //	Keep, or the first query ── the shard's registrations ──▶ Table     about 90 bytes per device
 //	a commit ── changed registrations ──▶ their rows are reloaded before the next query
+//	a commit ── changed queues and open alarms ──▶ their statuses are reloaded before the next query
 //	a second to a minute later ── contact records ──▶ states and next check-ins
 //	a list sorted by a resource ── last known values ──▶ ValueColumn, updated by commits
 //	a list sorted or filtered by lastUpdated ── registrations and contact records ──▶ Times, updated by commits
@@ -15,7 +16,8 @@
 //	no query for some minutes ──▶ the table is saved to a file, which the next query loads
 //
 // A table reflects at least everything that was committed before it was requested, including names and group
-// memberships that have just changed. The exception is device states, which are as of Table.AsOf. An LwM2M Update
+// memberships that have just changed. The exception is device states, which are as of Table.AsOf. So are queues and
+// alarms, but only if those of thousands of devices change between two queries. An LwM2M Update
 // causes no reads or writes for the roster.
 //
 // # Loose matching

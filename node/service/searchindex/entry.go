@@ -16,6 +16,8 @@ type Entry struct {
 	table *Table
 	row   *row
 	times *deviceTimes // nil unless a Cursor with Times has found the entry
+
+	linkAt int // no membership of the device comes before this index in table.links
 }
 
 // ID returns the ID of the device's managed object.
@@ -147,7 +149,7 @@ func (c *Cursor) Find(id ids.Object) *Entry {
 		return nil
 	}
 	c.at++
-	c.entry = Entry{c.Table, &c.Table.rows[c.at-1], c.Times.find(id, c.at-1)}
+	c.entry = Entry{table: c.Table, row: &c.Table.rows[c.at-1], times: c.Times.find(id, c.at-1)}
 	return &c.entry
 }
 
@@ -204,7 +206,7 @@ func (e *Entry) Device(needs search.Needs, d *search.Device) {
 		d.Revision = e.shared(sharedHardwareVersion)
 	}
 	if needs.Has(search.Group) {
-		d.Groups = e.table.groups(e.ID(), d.Groups[:0])
+		d.Groups = e.appendGroups(d.Groups[:0])
 	}
 	if needs.Has(search.Refused) {
 		d.Refused = e.Refused()
@@ -235,7 +237,7 @@ func ColumnsOf(needs search.Needs) (c Columns) {
 
 // Groups returns the IDs of the groups that contain the device. The result is empty unless the table
 // has the Groups column.
-func (e *Entry) Groups() []ids.Object { return e.table.groups(e.ID(), nil) }
+func (e *Entry) Groups() []ids.Object { return e.appendGroups(nil) }
 
 // Each calls visit with the key and value of each attribute by which devices are counted: state, type,
 // rejection cause, desired state, radio cell, firmware and hardware. Empty attributes are skipped.

@@ -40,7 +40,8 @@ type statusScan struct {
 //
 // Statuses that are older than the refresh interval (see Roster.statusMaxAge) are reloaded. If they are less than
 // two intervals old, that happens in the background. Otherwise the caller waits. If ctx ends during that
-// wait, Seen returns the old statuses, or ErrCounting if there are none.
+// wait, Seen returns the old statuses, or ErrCounting if there are none. The reload begins sooner if more queues or alarms
+// have changed than the table could follow.
 func (r *Roster) Seen(ctx context.Context, shard ids.Shard, columns Columns) (*Table, error) {
 	s := &r.slots[shard]
 	for {
@@ -50,7 +51,11 @@ func (r *Roster) Seen(ctx context.Context, shard ids.Shard, columns Columns) (*T
 		}
 		has := !t.AsOf.IsZero() && t.columns&columns == columns
 		age := time.Since(t.AsOf)
-		if has && age < r.statusMaxAge(t) {
+		freshFor := r.statusMaxAge(t)
+		if !s.statuses.followed.Load() {
+			freshFor = max(freshFor/missedSpeedup, time.Second)
+		}
+		if has && age < freshFor {
 			return t, nil
 		}
 		l := r.startStatusScan(s, shard, t.columns|columns)
@@ -130,6 +135,8 @@ func (r *Roster) runStatusScan(s *slot, shard ids.Shard, l *statusScan) {
 // does not lock the table while it reads.
 func (r *Roster) refreshStatuses(s *slot, shard ids.Shard, columns Columns) error {
 	ctx := context.Background()
+	s.statuses.beginScan()
+	defer s.statuses.endScan()
 	t, err := r.Table(ctx, shard)
 	if err != nil {
 		return err

@@ -17,13 +17,16 @@ const (
 	// ObjectRecords are the records of managed objects, including the registrations of devices, and the index of their
 	// tenants.
 	ObjectRecords
+	// GroupRecords are the records of managed objects that are not LwM2M devices, the index of their tenants, and all
+	// relations between objects.
+	GroupRecords
 )
 
 // maxMemosPerShard limits the results that a Memo keeps for one shard.
 const maxMemosPerShard = 32
 
 // writeCounts has the number of a shard's writes to each kind of records.
-type writeCounts struct{ keys, objects int64 }
+type writeCounts struct{ keys, objects, groups int64 }
 
 func (c writeCounts) restrictTo(inputs Inputs) writeCounts {
 	if inputs&KeyRecords == 0 {
@@ -31,6 +34,9 @@ func (c writeCounts) restrictTo(inputs Inputs) writeCounts {
 	}
 	if inputs&ObjectRecords == 0 {
 		c.objects = 0
+	}
+	if inputs&GroupRecords == 0 {
+		c.groups = 0
 	}
 	return c
 }
@@ -40,8 +46,13 @@ func (s *slot) outdateMemos(class wire.Class) {
 	switch class {
 	case wire.ClassCredentials, wire.ClassProvision:
 		s.keyWrites.Add(1)
-	case wire.ClassRegistration, wire.ClassObject, wire.ClassOwned:
+	case wire.ClassRegistration:
 		s.objectWrites.Add(1)
+	case wire.ClassObject, wire.ClassOwned:
+		s.objectWrites.Add(1)
+		s.groupWrites.Add(1)
+	case wire.ClassRelation:
+		s.groupWrites.Add(1)
 	}
 }
 
@@ -54,7 +65,7 @@ func (r *Roster) countWrites(ctx context.Context, shard ids.Shard) (writeCounts,
 	}
 	defer s.leave()
 	r.track(s)
-	return writeCounts{keys: s.keyWrites.Load(), objects: s.objectWrites.Load()}, nil
+	return writeCounts{keys: s.keyWrites.Load(), objects: s.objectWrites.Load(), groups: s.groupWrites.Load()}, nil
 }
 
 // Memo keeps small results that take a scan of a shard to compute, such as counts. A result is kept until a commit

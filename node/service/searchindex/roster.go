@@ -49,6 +49,7 @@ func New(o Options) *Roster {
 	r := &Roster{Options: o, slots: make([]slot, o.Shards), looks: make(chan struct{}, maxConcurrentScans)}
 	for i := range r.slots {
 		r.slots[i].work = make(chan struct{}, 1)
+		r.slots[i].statuses.limit = max(maxStatusChanges/len(r.slots), minStatusChanges)
 	}
 	return r
 }
@@ -61,13 +62,14 @@ type slot struct {
 	timer *time.Timer   // calls Roster.unloadIfIdle when the table may have become idle
 	asked atomic.Int64  // time of the last query, in Unix milliseconds
 
+	statuses    statusChanges
 	times       column[deviceTimes]
 	objectNames column[uint64] // hashes
 
 	values     valueColumns
 	linkWrites atomic.Int64 // number of relation writes observed since startup
 
-	keyWrites, objectWrites atomic.Int64 // see Memo
+	keyWrites, objectWrites, groupWrites atomic.Int64 // see Memo
 
 	loaded   atomic.Bool // the table is in memory or is being loaded
 	counted  atomic.Bool // the table has statuses
@@ -102,8 +104,8 @@ func (r *Roster) Wrote(batches []wire.ShardBatch) {
 	}
 }
 
-// note records which devices' registrations or keys a committed batch changes, so that their table rows can be
-// reloaded. It also counts the batch's writes to relations, such as group memberships.
+// note records which devices' registrations, keys, queues or open alarms a committed batch changes, so that their table
+// rows can be reloaded. It also counts the batch's writes to relations, such as group memberships.
 func (s *slot) note(b *wire.Batch) {
 	_ = b.Each(func(w wire.Write) error { // a committed batch is well-formed
 		s.outdateMemos(w.Class)
@@ -114,14 +116,15 @@ func (s *slot) note(b *wire.Batch) {
 			s.times.note(&w)
 		case wire.ClassObject:
 			s.objectNames.note(&w)
+		case wire.ClassActive:
+			s.statuses.note(&w, 0)
+		case wire.ClassAlarm:
+			s.statuses.note(&w, alarmSourceOffset)
 		}
 		if w.Class != wire.ClassRegistration && w.Class != wire.ClassCredentials && w.Class != wire.ClassProvision {
 			return nil
 		}
-		id, single := endpointOfKey(w.Key)
-		if w.Kind == wire.DeleteRange {
-			id, single = singleEndpointOfRange(w.Key, w.Value)
-		}
+		id, single := endpointOfWrite(&w, 0)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.writes++
@@ -216,6 +219,10 @@ func (r *Roster) current(s *slot, shard ids.Shard) (t *Table, err error) {
 	case len(changed) > 0:
 		t, err = t.renewed(r.account(shard, t.columns), changed)
 	}
+	outdated := s.statuses.take()
+	if err == nil && len(outdated) > 0 && !t.AsOf.IsZero() {
+		t, err = t.withReloadedStatuses(r.account(shard, t.columns), outdated)
+	}
 	if writes := s.linkWrites.Load(); err == nil && t.columns&Groups != 0 && t.linkWrites != writes {
 		t, err = t.relinked(r.State, shard, writes)
 	}
@@ -261,6 +268,7 @@ func (r *Roster) track(s *slot) {
 func (s *slot) dropTable() {
 	s.table = nil
 	s.times.drop()
+	s.statuses.drop()
 	s.loaded.Store(false)
 	s.counted.Store(false)
 }
@@ -275,6 +283,7 @@ func (r *Roster) forget(s *slot) {
 		r.kept.Add(-1)
 		s.keyWrites.Add(1) // from now on, writes go unnoticed
 		s.objectWrites.Add(1)
+		s.groupWrites.Add(1)
 	}
 	s.takeChanges()
 }

@@ -262,6 +262,7 @@ func (t *Table) adopt(other *Table, a *statusReader) error {
 	t.AsOf = other.AsOf
 	t.columns = other.columns
 	t.links = other.links
+	t.byGroup = other.byGroup
 	t.linkWrites = other.linkWrites
 	var strange []ids.Endpoint
 	at := 0

@@ -26,9 +26,10 @@ type Table struct {
 	// AsOf is the time at which the device statuses were read from the contact records. It is zero if
 	// the table has no statuses.
 	AsOf       time.Time
-	columns    Columns // the optional columns that were loaded at AsOf
-	links      []link  // group memberships, if the Groups column is loaded
-	linkWrites int64   // slot.linkWrites before links was read
+	columns    Columns  // the optional columns that were loaded at AsOf
+	links      []link   // group memberships, if the Groups column is loaded
+	byGroup    []uint32 // the indexes of links, sorted by group
+	linkWrites int64    // slot.linkWrites before links was read
 }
 
 // row holds the attributes of one device in a Table.
@@ -207,9 +208,12 @@ func endpointOfKey(key []byte) (ids.Endpoint, bool) {
 	return ids.Endpoint(binary.BigEndian.Uint64(key)), true
 }
 
-// singleEndpointOfRange reports whether the key range [from, to) is confined to a single endpoint and ends where that
-// endpoint's keys end. It also returns the endpoint's ID, which it reads from the start of the lower bound.
-func singleEndpointOfRange(from, to []byte) (ids.Endpoint, bool) {
-	id, ok := endpointOfKey(from)
-	return id, ok && to != nil && bytes.Equal(to, wire.PrefixEnd(from[:8]))
+// endpointOfWrite returns the endpoint ID that a write's key has at the given offset. The result isSingle is false if the
+// write may also affect other endpoints.
+func endpointOfWrite(w *wire.Write, offset int) (id ids.Endpoint, isSingle bool) {
+	id, isSingle = endpointOfKey(w.Key[min(offset, len(w.Key)):])
+	if isSingle && w.Kind == wire.DeleteRange {
+		isSingle = w.Value != nil && bytes.Equal(w.Value, wire.PrefixEnd(w.Key[:offset+8]))
+	}
+	return id, isSingle
 }

@@ -196,7 +196,7 @@ func (c *followedColumn) noteWrite(w *wire.Write) bool {
 	key := NoKey
 	switch {
 	case w.Kind == wire.DeleteRange:
-		if _, single := singleEndpointOfRange(w.Key, w.Value); !single || len(w.Key) != 8 {
+		if _, single := endpointOfWrite(w, 0); !single || len(w.Key) != 8 {
 			return false
 		}
 	case !ok || !c.isOwn(w.Key) && !c.isInstance(w.Key):
