@@ -47,9 +47,9 @@ func TestTheLogBeginsWithAnArchiveAndKeepsItsLastEntry(t *testing.T) {
 			expect(1)
 		}
 		check(t, feed.RemoveTenant(t.Context(), "b"))
-		time.Sleep(retraction.Lifetime - time.Hour)
+		<-time.After(retraction.Lifetime - time.Hour)
 		expect(2)
-		time.Sleep(2 * time.Hour)
+		<-time.After(2 * time.Hour)
 		expect(1)
 	})
 }
