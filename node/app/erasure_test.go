@@ -363,4 +363,9 @@ func TestAnEndDeviceIsErasedApartFromItsGateway(t *testing.T) {
 	if got := admin.temperatures(""); !slices.Equal(got, []float64{2}) || admin.postReading(erased, before, 3).Status != http.StatusUnprocessableEntity {
 		t.Errorf("the erasures have left %v", got)
 	}
+
+	deleted := admin.awaitDevice("hall/1/s1")
+	admin.do("DELETE", platform.ObjectsPath+"/"+deleted, "")
+	admin.do("POST", erasurePath("hall/1/s1"), fmt.Sprintf(`{"until":%q,"deleted":true}`, stampOf(time.Now())), confirmErasure...)
+	admin.await(api.ErasuresPath, fmt.Sprintf(`"source":%q`, deleted))
 }

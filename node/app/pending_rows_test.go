@@ -216,6 +216,8 @@ var withoutRow = map[string]string{
 	"class \x7f":   "the loss of the journal only makes the next backup read everything",
 	"class \u0094": "the diaries of devices are stored data",
 	"class \u0080": "fingerprints of the keys of deleted devices",
+	"class \u0081": "the shard's leader finishes an erasure, also in the tenant to which the device has moved",
+	"class \u0082": "only an archive reads the retractions, which change nothing for any device",
 	"class \u0098": "a request to wake a device ends with its operation, and is never repeated; see TestWakingThroughAFailoverAndARestore",
 	"class T, class U, class K, class L, class D": "tenants, logins and definitions",
 }

@@ -47,6 +47,19 @@ func (s *Service) readDevice(id ids.Object) (*device, error) {
 	return d, nil
 }
 
+// possibleIDs returns the IDs that a device with an endpoint name can have. The name of an end device consists of its
+// gateway's name, a slash and its Device ID, and both parts may contain further slashes.
+func (s *Service) possibleIDs(name string) []ids.Object {
+	env := s.door.Env
+	all := []ids.Object{env.Key.Endpoint(name).Object()}
+	for i, c := range name {
+		if c == '/' {
+			all = append(all, env.Key.EndDevice(env.Shards, env.Key.Endpoint(name[:i]), name[i+1:]).Object())
+		}
+	}
+	return all
+}
+
 func isEndpointName(name string) bool {
 	return name != "" && len(name) <= query.MaxEndpoint && utf8.ValidString(name)
 }

@@ -49,13 +49,19 @@ func (s *Service) Erase(ctx context.Context, device ids.Object, request api.Eras
 	return s.confirmAndErase(ctx, deviceArgs{Device: device, Endpoint: d.name}, request, d.notes)
 }
 
-// EraseName is like Erase for an endpoint name that the tenant may no longer have.
-func (s *Service) EraseName(ctx context.Context, name string, request api.ErasureRequest) (api.ErasureResult, error) {
+// EraseName is like Erase for an endpoint name that the tenant may no longer have. It erases each device that can have
+// had that name.
+func (s *Service) EraseName(ctx context.Context, name string, request api.ErasureRequest) (result api.ErasureResult, err error) {
 	if !isEndpointName(name) {
-		return api.ErasureResult{}, api.Refuse(api.ErrUnprocessable, "%.40q is not a valid endpoint name.", name)
+		return result, api.Refuse(api.ErrUnprocessable, "%.40q is not a valid endpoint name.", name)
 	}
-	args := deviceArgs{Device: s.door.Env.Key.Endpoint(name).Object(), Endpoint: name}
-	return s.confirmAndErase(ctx, args, request, " The tenant has no device with this endpoint name at present.")
+	for _, device := range s.possibleIDs(name) {
+		result, err = s.confirmAndErase(ctx, deviceArgs{Device: device, Endpoint: name}, request, " The tenant has no device with this endpoint name at present.")
+		if err != nil {
+			break
+		}
+	}
+	return result, err
 }
 
 func (s *Service) confirmAndErase(ctx context.Context, args deviceArgs, request api.ErasureRequest, notes string) (r api.ErasureResult, err error) {

@@ -183,7 +183,7 @@ func (c candidate) refusal() error {
 
 // findHeader returns the first row that is a valid header, or else the one that comes closest.
 func findHeader(rows rowSource, s *settings) (best candidate, _ error) {
-	errEnough := errors.New("source: no header can follow")
+	errEnough := errors.New("no header can follow")
 	err := rows(func(number int, cells []table.Value, _ string) error {
 		if number > lastHeaderRow {
 			return errEnough
