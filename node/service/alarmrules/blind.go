@@ -21,7 +21,7 @@ import (
 const blindTime = 5 * time.Second
 
 type blindArgs struct {
-	owner.InShard
+	shardScope
 	Rule  ruleRecord   `json:"rule"`
 	From  ids.Endpoint `json:"from"`
 	Limit int          `json:"limit"`
@@ -48,11 +48,22 @@ func (s *Service) Blind(ctx context.Context, name string, p api.Page) (list api.
 		r, _ := s.Get(ctx, name) // a rule that was removed in the meantime yields a total of 0
 		list.Total = int64(r.Status.Blind)
 	}
+	possible, err := s.candidatesOf(ctx, &stored.Record)
+	if err != nil {
+		return list, err
+	}
 	for began := time.Now(); s.door.Exists(a.In); {
 		if skip == 0 && time.Since(began) > blindTime {
 			list.Cursor = fmt.Sprintf("%d.%d", a.In, a.From)
 			break
 		}
+		scope, isNeeded := possible.in(a.In)
+		if !isNeeded {
+			a.In++
+			a.From = 0
+			continue
+		}
+		a.shardScope = scope
 		a.Limit = min(skip+p.Size+1-len(list.Items), MaxListed)
 		found, err := blindMethod.Call(ctx, s, a)
 		if err != nil {
@@ -85,7 +96,7 @@ func (s *Service) findBlind(ctx context.Context, at owner.Here, a *blindArgs) (f
 	if t := last.tallies[s.tenant][r.Name]; t != nil && t.Blind == 0 && !last.isSmall { // trust the last count, so the list may be as old as that count
 		return nil, nil
 	}
-	err = s.eachInScope(ctx, at.Shard(), a.From, r, func(d *device) bool {
+	err = s.eachInScope(ctx, &a.shardScope, a.From, r, func(d *device) bool {
 		if why, p := r.BlindFor(d, now, d.isObserved); why != "" {
 			found = append(found, s.explainBlind(r, d, why, p))
 		}

@@ -296,13 +296,17 @@ func (d *device) load(id ids.Endpoint, contact, registration []byte) bool {
 
 // eachInScope calls visit for each of the tenant's devices in the shard to which the alarm rule r applies.
 // The argument from is the device ID at which to start. The iteration stops when visit returns false.
-func (s *Service) eachInScope(ctx context.Context, shard ids.Shard, from ids.Endpoint, r *alarmrule.Rule, visit func(*device) bool) error {
-	all, err := s.newScan(shard, from)
+func (s *Service) eachInScope(ctx context.Context, in *shardScope, from ids.Endpoint, r *alarmrule.Rule, visit func(*device) bool) error {
+	all, err := s.newScan(in.In, from)
 	if err != nil {
 		return err
 	}
+	visitIfInScope := func(d *device) bool { return d.tenant != s.tenant || d.isExempt() || !r.InScope(d) || visit(d) }
+	if len(in.Candidates) > 0 {
+		return all.lookUp(in.candidatesFrom(from), visitIfInScope)
+	}
 	for all.next != nil {
-		scanErr := all.chunk(func(d *device) bool { return d.tenant != s.tenant || d.isExempt() || !r.InScope(d) || visit(d) })
+		scanErr := all.chunk(visitIfInScope)
 		err = cmp.Or(scanErr, ctx.Err())
 		if err != nil {
 			return err

@@ -27,7 +27,7 @@ import (
 const maxRange = 366 * 24 * time.Hour
 
 type previewArgs struct {
-	owner.InShard
+	shardScope
 	Rule  ruleRecord    `json:"rule"`
 	From  time.Time     `json:"from"`
 	To    time.Time     `json:"to"`
@@ -51,14 +51,22 @@ func (s *Service) Preview(ctx context.Context, members platform.Fragments, from,
 	if err != nil {
 		return all, err
 	}
+	possible, err := s.candidatesOf(ctx, &record)
+	if err != nil {
+		return all, err
+	}
 	all = Preview{Sentence: s.sentence(&record.Rule), From: from, To: to, Alarms: []PreviewAlarm{}, BlindDevices: []BlindDevice{}, Warnings: s.warnings(&record)}
 	for shard := range ids.Shard(s.env.Shards) {
+		scope, isNeeded := possible.in(shard)
+		if !isNeeded {
+			continue
+		}
 		left := PreviewTime - time.Since(began)
 		if left <= 0 {
 			all.warn("The preview reached its time limit, so the counts cover only %d of %d shards.", shard, s.env.Shards)
 			break
 		}
-		part, err := previewMethod.Call(ctx, s, previewArgs{owner.In(shard), record, from, to, MaxTested - all.Tested, left - PreviewTime/4})
+		part, err := previewMethod.Call(ctx, s, previewArgs{scope, record, from, to, MaxTested - all.Tested, left - PreviewTime/4})
 		if err != nil {
 			return all, err
 		}
@@ -108,7 +116,7 @@ func (s *Service) previewShard(ctx context.Context, at owner.Here, a *previewArg
 	now := time.Now()
 	err = s.Data.In(s.tenant).Replay(ctx, at, func(stored *telemetry.Replay) error {
 		t := previewRun{s, a, r, stored, &part}
-		return s.eachInScope(ctx, at.Shard(), 0, r, func(d *device) bool {
+		return s.eachInScope(ctx, &a.shardScope, 0, r, func(d *device) bool {
 			part.Devices++
 			if why, p := r.BlindFor(d, now, d.isObserved); why != "" {
 				part.Blind++

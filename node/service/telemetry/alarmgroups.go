@@ -42,7 +42,7 @@ func (s *Service) AlarmGroupsIn(ctx context.Context, groups []ids.Object) (api.A
 	if kept, found := s.alarmCounts.Get(key); found {
 		return kept, nil
 	}
-	candidates, err := s.candidatesOf(ctx, groups)
+	candidates, err := s.CandidatesOf(ctx, groups)
 	if err != nil {
 		return api.AlarmGroups{}, err
 	}

@@ -91,10 +91,10 @@ func selectsNothing(groups []ids.Object) bool { return groups != nil && len(grou
 // groups, the shards scan all alarms.
 const maxCandidates = 5000
 
-// candidatesOf returns, for each shard, the sorted sources that may belong to the groups. They come from the groups' lists
+// CandidatesOf returns, for each shard, the sorted sources that may belong to the groups. They come from the groups' lists
 // of children, which never miss a member but may name a former one, so groupMembers must still decide. The result is nil
 // if there are no groups, or too many members.
-func (s *Service) candidatesOf(ctx context.Context, groupIDs []ids.Object) (map[ids.Shard][]ids.Object, error) {
+func (s *Service) CandidatesOf(ctx context.Context, groupIDs []ids.Object) (map[ids.Shard][]ids.Object, error) {
 	if len(groupIDs) == 0 || len(groupIDs) > maxCandidates {
 		return nil, nil
 	}

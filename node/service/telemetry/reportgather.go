@@ -27,7 +27,7 @@ type placedReport struct {
 func (s *Service) gatherReports(ctx context.Context, a reportArgs, sources map[ids.Shard][]ids.Object) (all []report, total int64, err error) {
 	var candidates map[ids.Shard][]ids.Object
 	if a.Alarms && len(sources) == 0 {
-		candidates, err = s.candidatesOf(ctx, a.Groups)
+		candidates, err = s.CandidatesOf(ctx, a.Groups)
 	}
 	if err != nil {
 		return nil, 0, err

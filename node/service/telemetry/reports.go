@@ -38,7 +38,7 @@ type reportArgs struct {
 	Only       []string          `json:"only,omitempty"`   // if set, return only the items with these IDs
 	Groups     []ids.Object      `json:"groups,omitempty"` // see groupMembers; empty means no restriction
 
-	// Candidates, if set, include all of the shard's sources that belong to Groups. See Service.candidatesOf.
+	// Candidates, if set, include all of the shard's sources that belong to Groups. See Service.CandidatesOf.
 	Candidates []ids.Object `json:"candidates,omitempty"`
 }
 
