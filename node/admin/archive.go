@@ -131,16 +131,23 @@ func (x archiveRoutes) readings(w http.ResponseWriter, r *http.Request) {
 var fromArchiveParameter = []parameter{{
 	name: api.FromArchiveParameter, schema: tree{"type": "boolean"},
 	description: "With true, the next run of dormouse archive also removes the readings from its Parquet files, including " +
-		"matching readings that the server no longer has. By default, an archive keeps them.",
+		"matching readings that the server no longer has. By default, an archive keeps them. The value true needs the " +
+		"permission device:admin.",
 }}
 
-// orFromArchive lets a handler that deletes measurements obey the query parameter fromArchive.
+// orFromArchive lets a handler that deletes measurements obey the query parameter fromArchive. The archive may be the
+// only copy of the readings, so the parameter needs the same permission as an erasure.
 func orFromArchive(remove handler) handler {
 	return func(w http.ResponseWriter, r *http.Request) (answer, error) {
 		q := parseQuery(r.URL.RawQuery)
 		isWanted := q.bool(api.FromArchiveParameter)
 		if q.err != nil {
 			return answer{}, q.err
+		}
+		if isWanted {
+			if err := callerOf(r).Must(access.DeviceAdmin); err != nil {
+				return answer{}, err
+			}
 		}
 		return remove(w, r.WithContext(api.WithFromArchive(r.Context(), isWanted)))
 	}

@@ -251,7 +251,7 @@ func TestKilledRunsInAFolderAndInMinIO(t *testing.T) {
 		}
 		s.call("", http.MethodDelete, "/measurement/measurements?source="+one+"&dateFrom="+s.at(9), "")
 	}
-	s.run(0, "", "devices", "remove", "one", "--from-archive")
+	s.run(0, "removes its readings from the archive", "devices", "remove", "one", "--from-archive")
 	s.run(0, "deleted: 20.", "archive", location)
 }
 
