@@ -163,7 +163,7 @@ func TestTheLifeOfAnArchive(t *testing.T) {
 	s.expect(dir, "", "acme,one,1000.0 acme.2,two,7.0 management,one,3.0 management,two,101.0")
 
 	s.call("acme", http.MethodDelete, "/inventory/managedObjects/"+two+"?fromArchive=true", "")
-	s.expect(dir, "", "acme,one,1000.0 management,one,3.0")
+	s.expect(dir, "", "acme,one,1000.0 management,one,3.0 management,two,101.0")
 }
 
 func TestWhoMayWriteToAnArchive(t *testing.T) {

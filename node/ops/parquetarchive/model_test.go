@@ -22,6 +22,7 @@ type model struct {
 	// doubtful are the readings that only a killed run may have archived.
 	doubtful map[row]bool
 	values   int64
+	staysPut bool // no device moves
 }
 
 func (m *model) randomTime() int64 {
@@ -33,6 +34,15 @@ func (m *model) remove(which func(placed) bool) {
 	m.drop(which)
 	m.archived = slices.DeleteFunc(m.archived, which)
 	maps.DeleteFunc(m.doubtful, func(r row, _ bool) bool { return which(placed{row: r}) })
+}
+
+// retractIn is like remove, but leaves the partitions of other tenants alone.
+func (m *model) retractIn(tenant string, which func(placed) bool) {
+	m.drop(which)
+	m.archived = slices.DeleteFunc(m.archived, func(r placed) bool { return r.place == tenant && which(r) })
+	if m.staysPut {
+		maps.DeleteFunc(m.doubtful, func(r row, _ bool) bool { return which(placed{row: r}) })
+	}
 }
 
 // change makes one random change in the cluster. The sources have IDs of different lengths.
@@ -54,10 +64,10 @@ func (m *model) change() {
 	case 1: // a deletion that does not ask for the archive
 		m.drop(isAt)
 	case 2: // one that does
-		m.remove(isBefore)
+		m.retractIn(tenant, isBefore)
 		m.retract(retraction.Entry{Kind: retraction.Range, Tenant: tenant, Source: source, To: ms})
 	case 3: // an import that replaces
-		m.remove(isAt)
+		m.retractIn(tenant, isAt)
 		store(1)
 		m.retract(retraction.Entry{Kind: retraction.Readings, Tenant: tenant, Source: source, Marks: []retraction.Mark{retraction.PrintOf("water.total").MarkAll(ms)}})
 	case 4: // decoding again, which takes back one of two equal readings, or produces the same reading again
@@ -66,8 +76,10 @@ func (m *model) change() {
 			return
 		}
 		old := m.readings[i]
-		m.archived = slices.DeleteFunc(m.archived, func(r placed) bool { return r.row == old.row })
-		delete(m.doubtful, old.row)
+		m.archived = slices.DeleteFunc(m.archived, func(r placed) bool { return r == old })
+		if m.staysPut {
+			delete(m.doubtful, old.row)
+		}
 		if m.random.IntN(2) == 0 {
 			m.readings = slices.Delete(m.readings, i, i+1)
 			store(1)
@@ -79,7 +91,7 @@ func (m *model) change() {
 			m.erase(tenant, source, ms)
 		}
 	case 6, 7:
-		if to := m.Tenants[m.random.IntN(len(m.Tenants))].ID; to != tenant {
+		if to := m.Tenants[m.random.IntN(len(m.Tenants))].ID; to != tenant && !m.staysPut {
 			m.move(source, tenant, to)
 			m.owners[source] = to
 		}
@@ -94,6 +106,13 @@ func countRows(all []placed) map[row]int {
 		counts[r.row]++
 	}
 	return counts
+}
+
+// adoptPlaces takes the partitions of the readings from an archive whose content has been checked. They are uncertain
+// after an abandoned run, but decide which retractions reach the readings.
+func (m *model) adoptPlaces(found []placed) {
+	want := countRows(m.archived)
+	m.archived = slices.DeleteFunc(found, func(r placed) bool { return want[r.row] == 0 })
 }
 
 // complete adds the cluster's readings that no partition has yet.
@@ -139,6 +158,7 @@ func TestAgainstAModel(t *testing.T) {
 	for history := range histories {
 		m := &model{cluster: newCluster("a", "b", "c"), random: random, owners: map[ids.Object]string{9: "a", 10: "a", 11: "b"}, doubtful: map[row]bool{}}
 		abandons := history%2 == 1
+		m.staysPut = history%4 == 3
 		store := newStore()
 		for range 6 {
 			for range 8 {
@@ -155,6 +175,7 @@ func TestAgainstAModel(t *testing.T) {
 			}
 			m.complete()
 			store = m.killAtEachWrite(t, store, !abandons)
+			m.adoptPlaces(store.rows(t))
 			store.written = nil
 			m.downloads = 0
 			mustRun(t, m.cluster, store)

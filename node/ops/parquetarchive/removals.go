@@ -84,6 +84,7 @@ func (p *partition) shares(other *partition, source string) bool {
 
 // adoptRetractions stores the entries as one batch, and gives that batch to each existing file that they may concern.
 // Files that are written later are not affected, so a reading that is stored again after a retraction is safe.
+// An entry concerns only the partition of its own tenant, even if the device came from another one.
 func (s *state) adoptRetractions(entries []retraction.Entry) {
 	batch := 1
 	for old := range s.Batches {
@@ -97,15 +98,11 @@ func (s *state) adoptRetractions(entries []retraction.Entry) {
 			continue
 		}
 		put(&s.Batches, batch, append(s.Batches[batch], removal{p.Name, e}))
-		for _, holder := range append([]*partition{p}, relatives[p]...) {
-			if holder == p || e.Source == 0 || p.Former[e.Source.String()][holder.Name] != 0 {
-				days := reached[holder]
-				for _, d := range holder.filesOf(&e) {
-					put(&days, d, true)
-				}
-				reached[holder] = days
-			}
+		days := reached[p]
+		for _, d := range p.filesOf(&e) {
+			put(&days, d, true)
 		}
+		reached[p] = days
 	}
 	for holder, days := range reached {
 		for d := range days {
@@ -137,18 +134,12 @@ func (p *partition) filesOf(e *retraction.Entry) (days []day) {
 type sieve struct {
 	holder *partition
 	marks  map[sourceMark]bool
-	ranges map[string][]reach // by source; "" has those of all sources
+	ranges map[string][]*retraction.Entry // by source; "" has those of all sources
 }
 
 type sourceMark struct {
 	source string
 	retraction.Mark
-}
-
-// reach is a retraction of a range, with the partition of the tenant that has made it.
-type reach struct {
-	by *partition
-	*retraction.Entry
 }
 
 // sieveOf returns the sieve for the file of a day.
@@ -157,26 +148,24 @@ func (s *state) sieveOf(holder *partition, d day) *sieve {
 	if holder.Days[d] == nil || len(holder.Days[d].Batches) == 0 {
 		return v
 	}
-	named := s.partitionsByName()
 	for _, batch := range holder.Days[d].Batches {
 		for i := range s.Batches[batch] {
 			r := &s.Batches[batch][i]
-			v.add(named[r.Partition], &r.Entry, d)
+			if r.Partition == holder.Name {
+				v.add(&r.Entry, d)
+			}
 		}
 	}
 	return v
 }
 
-func (v *sieve) add(by *partition, e *retraction.Entry, d day) {
+func (v *sieve) add(e *retraction.Entry, d day) {
 	source := ""
 	if e.Source != 0 {
 		source = e.Source.String()
 	}
-	if by == nil || by != v.holder && source != "" && by.Former[source][v.holder.Name] == 0 {
-		return
-	}
 	if e.Kind == retraction.Range {
-		put(&v.ranges, source, append(v.ranges[source], reach{by, e}))
+		put(&v.ranges, source, append(v.ranges[source], e))
 	}
 	for _, m := range e.Marks {
 		if retraction.DayOf(m.Time) == d {
@@ -196,10 +185,6 @@ func (v *sieve) removes(r *row) bool {
 			return true
 		}
 	}
-	selects := func(e reach) bool {
-		// A former tenant may have used the name again after the move, and keeps what it has stored since.
-		isReached := e.by == v.holder || r.Time < e.by.Former[r.Source][v.holder.Name]
-		return isReached && e.Matches(r.Time, r.Type, r.Series)
-	}
+	selects := func(e *retraction.Entry) bool { return e.Matches(r.Time, r.Type, r.Series) }
 	return slices.ContainsFunc(v.ranges[r.Source], selects) || slices.ContainsFunc(v.ranges[""], selects)
 }

@@ -123,7 +123,33 @@ func TestAnotherTenantWithTheSameDeviceNameRemovesNothing(t *testing.T) {
 	c.erase("b", 1, today.Start())
 	c.retract(retraction.Entry{Kind: retraction.Range, Tenant: "b", To: series.MaxTime})
 	mustRun(t, c, store)
-	wantValues(t, store, "a:1")
+	wantValues(t, store, "a:1 a:2")
+}
+
+func TestOnlyAnErasureReachesAFormerTenant(t *testing.T) {
+	c := newCluster("a", "b")
+	store := newStore()
+	ms := firstDay.Start()
+	c.add("a", 1, ms, 1)
+	mustRun(t, c, store)
+	c.move(1, "a", "b")
+	for _, e := range []retraction.Entry{
+		retraction.Everything(1),
+		retraction.Everything(0),
+		{Kind: retraction.Readings, Source: 1, Marks: []retraction.Mark{retraction.PrintOf("water.total").MarkAll(ms)}},
+	} {
+		c.add("b", 1, ms, 2)
+		mustRun(t, c, store)
+		wantValues(t, store, "a:1 b:2")
+		c.readings = nil
+		e.Tenant = "b"
+		c.retract(e)
+		mustRun(t, c, store)
+		wantValues(t, store, "a:1")
+	}
+	c.erase("b", 1, today.Start())
+	mustRun(t, c, store)
+	wantValues(t, store, "")
 }
 
 func TestOtherClustersAndRestoredCopies(t *testing.T) {
