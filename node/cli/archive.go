@@ -62,6 +62,15 @@ func (inv *invocation) archiveReadings(path string, takesOver bool) error {
 		progress.warn("The previous run was more than 400 days ago, so the archive may keep readings that were replaced, or deleted " +
 			"from the archive, before that time. Erasures are not affected.")
 	}
+	if result.Withheld > 0 {
+		progress.warn(fmt.Sprintf("The run left out %s from before the take-over. The archive already has other values for the same "+
+			"series and time, or the readings were deleted from it on request. To archive the cluster's value of a series and time "+
+			"instead, replace it with an import.", human.Count(int(result.Withheld), "reading")))
+	}
+	if result.HasTakenOver && result.Added > 0 {
+		progress.warn("The restored cluster has added readings to the archive. If you deleted single measurements from the archive by " +
+			"their IDs after the backup was made, they are among them, so delete them again.")
+	}
 	if result.MissingErasures > 0 {
 		progress.warn(fmt.Sprintf("This restored cluster lacks %s that the archive knows. The erased readings stay out of the archive. To "+
 			"erase them in the cluster too, run dormouse erasures repeat with the file %s.",

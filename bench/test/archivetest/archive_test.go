@@ -197,7 +197,7 @@ func TestWhoMayWriteToAnArchive(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "data")
 	s.run(0, "Restored", "restore", backups, "--data", data, "--seal-key-file", key)
 	restored := s.withNode(data, "--seal-key-file", key)
-	restored.measure("", one, 5, 100)
+	restored.measure("", one, 4, 100)
 	restored.run(1, "--take-over", "archive", dir)
 	restored.run(0, "lacks 1 erasure", "archive", dir, "--take-over")
 	restored.run(0, "", "erasures", "repeat", filepath.Join(dir, "_dormouse", "erasures.json"), "--confirm", "erase-data")

@@ -60,7 +60,7 @@ func (r *run) mergeDay(ctx context.Context, p *partition, d day) error {
 	var m merged
 	result, err := spools.fill(func(w io.Writer) (err error) {
 		file := readingfile.NewWriter(w)
-		m, err = merge(own, related, server, file.Write)
+		m, err = merge(own, related, server, r.gateOf(p), file.Write)
 		if err != nil {
 			return err
 		}
@@ -72,6 +72,7 @@ func (r *run) mergeDay(ctx context.Context, p *partition, d day) error {
 	if err != nil {
 		return err
 	}
+	r.Withheld += m.withheld
 	if digest != known.Digest {
 		p.doubtPeriodsOf(d)
 	}

@@ -26,6 +26,7 @@ type input struct {
 type merged struct {
 	rows           int64 // in the result
 	added, removed int64
+	withheld       int64 // new rows of the server that the gate has not admitted
 }
 
 func (m merged) isChanged() bool { return m.added > 0 || m.removed > 0 }
@@ -33,7 +34,7 @@ func (m merged) isChanged() bool { return m.added > 0 || m.removed > 0 }
 // merge writes the new content of an archived day: the rows of own that are not skipped, and the rows of the server that
 // neither own nor the files of related tenants have yet. Equal readings are counted, so a reading that the server has
 // twice is archived twice. Memory is needed only for the rows of one source and one millisecond.
-func merge(own input, related []input, server input, write func(*row) error) (m merged, err error) {
+func merge(own input, related []input, server input, g gate, write func(*row) error) (m merged, err error) {
 	cursors := []*cursor{{input: own}, {input: server}}
 	for _, in := range related {
 		cursors = append(cursors, &cursor{input: in})
@@ -67,6 +68,11 @@ func merge(own input, related []input, server input, write func(*row) error) (m 
 			}
 		}
 		after := mergeMoment(kept, elsewhere, offered)
+		if first.Time < g.takenOver && len(after) > len(kept) {
+			admitted := mergeMoment(kept, elsewhere, g.admit(before, kept, elsewhere, offered))
+			m.withheld += int64(len(after) - len(admitted))
+			after = admitted
+		}
 		m.rows += int64(len(after))
 		if !slices.Equal(before, after) {
 			m.added += int64(len(after) - len(kept))

@@ -98,6 +98,9 @@ func (s *state) adoptRetractions(entries []retraction.Entry) {
 			continue
 		}
 		put(&s.Batches, batch, append(s.Batches[batch], removal{p.Name, e}))
+		if e.Kind == retraction.Range {
+			p.Deletions = append(p.Deletions, deletion{Entry: e})
+		}
 		days := reached[p]
 		for _, d := range p.filesOf(&e) {
 			put(&days, d, true)

@@ -52,6 +52,10 @@ type Result struct {
 	IsNew            bool  // the run has created the archive
 	Written, Deleted int   // files
 	Added, Removed   int64 // rows
+	// HasTakenOver says that another copy of the cluster was the writer before this run.
+	HasTakenOver bool
+	// Withheld counts the rows of the merged days that were left out because a restore may have brought them back.
+	Withheld int64
 	// MissingErasures counts the archive's cut-offs that a tenant of the cluster lacks, as it does after a restore.
 	MissingErasures int
 	// MayHaveMissedRetractions says that the previous run was more than retraction.Lifetime ago.
@@ -118,6 +122,10 @@ func (r *run) open(ctx context.Context) error {
 		return fmt.Errorf("it was last written by %s, but the node belongs to %s. If this cluster replaces the other one, add --take-over; "+
 			"otherwise use another destination", describeCopy(r.Restored), describeCopy(cluster.Restored))
 	}
+	r.HasTakenOver = r.Restored != cluster.Restored
+	if r.HasTakenOver {
+		r.TakenOver = cluster.Now
+	}
 	r.switchTo(cluster.Restored)
 	return nil
 }
@@ -176,6 +184,9 @@ func (r *run) plan(ctx context.Context) error {
 		return err
 	}
 	entries, err := r.readRetractions(ctx)
+	if err == nil && r.HasTakenOver {
+		err = r.findUndoneDeletions(ctx)
+	}
 	if err != nil {
 		return err
 	}
@@ -198,6 +209,9 @@ func (r *run) plan(ctx context.Context) error {
 	}
 	err = r.readCutoffs(ctx)
 	r.adoptRetractions(entries)
+	for _, p := range r.Partitions {
+		p.tidyDeletions(cluster.Now)
+	}
 	return err
 }
 
@@ -215,19 +229,27 @@ func (r *run) readRetractions(ctx context.Context) (entries []retraction.Entry, 
 		return nil, fmt.Errorf("the archive was written from %d shards, but the cluster has %d", len(cursors), len(begun.Newest))
 	}
 	for shard, newest := range begun.Newest {
-		for cursors[shard] < newest {
-			page, err := r.Feed.Retractions(ctx, shard, cursors[shard])
-			if err != nil {
-				return nil, err
-			}
-			if len(page.Entries) == 0 {
-				break
-			}
-			entries = append(entries, page.Entries...)
-			cursors[shard] = page.Entries[len(page.Entries)-1].Sequence
+		cursors[shard], err = r.readLog(ctx, shard, cursors[shard], newest, func(e retraction.Entry) { entries = append(entries, e) })
+		if err != nil {
+			return nil, err
 		}
 	}
 	return entries, nil
+}
+
+// readLog visits a shard's retractions after one sequence number, at least up to another, and returns the last number.
+func (r *run) readLog(ctx context.Context, shard int, after, newest int64, visit func(retraction.Entry)) (int64, error) {
+	for after < newest {
+		page, err := r.Feed.Retractions(ctx, shard, after)
+		if err != nil || len(page.Entries) == 0 {
+			return after, err
+		}
+		for _, e := range page.Entries {
+			visit(e)
+			after = e.Sequence
+		}
+	}
+	return after, nil
 }
 
 // readCutoffs adopts the cluster's erasures and moves.

@@ -33,6 +33,8 @@ type state struct {
 	Cluster string `json:"cluster"`
 	// Restored identifies the copy of the cluster that may write to the archive, as in api.ArchiveCluster.
 	Restored int64 `json:"restored"`
+	// TakenOver is when another copy of the cluster last became the writer, in Unix milliseconds.
+	TakenOver int64 `json:"takenOver,omitempty"`
 	// Cursors has the last retraction that was taken from each shard, for each copy of the cluster that has written.
 	Cursors map[int64][]int64 `json:"cursors"`
 	LastRun day               `json:"lastRun"`
@@ -54,6 +56,8 @@ type partition struct {
 	Cutoffs map[string]cutoff `json:"cutoffs,omitempty"` // by source
 	// Former has, for each source that came from other tenants, when it last left each of their partitions.
 	Former map[string]map[string]int64 `json:"former,omitempty"`
+	// Deletions has the tenant's retractions of ranges, oldest first.
+	Deletions []deletion `json:"deletions,omitempty"`
 
 	files map[day]int64 // the sizes of the files that exist
 }

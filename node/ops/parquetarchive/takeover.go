@@ -1,0 +1,101 @@
+package parquetarchive
+
+import (
+	"context"
+	"slices"
+
+	"dormouse/internal/domain/retraction"
+)
+
+// A restore brings back readings that were replaced or deleted after the backup. This file keeps them out of the archive.
+
+// deletion is a retraction of a range that the archive remembers, in case a restore undoes it.
+type deletion struct {
+	retraction.Entry
+	IsUndone bool `json:"undone,omitempty"` // the cluster that now writes to the archive has not made it
+}
+
+// rangeKey is the filter of a retraction of a range.
+type rangeKey struct {
+	source                 uint64
+	from, to               int64
+	kind, fragment, series string
+}
+
+func keyOf(e *retraction.Entry) rangeKey {
+	return rangeKey{uint64(e.Source), e.From, e.To, e.Type, e.Fragment, e.Series}
+}
+
+// tidyDeletions keeps only the last deletion with each filter, so repeating an undone deletion ends its effect. It also
+// forgets the deletions that the cluster's log no longer has.
+func (p *partition) tidyDeletions(now int64) {
+	last := map[rangeKey]int64{}
+	for _, d := range p.Deletions {
+		last[keyOf(&d.Entry)] = d.Sequence
+	}
+	p.Deletions = slices.DeleteFunc(p.Deletions, func(d deletion) bool {
+		return last[keyOf(&d.Entry)] != d.Sequence || !d.IsUndone && now-d.At > retraction.Lifetime.Milliseconds()
+	})
+}
+
+// findUndoneDeletions compares the remembered deletions with the log of the cluster that takes the archive over.
+func (r *run) findUndoneDeletions(ctx context.Context) error {
+	type identity struct {
+		rangeKey
+		sequence int64
+	}
+	isLogged := map[identity]bool{}
+	for shard, newest := range r.Cursors[r.Restored] {
+		_, err := r.readLog(ctx, shard, 0, newest, func(e retraction.Entry) {
+			if e.Kind == retraction.Range {
+				isLogged[identity{keyOf(&e), e.Sequence}] = true
+			}
+		})
+		if err != nil {
+			return err
+		}
+	}
+	for _, p := range r.Partitions {
+		for i := range p.Deletions {
+			d := &p.Deletions[i]
+			d.IsUndone = !isLogged[identity{keyOf(&d.Entry), d.Sequence}]
+		}
+	}
+	return nil
+}
+
+// gate decides which of the cluster's rows from before a take-over may enter a partition. The zero value admits all.
+type gate struct {
+	takenOver int64
+	undone    map[string][]*retraction.Entry // by source; "0" has those of all sources
+}
+
+func (s *state) gateOf(p *partition) gate {
+	g := gate{takenOver: s.TakenOver}
+	for i := range p.Deletions {
+		if d := &p.Deletions[i]; d.IsUndone {
+			put(&g.undone, d.Source.String(), append(g.undone[d.Source.String()], &d.Entry))
+		}
+	}
+	return g
+}
+
+// admit returns the offered rows of one source and time without those that an undone deletion selects, and without
+// those of a series for which the archive already has values, unless a retraction has just removed one of these values.
+func (g gate) admit(before, kept, elsewhere, offered []row) []row {
+	isSettled := map[string]bool{}
+	removed := map[string]int{}
+	for _, r := range before {
+		removed[r.Series]++
+	}
+	for _, r := range kept {
+		removed[r.Series]--
+	}
+	for _, r := range slices.Concat(kept, elsewhere) {
+		isSettled[r.Series] = removed[r.Series] == 0
+	}
+	return slices.DeleteFunc(slices.Clone(offered), func(r row) bool {
+		selects := func(e *retraction.Entry) bool { return r.Time <= e.At && e.Matches(r.Time, r.Type, r.Series) }
+		return isSettled[r.Series] || slices.ContainsFunc(g.undone[r.Source], selects) || slices.ContainsFunc(g.undone["0"], selects)
+	})
+}

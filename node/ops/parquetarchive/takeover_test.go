@@ -1,0 +1,95 @@
+package parquetarchive
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"dormouse/codec/ids"
+	"dormouse/internal/domain/retraction"
+	"dormouse/internal/testkit/seedtest"
+)
+
+// takeOver starts a backup of the original cluster, and lets it take the archive over.
+func takeOver(t *testing.T, backup, original *cluster, store *memoryStore) Result {
+	t.Helper()
+	backup.Now = original.tick()
+	backup.Restored = backup.Now
+	result, err := Run(t.Context(), Options{Feed: backup, Store: store, TakesOver: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return result
+}
+
+func TestARestoreBringsBackNeitherReplacedNorDeletedReadings(t *testing.T) {
+	c := newCluster("a")
+	store := newStore()
+	ms := firstDay.Start()
+	replace := func(c *cluster, value int64) {
+		c.drop(func(r placed) bool { return r.Source == "1" })
+		c.add("a", 1, ms, value)
+		c.retract(retraction.Entry{Kind: retraction.Readings, Tenant: "a", Source: 1, Marks: []retraction.Mark{retraction.PrintOf("water.total").MarkAll(ms)}})
+	}
+	remove := func(c *cluster, source ids.Object) {
+		c.drop(func(r placed) bool { return r.Source == source.String() })
+		e := retraction.Everything(source)
+		e.Tenant = "a"
+		c.retract(e)
+	}
+	c.add("a", 1, ms, 9999)
+	c.add("a", 2, ms, 2)
+	mustRun(t, c, store)
+	remove(c, 3) // the backup contains this deletion
+	restored := c.backup()
+	replace(c, 10)
+	remove(c, 2)
+	mustRun(t, c, store)
+	if result := takeOver(t, restored, c, store); result.Withheld != 2 {
+		t.Errorf("%+v, want 2 withheld readings", result)
+	}
+	wantValues(t, store, "a:10")
+
+	restored.add("a", 3, ms, 3)
+	mustRun(t, restored, store)
+	wantValues(t, store, "a:10 a:3")
+
+	replace(restored, 11)
+	remove(restored, 2)
+	restored.add("a", 2, ms, 22)
+	mustRun(t, restored, store)
+	wantValues(t, store, "a:11 a:22 a:3")
+}
+
+// The archive is up to date at the backup and at the failure, so the restored cluster has nothing to add to it.
+func TestATakeOverAgainstAModel(t *testing.T) {
+	random := seedtest.Rand(t)
+	for range 24 {
+		m := &model{cluster: newCluster("a", "b"), random: random, owners: map[ids.Object]string{9: "a", 10: "a", 11: "b"}, staysPut: true}
+		store := newStore()
+		live := func() {
+			for range 16 {
+				m.change()
+				m.complete()
+				mustRun(t, m.cluster, store)
+			}
+		}
+		live()
+		restored := m.backup()
+		live()
+		takeOver(t, restored, m.cluster, store)
+		m.check(t, store, true)
+
+		// A new reading makes each day due again.
+		m.cluster = restored
+		days := map[day]bool{}
+		for _, r := range m.readings {
+			days[retraction.DayOf(r.Time)] = true
+		}
+		for _, d := range slices.Sorted(maps.Keys(days)) {
+			m.archived = append(m.archived, m.add("a", 12, d.Start(), 1), m.add("b", 13, d.Start(), 1))
+		}
+		mustRun(t, restored, store)
+		m.check(t, store, true)
+	}
+}
