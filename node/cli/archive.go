@@ -2,10 +2,12 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/human"
+	"dormouse/node/ops/backup"
 	"dormouse/node/ops/parquetarchive"
 	"dormouse/node/ops/s3"
 	"dormouse/persistence/archive"
@@ -14,7 +16,7 @@ import (
 func init() { registerOffline(declareArchive) }
 
 func declareArchive(inv *invocation) command {
-	var takesOver bool
+	var takesOver, startsOver bool
 	return command{
 		Use: "archive DIR|URL", Short: "keep all readings as Parquet files, one for each tenant and day", Topic: cmdtree.Cluster,
 		Long: `The command creates or updates an archive in a directory, or at a URL of the form s3://BUCKET/PREFIX/. It finds the
@@ -27,17 +29,18 @@ Each run writes only the days that have changed. Readings stay in the archive wh
 are erased or the deletion asks for that. You can interrupt a run at any time, and the next run completes it.
 
 The archive covers all tenants and is not encrypted. You need the permissions platform:admin and data:read.`,
-		Run: func() error { return inv.archiveReadings(inv.arguments[0], takesOver) },
+		Run: func() error { return inv.archiveReadings(inv.arguments[0], takesOver, startsOver) },
 		Flags: inv.withLoginFlags(func(f *flagSet) {
 			f.BoolVar(&takesOver, "take-over", false, "continue the archive of the cluster from which this one was restored, or that of "+
 				"another copy; the other cluster can then no longer write to it")
+			f.BoolVar(&startsOver, "start-over", false, "create a new archive at a destination that no longer holds the one that was written to it")
 			inv.storageFlags(f)
 		}),
 	}
 }
 
 // archiveReadings runs `dormouse archive`.
-func (inv *invocation) archiveReadings(path string, takesOver bool) error {
+func (inv *invocation) archiveReadings(path string, takesOver, startsOver bool) error {
 	store, err := inv.openStore(path)
 	if err != nil {
 		return err
@@ -48,16 +51,23 @@ func (inv *invocation) archiveReadings(path string, takesOver bool) error {
 	if inv.api.token == "" {
 		_, _ = inv.api.password() // ask while Ctrl-C still ends the program; the first request reports an error
 	}
+	d, err := inv.api.recallDestination(backup.ParquetArchive, path)
+	if err != nil {
+		return fmt.Errorf("cannot update the archive at %s: %w", path, err)
+	}
 	ctx, stop := untilSignal()
 	defer stop()
 	progress := inv.showProgress("")
 	result, err := updateArchive(ctx, path, parquetarchive.Options{
-		Feed: archiveFeed{inv.api.withoutTimeout()}, Store: store, TakesOver: takesOver,
+		Feed: archiveFeed{inv.api.withoutTimeout()}, Store: store, TakesOver: takesOver, Missing: refuseNewArchive(d, takesOver, startsOver),
 		Progress: func(activity parquetarchive.Activity, partition string, done, total int) {
 			progress.updateText(fmt.Sprintf("%s: %d of %d done (tenant %s).", activity, done, total, printable(partition)))
 		},
 	})
 	progress.end()
+	if err == nil || result.Written > 0 {
+		err = errors.Join(err, inv.api.noteDestination(d, backup.ParquetArchive))
+	}
 	if result.MayHaveMissedRetractions {
 		progress.warn("The previous run was more than 400 days ago, so the archive may keep readings that were replaced, or deleted " +
 			"from the archive, before that time. Erasures are not affected.")
@@ -83,6 +93,20 @@ func (inv *invocation) archiveReadings(path string, takesOver bool) error {
 		return fmt.Errorf("the archive at %s was updated only in part: %w", path, err)
 	}
 	fmt.Fprintln(inv.Err, describeArchiveRun(path, result))
+	return nil
+}
+
+// refuseNewArchive returns the error for the case that a destination holds no archive, or nil if one may be created there.
+func refuseNewArchive(d destination, takesOver, startsOver bool) error {
+	const remedy = "To begin a new archive here, add --start-over"
+	switch {
+	case startsOver:
+		return nil
+	case d.isUnmounted():
+		return fmt.Errorf("the earlier runs wrote to the file system at %s, which is not mounted. %s", shown(d.remembered.Mount), remedy)
+	case len(d.remembered.Backups) > 0 || takesOver: // a restored cluster remembers no destinations
+		return errors.New("the archive is not there. A share may not be mounted, or the archive was moved or deleted. " + remedy)
+	}
 	return nil
 }
 

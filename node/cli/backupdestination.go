@@ -26,9 +26,9 @@ type destination struct {
 	isEmptied  bool               // it holds none of the backups that the cluster has saved there
 }
 
-// examineDestination compares a directory or an S3 prefix, which holds the named backups, with the cluster's memory
-// of it. It fails if the file system that received the earlier backups is not mounted.
-func (r backupRun) examineDestination(place string, names []string) (d destination, err error) {
+// recallDestination returns what the cluster remembers about a directory or an S3 prefix. The use is empty for backups,
+// and otherwise keeps the memory of the place apart from that of its backups.
+func (a *nodeAPI) recallDestination(use, place string) (d destination, err error) {
 	identity := strings.TrimRight(place, "/")
 	if !s3.IsAddress(place) {
 		place, err = filepath.Abs(place)
@@ -40,15 +40,32 @@ func (r backupRun) examineDestination(place string, names []string) (d destinati
 		d.directory = place
 		d.mount = mountPoint(place)
 	}
-	body, err := r.node.do(http.MethodGet, fmt.Sprintf("%s%.16x", backup.DestinationPath, sha256.Sum256([]byte(identity))), nil)
+	body, err := a.do(http.MethodGet, fmt.Sprintf("%s%.16x", backup.DestinationPath, sha256.Sum256([]byte(use+identity))), nil)
 	if err == nil {
 		err = json.Unmarshal(body, &d.remembered)
 	}
+	return d, err
+}
+
+// noteDestination tells the cluster what a destination has received.
+func (a *nodeAPI) noteDestination(d destination, name string) error {
+	body, _ := json.Marshal(backup.Saved{Mount: d.mount, Backup: name}) // it consists of strings
+	_, err := a.do(http.MethodPost, backup.DestinationPath+d.remembered.ID, body)
+	return err
+}
+
+// isUnmounted reports whether the destination was last on a file system that is not mounted now.
+func (d destination) isUnmounted() bool { return len(d.mount) < len(d.remembered.Mount) }
+
+// examineDestination compares a directory or an S3 prefix, which holds the named backups, with the cluster's memory
+// of it. It fails if the file system that received the earlier backups is not mounted.
+func (r backupRun) examineDestination(place string, names []string) (destination, error) {
+	d, err := r.node.recallDestination("", place)
 	if err != nil || r.startsOver || len(d.remembered.Backups) == 0 {
 		return d, err
 	}
 	d.isEmptied = !slices.ContainsFunc(names, func(name string) bool { return slices.Contains(d.remembered.Backups, name) })
-	if d.isEmptied && len(d.mount) < len(d.remembered.Mount) {
+	if d.isEmptied && d.isUnmounted() {
 		return d, fmt.Errorf("the earlier backups went to the file system at %s, which is not mounted; mount it, or add --start-over "+
 			"to use the file system at %s from now on", shown(d.remembered.Mount), shown(d.mount))
 	}
@@ -94,8 +111,7 @@ func (r backupRun) confirm(d destination, saved *archive.Manifest) (isCounted bo
 		return false, fmt.Errorf(failure, keyErr)
 	}
 	if d.remembered.ID != "" {
-		body, _ := json.Marshal(backup.Saved{Mount: d.mount, Backup: saved.Name()}) // it consists of strings
-		_, err = r.node.do(http.MethodPost, backup.DestinationPath+d.remembered.ID, body)
+		err = r.node.noteDestination(d, saved.Name())
 	}
 	if err == nil {
 		body, _ := json.Marshal(api.BackupReceipt{SealKeyCopies: copies, Mark: saved.Mark}) // it consists of strings and a number

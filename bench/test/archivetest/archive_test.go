@@ -166,6 +166,19 @@ func TestTheLifeOfAnArchive(t *testing.T) {
 	s.expect(dir, "", "acme,one,1000.0 management,one,3.0 management,two,101.0")
 }
 
+func TestAMissingArchiveIsNotCreatedAgain(t *testing.T) {
+	s := newSite(t)
+	dir := filepath.Join(t.TempDir(), "readings")
+	s.run(0, "Created", "archive", dir)
+	s.check(os.Rename(dir, dir+".unmounted"))
+	s.run(1, "--start-over", "archive", dir)
+	if _, err := os.Stat(dir); err == nil {
+		t.Error("the refused run has created the directory")
+	}
+	s.run(0, "Created", "archive", dir, "--start-over")
+	s.run(0, "up to date", "archive", dir)
+}
+
 func TestWhoMayWriteToAnArchive(t *testing.T) {
 	s := newSite(t)
 	dir := t.TempDir()

@@ -23,6 +23,9 @@ import (
 // DestinationPath is followed by the ID of a destination in the HTTP API.
 const DestinationPath = api.BackupPath + "/destinations/"
 
+// ParquetArchive takes the place of a backup's name if the destination holds a Parquet archive of readings.
+const ParquetArchive = "parquet-archive"
+
 // The keys of two wire.ClassMeta records. Each value begins with the version byte.
 var (
 	restoredKey     = []byte("restored at")         // Unix milliseconds in 8 bytes
@@ -122,7 +125,8 @@ var noteDestination = system.NewVoidMethod("noteDestination", owner.Again,
 
 // NoteDestination records that a destination has received a backup.
 func (s *Tracker) NoteDestination(ctx context.Context, id string, saved Saved) error {
-	if len(id) > maxID || len(saved.Mount) > maxMount || !archive.IsManifestName(saved.Backup) {
+	isNamed := archive.IsManifestName(saved.Backup) || saved.Backup == ParquetArchive
+	if len(id) > maxID || len(saved.Mount) > maxMount || !isNamed {
 		return api.Refuse(api.ErrUnprocessable, "The ID must have at most %d bytes, mount at most %d, and backup must be the name of a manifest.", maxID, maxMount)
 	}
 	return noteDestination.Do(ctx, s, nil, Destination{ID: id, Mount: saved.Mount, Backups: []string{saved.Backup}})

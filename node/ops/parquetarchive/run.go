@@ -43,6 +43,8 @@ type Options struct {
 	Store archive.Store
 	// TakesOver accepts an archive that another copy of the cluster has written last.
 	TakesOver bool
+	// Missing, if it is not nil, is the error for a store without an archive. Otherwise the run creates one.
+	Missing error
 	// Progress is called before each step. It may be nil.
 	Progress func(activity Activity, partition string, done, total int)
 }
@@ -106,6 +108,9 @@ func (r *run) open(ctx context.Context) error {
 	}
 	r.stored, err = r.Store.Get(ctx, stateName, 0, 0)
 	if errors.Is(err, fs.ErrNotExist) {
+		if r.Missing != nil {
+			return r.Missing
+		}
 		r.IsNew = true
 		r.state = &state{Version: stateVersion, Cluster: cluster.ID, Restored: cluster.Restored, Cursors: map[int64][]int64{}}
 		return r.checkEmpty(ctx, cluster.Tenants)

@@ -2,6 +2,7 @@ package parquetarchive
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -213,4 +214,19 @@ func TestLostFiles(t *testing.T) {
 	wantRefusal(t, c, store, "damaged")
 	delete(store.objects, stateName)
 	wantRefusal(t, c, store, "other files")
+}
+
+func TestAnExpectedArchiveIsNotCreated(t *testing.T) {
+	c := newCluster("a")
+	store := newStore()
+	o := Options{Feed: c, Store: store, Missing: errors.New("not mounted")}
+	_, err := Run(t.Context(), o)
+	if !errors.Is(err, o.Missing) || len(store.written) > 0 {
+		t.Fatalf("the run wrote %q and returned %v", store.written, err)
+	}
+	mustRun(t, c, store)
+	_, err = Run(t.Context(), o)
+	if err != nil {
+		t.Fatalf("with an archive: %v", err)
+	}
 }
