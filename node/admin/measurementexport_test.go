@@ -77,11 +77,11 @@ func TestCSVAndParquetHaveTheSameRowsInTheStoredOrder(t *testing.T) {
 	w.measureEvery(meter, measuredDay, 0, 3)
 	w.measureEvery(pump, measuredDay.Add(time.Hour), 0, 1)
 	at := measuredDay.Format("2006-01-02T")
-	want := "time,source,device_name,fragment.series,value,unit,endpoint,type\r\n" +
-		at + "00:00:00.000Z," + meter + ",meter,w.V,3,m3,meter,reading\r\n" +
-		at + "00:00:00.000Z," + meter + ",meter,w.V,2,m3,meter,reading\r\n" +
-		at + "00:00:00.000Z," + meter + ",meter,w.V,1,m3,meter,reading\r\n" +
-		at + "01:00:00.000Z," + pump + ",pump,w.V,1,m3,,reading\r\n"
+	want := "time,source,device_name,fragment.series,value,unit,endpoint,type,device_time\r\n" +
+		at + "00:00:00.000Z," + meter + ",meter,w.V,3,m3,meter,reading,\r\n" +
+		at + "00:00:00.000Z," + meter + ",meter,w.V,2,m3,meter,reading,\r\n" +
+		at + "00:00:00.000Z," + meter + ",meter,w.V,1,m3,meter,reading,\r\n" +
+		at + "01:00:00.000Z," + pump + ",pump,w.V,1,m3,,reading,\r\n"
 	if got := w.want(200, "GET", api.MeasurementExportPath+"?series=w.V", "").body; got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
@@ -93,7 +93,7 @@ func TestCSVAndParquetHaveTheSameRowsInTheStoredOrder(t *testing.T) {
 	got := strings.Join(readingfile.Columns(), ",") + "\r\n"
 	for r := (readingfile.Row{}); parquet.Read(&r) == nil; {
 		got += strings.Join([]string{
-			string(platform.AppendTime(nil, time.UnixMilli(r.Time))), r.Source, r.DeviceName, r.Series, r.Value.String(), r.Unit, r.Endpoint, r.Type,
+			string(platform.AppendTime(nil, time.UnixMilli(r.Time))), r.Source, r.DeviceName, r.Series, r.Value.String(), r.Unit, r.Endpoint, r.Type, "",
 		}, ",") + "\r\n"
 	}
 	if got != want {
@@ -174,7 +174,7 @@ func TestTablesAreCompleteAtAnySize(t *testing.T) {
 	meter := w.device("meter")
 	w.measureEvery(meter, measuredDay, time.Second, count)
 	query := "?format=csv&source=" + meter + "&dateFrom=" + measuredDay.Format(time.DateOnly) + "&dateTo=" + time.Now().UTC().Format(time.DateOnly)
-	if rows := w.csvRows(platform.MeasurementsPath + query); len(rows) != 2*count || len(rows[0]) != 8 {
+	if rows := w.csvRows(platform.MeasurementsPath + query); len(rows) != 2*count || len(rows[0]) != 9 {
 		t.Errorf("the list has %d rows like %q", len(rows), rows[0])
 	}
 	if rows := w.csvRows(platform.MeasurementsPath + query + "&pageSize=3"); len(rows) != 2*3 || len(rows[0]) != 6 {

@@ -14,7 +14,7 @@ import (
 	"dormouse/node/core/table"
 )
 
-// pagedColumns is the number of columns in a table that is read page by page. It lacks the last two columns of an
+// pagedColumns is the number of columns in a table that is read page by page. It lacks the last three columns of an
 // export, because the command of release 0.6.0 reads such pages, and rejects further columns.
 const pagedColumns = 6
 
@@ -130,16 +130,18 @@ func rowsSize(m *api.StoredMeasurement) (bytes int) {
 
 // measurementRows writes a table with one row for each value.
 type measurementRows struct {
-	table    table.Writer
-	columns  int
-	times    timeCells
-	splitter readingfile.Splitter
-	cells    []table.Cell
+	table       table.Writer
+	columns     int
+	times       timeCells
+	deviceTimes timeCells
+	splitter    readingfile.Splitter
+	cells       []table.Cell
 }
 
 // newMeasurementRows writes the header to t. The columns must be the first of readingfile.Columns.
 func newMeasurementRows(t table.Writer, columns []string, zone *time.Location) (*measurementRows, error) {
-	return &measurementRows{table: t, columns: len(columns), times: timeCells{zone: zone}}, t.Row(textCells(columns...)...)
+	times := timeCells{zone: zone}
+	return &measurementRows{table: t, columns: len(columns), times: times, deviceTimes: times}, t.Row(textCells(columns...)...)
 }
 
 func (r *measurementRows) writeMeasurement(m *api.StoredMeasurement) error {
@@ -147,8 +149,12 @@ func (r *measurementRows) writeMeasurement(m *api.StoredMeasurement) error {
 }
 
 func (r *measurementRows) Write(row *readingfile.Row) error {
+	deviceTime := table.Text("")
+	if row.DeviceTime != 0 {
+		deviceTime = r.deviceTimes.of(row.DeviceTime)
+	}
 	r.cells = append(r.cells[:0], r.times.of(row.Time), table.Text(row.Source), table.Text(row.DeviceName), table.Text(row.Series),
-		table.Number(row.Value.String()), table.Text(row.Unit), table.Text(row.Endpoint), table.Text(row.Type))
+		table.Number(row.Value.String()), table.Text(row.Unit), table.Text(row.Endpoint), table.Text(row.Type), deviceTime)
 	return r.table.Row(r.cells[:r.columns]...)
 }
 

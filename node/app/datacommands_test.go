@@ -67,7 +67,7 @@ func TestDataCommands(t *testing.T) {
 	says(cli.Done, "measurements list --series a.b.T --last 1", `^TIME[^\n]*\n`+day+`T11:00:00Z +two +a.b.T +9007199254740993 +°C\nThe list of measurements shows only`)
 	says(cli.Done, "measurements list =one --series a.b", `a.b.H +-1 `)
 	const measurements = 3 + platform.MaxPageSize
-	csv := says(cli.Done, "measurements export --series a.b.T", `^time,source,[^\n\\]*\n`+day+`T10:00:00.000Z,\d+,'=one,a.b.T,9007199254740993,°C,'=one,t\n`)
+	csv := says(cli.Done, "measurements export --series a.b.T", `^time,source,[^\n\\]*\n`+day+`T10:00:00.000Z,\d+,'=one,a.b.T,9007199254740993,°C,'=one,t,\n`)
 	lines := says(cli.Done, "measurements export --json", "")
 	if strings.Count(csv, "\n") != 1+measurements || strings.Count(lines, "\n") != measurements {
 		t.Errorf("%d lines of CSV, and %d of JSON", strings.Count(csv, "\n"), strings.Count(lines, "\n"))

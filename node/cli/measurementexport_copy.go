@@ -19,6 +19,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/client"
 	"dormouse/node/core/readingfile"
+	"dormouse/node/core/scope"
 	"dormouse/node/core/table"
 )
 
@@ -56,9 +57,18 @@ func (x *measurementExport) copyAll(ctx context.Context, query url.Values) error
 		err = x.copyList(ctx, query)
 	}
 	if err != nil {
-		return fmt.Errorf("the export failed: %w", x.node.explain(err))
+		return fmt.Errorf("the export failed: %w", adviseSelection(x.node.explain(err)))
 	}
 	return nil
+}
+
+// adviseSelection makes the refusal for a user who is limited to groups name the command's flags instead of a parameter.
+func adviseSelection(err error) error {
+	reason, needsSource := strings.CutSuffix(err.Error(), scope.AdviceToNameSource)
+	if !needsSource {
+		return err
+	}
+	return apiError{statusOf(err), errors.New(reason + "Name a device, or specify --group.")}
 }
 
 // exportQuery returns a copy of the query with the parameters that only the export has.

@@ -3,9 +3,11 @@ package cli
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 
 	"dormouse/node/api"
+	"dormouse/node/core/scope"
 )
 
 // The stream breaks off within a number, or within a name that has a line break.
@@ -36,5 +38,15 @@ func TestExportFromANodeWithoutTheStream(t *testing.T) {
 	status, out, told := runAgainst(t, node, "measurements", "export", "--json")
 	if status != Done || out != `{"id":"a"}`+"\n"+`{"id":"b"}`+"\n" {
 		t.Errorf("status %d, %q, %s", status, out, told)
+	}
+}
+
+func TestAUserWhoIsLimitedToGroupsIsToldHowToSelectAnExport(t *testing.T) {
+	status, _, told := runAgainst(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusForbidden)
+		fmt.Fprintf(w, `{"error":"security/Forbidden","message":"You are limited. %s"}`, scope.AdviceToNameSource)
+	}, "measurements", "export")
+	if status != Failed || !strings.Contains(told, "You are limited. Name a device, or specify --group") || strings.Contains(told, "parameter") {
+		t.Errorf("status %d, %s", status, told)
 	}
 }

@@ -33,6 +33,9 @@ func sampleRows(t testing.TB, count int) []Row {
 			Time: 1735689600001 + int64(i/100)*900000, Source: fmt.Sprint(1000 + i%50), DeviceName: fmt.Sprint("=Zähler ", i%50),
 			Series: "water.volume", Value: series.Int(int64(i)), Unit: []string{"m3", ""}[i%2], Endpoint: fmt.Sprint("meter-", i%50), Type: "reading",
 		}
+		if i%3 == 1 {
+			rows[i].DeviceTime = rows[i].Time - int64(i)
+		}
 		if i%1000 < len(numbers) {
 			rows[i].Value = numbers[i%1000]
 		}
@@ -134,6 +137,10 @@ func TestDuckDBReadsAndRewritesAFile(t *testing.T) {
 	if got != prefix+"NULL\n"+prefix+"9007199254740993" {
 		t.Errorf("DuckDB reads %s", got)
 	}
+	got = duckDB(t, folder, `SELECT typeof(device_time), epoch_ms(device_time) FROM 'in.parquet' LIMIT 2`)
+	if got != "TIMESTAMP WITH TIME ZONE,NULL\nTIMESTAMP WITH TIME ZONE,1735689600000" {
+		t.Errorf("DuckDB reads the times of the devices as %s", got)
+	}
 	rewrite := func(columns, options string) ([]Row, error) {
 		duckDB(t, folder, fmt.Sprintf("COPY (SELECT %s FROM 'in.parquet') TO 'out.parquet' (FORMAT parquet%s)", columns, options))
 		file, err := os.ReadFile(filepath.Join(folder, "out.parquet"))
@@ -157,7 +164,12 @@ func TestDuckDBReadsAndRewritesAFile(t *testing.T) {
 	if err != nil || rows[8].Value != series.Int(1<<52) {
 		t.Errorf("a changed value must count instead of its stale exact form: %v", err)
 	}
+	rows, err = rewrite("* REPLACE (NULL::VARCHAR AS device_time)", "")
+	if err != nil || len(rows) != len(want) || rows[1].DeviceTime != 0 {
+		t.Errorf("a column with only nulls may have any type: %v", err)
+	}
 	for columns, want := range map[string]string{
+		"* REPLACE ('soon' AS device_time)":        `"device_time" is not a timestamp`,
 		"* EXCLUDE (value)":                        `has no column "value"`,
 		"* REPLACE (epoch_ms(time) AS time)":       `"time" must hold timestamps`,
 		"* REPLACE (1.5::DECIMAL(9,1) AS value)":   `"value" must hold doubles or integers`,

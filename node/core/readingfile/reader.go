@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/parquet-go/parquet-go/encoding"
 	"github.com/parquet-go/parquet-go/format"
 
 	"dormouse/codec/series"
@@ -29,10 +30,13 @@ type Reader struct {
 
 	ticksPerMilli int64
 	isUTC         bool
+	// deviceTicksPerMilli is 0 unless the column of the devices' times has timestamps like those of the column of times.
+	deviceTicksPerMilli int64
 
-	times  *column[int64]
-	values *column[numberCell]
-	texts  [len(textColumns)]*column[string]
+	times       *column[int64]
+	deviceTimes *column[int64]
+	values      *column[numberCell]
+	texts       [len(textColumns)]*column[string]
 
 	groups []rowGroup // those that have not been begun
 	left   int64      // the rows that remain in the current group
@@ -56,6 +60,9 @@ func NewReader(file io.ReaderAt, size int64) (_ *Reader, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if IsSummary(r.HasColumn) {
+		return nil, ErrSummaries
+	}
 	for _, name := range []string{ColumnTime, ColumnSeries, ColumnValue} {
 		if !r.HasColumn(name) {
 			return nil, unreadable("it has no column %q, so it is not an export of readings", name)
@@ -64,6 +71,9 @@ func NewReader(file io.ReaderAt, size int64) (_ *Reader, err error) {
 	r.times, err = openColumn(r, ColumnTime, "timestamps", r.timeDecoder)
 	if err == nil {
 		r.values, err = openColumn(r, ColumnValue, "doubles or integers", numberDecoder)
+	}
+	if err == nil {
+		r.deviceTimes, err = openColumn(r, ColumnDeviceTime, "timestamps", r.deviceTimeDecoder)
 	}
 	for i := 0; i < len(textColumns) && err == nil; i++ {
 		r.texts[i], err = openColumn(r, textColumns[i], "text", textDecoder)
@@ -82,6 +92,21 @@ func (r *Reader) timeDecoder(element *format.SchemaElement) decoder[int64] {
 	}
 	r.ticksPerMilli = int64(time.Millisecond / unit)
 	r.isUTC = isUTC
+	return int64Decoder(func(ticks int64) int64 { return ticks })
+}
+
+// deviceTimeDecoder is like timeDecoder. It also accepts a column of texts or integers, because other programs choose
+// such a type for a column that has only nulls. Any other cell of such a column is a RowError.
+func (r *Reader) deviceTimeDecoder(element *format.SchemaElement) decoder[int64] {
+	unit, isUTC := timeType(element)
+	switch {
+	case unit != 0 && isUTC == r.isUTC:
+		r.deviceTicksPerMilli = int64(time.Millisecond / unit)
+	case unit == 0 && textDecoder(element) == nil:
+		return nil
+	default:
+		return func(_ encoding.Encoding, _ []byte, count int) ([]int64, error) { return make([]int64, count), nil }
+	}
 	return int64Decoder(func(ticks int64) int64 { return ticks })
 }
 
@@ -146,7 +171,7 @@ func (r *Reader) beginGroup() error {
 	}
 	r.left = r.groups[0].Rows
 	r.groups = r.groups[1:]
-	err := cmp.Or(r.times.beginGroup(), r.values.beginGroup())
+	err := cmp.Or(r.times.beginGroup(), r.deviceTimes.beginGroup(), r.values.beginGroup())
 	for _, c := range r.texts {
 		err = cmp.Or(err, c.beginGroup())
 	}
@@ -166,18 +191,28 @@ func (r *Reader) readRow(row *Row) (*RowError, error) {
 	if err != nil {
 		return nil, err
 	}
+	var deviceTicks int64
+	lacksDeviceTime, err := r.deviceTimes.next(&deviceTicks)
+	if err != nil {
+		return nil, err
+	}
 	var value numberCell
 	lacksValue, err := r.values.next(&value)
 	if err != nil {
 		return nil, err
 	}
 	row.Time = ticks / r.ticksPerMilli
+	row.DeviceTime = deviceTicks / max(r.deviceTicksPerMilli, 1)
 	row.Value = exactNumber(value.number, r.exact)
 	switch {
 	case lacksTime:
 		return &RowError{ColumnTime, "is empty"}, nil
 	case ticks%r.ticksPerMilli != 0:
 		return &RowError{ColumnTime, "is more precise than a millisecond"}, nil
+	case !lacksDeviceTime && r.deviceTicksPerMilli == 0:
+		return &RowError{ColumnDeviceTime, "is not a timestamp like that in the column " + ColumnTime}, nil
+	case !lacksDeviceTime && deviceTicks%r.deviceTicksPerMilli != 0:
+		return &RowError{ColumnDeviceTime, "is more precise than a millisecond"}, nil
 	case lacksValue:
 		return &RowError{ColumnValue, "is empty"}, nil
 	case !value.isFinite:

@@ -17,6 +17,8 @@ const (
 	ColumnUnit       = "unit"
 	ColumnEndpoint   = "endpoint"
 	ColumnType       = "type"
+	// ColumnDeviceTime is empty or null unless the measurement has a time from the device's clock beside its own time.
+	ColumnDeviceTime = "device_time"
 	// ColumnExactValue exists only in Parquet. It is null unless the double in ColumnValue is a rounded form of the
 	// stored number, such as a counter above 2^53. It then holds the number as text.
 	ColumnExactValue = "exact_value"
@@ -24,7 +26,9 @@ const (
 
 // Columns returns the names of the columns that both CSV and Parquet have, in their order.
 func Columns() []string {
-	return []string{ColumnTime, ColumnSource, ColumnDeviceName, ColumnSeries, ColumnValue, ColumnUnit, ColumnEndpoint, ColumnType}
+	return []string{
+		ColumnTime, ColumnSource, ColumnDeviceName, ColumnSeries, ColumnValue, ColumnUnit, ColumnEndpoint, ColumnType, ColumnDeviceTime,
+	}
 }
 
 // Row is one reading: the value of one series of one device at one time. Rows can be compared with ==.
@@ -37,6 +41,7 @@ type Row struct {
 	Unit       string
 	Endpoint   string // empty if the source is not an LwM2M device
 	Type       string // the type of the measurement
+	DeviceTime int64  // Unix milliseconds, or 0 if there is none; consumption prefers it to Time
 }
 
 // splitNumber returns the double that is nearest to n, and also the text of n if the double does not identify n.

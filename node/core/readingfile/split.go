@@ -4,6 +4,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/node/api"
+	"dormouse/node/core/present"
 )
 
 // Splitter turns measurements into rows. It keeps the texts that consecutive measurements often share. The zero value
@@ -24,11 +25,12 @@ func (s *Splitter) Each(m *api.StoredMeasurement, visit func(*Row) error) error 
 		s.source = m.Device
 		s.sourceText = m.Device.String()
 	}
+	deviceTime := present.DeviceTime(&m.Row)
 	for i, value := range m.Row.Values {
 		one := m.Shape.Series[i]
 		s.row = Row{
 			Time: m.Time, Source: s.sourceText, DeviceName: m.SourceName, Series: s.nameOf(one), Value: value, Unit: one.Unit,
-			Endpoint: m.Endpoint, Type: m.Shape.Type,
+			Endpoint: m.Endpoint, Type: m.Shape.Type, DeviceTime: deviceTime,
 		}
 		err := visit(&s.row)
 		if err != nil {

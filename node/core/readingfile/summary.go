@@ -13,6 +13,14 @@ func SummaryColumns() []string {
 	}
 }
 
+// ErrSummaries is the error of NewReader for a file of summaries. It wraps ErrFormat.
+var ErrSummaries = unreadable("it holds summaries instead of readings")
+
+// IsSummary reports whether a file has the columns of summaries instead of those of readings.
+func IsSummary(hasColumn func(name string) bool) bool {
+	return hasColumn(ColumnSeries) && hasColumn("count") && hasColumn("mean") && !hasColumn(ColumnValue)
+}
+
 // storedSummary is a summary with the types that it has in the file. The last three columns are like ColumnExactValue.
 type storedSummary struct {
 	Time       int64   `parquet:"time,timestamp(millisecond:utc),delta"`

@@ -31,6 +31,7 @@ type storedRow struct {
 	Unit       string  `parquet:"unit,dict"`
 	Endpoint   string  `parquet:"endpoint,dict"`
 	Type       string  `parquet:"type,dict"`
+	DeviceTime int64   `parquet:"device_time,optional,timestamp(millisecond:utc),delta"`
 	ExactValue string  `parquet:"exact_value,optional,plain"`
 }
 
@@ -47,6 +48,7 @@ func NewWriter(w io.Writer) *Writer { return &Writer{file: newFileWriter[storedR
 func (w *Writer) Write(r *Row) error {
 	stored := storedRow{
 		Time: r.Time, Source: r.Source, DeviceName: r.DeviceName, Series: r.Series, Unit: r.Unit, Endpoint: r.Endpoint, Type: r.Type,
+		DeviceTime: r.DeviceTime,
 	}
 	stored.Value, stored.ExactValue = splitNumber(r.Value)
 	text := r.newText(&w.previous)

@@ -21,9 +21,12 @@ var _ api.Telemetry = Telemetry{}
 // Telemetry restricts the tenant's measurements, events and alarms to the scope of b.
 func (b Backend) Telemetry(t api.Telemetry) Telemetry { return Telemetry{b, t} }
 
+// AdviceToNameSource ends the refusal of a list that names no source. The command line replaces it with its own advice.
+const AdviceToNameSource = "Specify the parameter source."
+
 func errNeedsSource(what string) error {
 	return api.Refuse(api.ErrForbidden,
-		"A user who is limited to device groups can list %s only for one device or group. Specify the parameter source.", what)
+		"A user who is limited to device groups can list %s only for one device or group. %s", what, AdviceToNameSource)
 }
 
 func errNoRecord(what, id string) error {

@@ -151,7 +151,7 @@ func (c *cluster) backup() *cluster {
 }
 
 func (c *cluster) add(tenant string, source ids.Object, ms int64, value int64) placed {
-	one := placed{tenant, row{Time: ms, Source: source.String(), Series: "water.total", Value: series.Int(value), Type: "meter"}}
+	one := placed{tenant, row{Time: ms, Source: source.String(), Series: "water.total", Value: series.Int(value), Type: "meter", DeviceTime: value % 2 * ms}}
 	c.readings = append(c.readings, one)
 	return one
 }

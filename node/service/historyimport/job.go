@@ -3,11 +3,14 @@ package historyimport
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	readingtime "dormouse/internal/domain/reading"
 	"dormouse/node/api"
 	"dormouse/node/service/historyimport/source"
 )
@@ -32,6 +35,7 @@ type job struct {
 	catalog  *catalog
 	sorter   sorter
 	report   Report
+	began    time.Time
 
 	sorted  int // the number of readings in the sorter
 	handled int // the number of those that have been stored, recognized or refused
@@ -52,7 +56,8 @@ func (s *Service) run(ctx context.Context, to Tenant, file *tempFile, r Request,
 		Service: s, Request: r, tenant: to, observer: o,
 		catalog: newCatalog(to.Directory, s.o.Door.Env.Shards, r.Source.ExternalIDType),
 		sorter:  sorter{file: runs, runLength: s.runLength},
-		report:  Report{DryRun: r.DryRun, FirstProblems: []source.Problem{}},
+		report:  Report{DryRun: r.DryRun, FirstProblems: []source.Problem{}, File: reader.Describe()},
+		began:   time.Now(),
 	}
 	err = j.sortAll(ctx, reader)
 	if err == nil {
@@ -61,7 +66,7 @@ func (s *Service) run(ctx context.Context, to Tenant, file *tempFile, r Request,
 	if err != nil {
 		return Report{}, err
 	}
-	j.report.File = reader.Describe()
+	j.report.File = reader.Describe() // now with its notes and examples
 	j.report.Devices = len(j.catalog.devices)
 	err = j.storeAll(ctx)
 	j.trimProblems()
@@ -144,6 +149,7 @@ func (j *job) take(ctx context.Context, r *source.Reading) error {
 	if err != nil {
 		return err
 	}
+	cause = cmp.Or(cause, j.checkFuture(time.UnixMilli(r.Time)))
 	if cause != "" {
 		return j.reject(source.Problem{Row: r.Row, Cause: cause})
 	}
@@ -152,7 +158,16 @@ func (j *job) take(ctx context.Context, r *source.Reading) error {
 		return err
 	}
 	j.sorted++
-	return j.sorter.add(reading{device, r.Time, uint32(r.Row), number, r.Value})
+	return j.sorter.add(reading{device, r.Time, uint32(r.Row), number, r.Value, r.DeviceTime})
+}
+
+// checkFuture returns the cause of a problem if a time lies further ahead than the clock of a device is trusted. An
+// export shows what another cluster has accepted, so it may have such times.
+func (j *job) checkFuture(at time.Time) (cause string) {
+	if !at.After(j.began) || readingtime.Trusted(at, j.began) || j.report.File.IsExport {
+		return ""
+	}
+	return fmt.Sprintf("the time %s lies more than a day in the future", at.UTC().Format(time.RFC3339Nano))
 }
 
 // reject reports a problem.

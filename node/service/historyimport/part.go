@@ -27,7 +27,7 @@ type part struct {
 	problems []source.Problem
 }
 
-// assembly combines readings into measurements. Consecutive readings with the same time and type form one measurement,
+// assembly combines readings into measurements. Consecutive readings with the same times and type form one measurement,
 // until a series occurs again.
 type assembly struct {
 	measurements []history.Measurement
@@ -37,9 +37,10 @@ type assembly struct {
 	lists        map[string][]series.Series // by the numbers of their kinds
 
 	// The following fields describe the measurement that is not complete yet.
-	time    int64
-	targets []*target
-	kinds   []byte // the numbers, as varints
+	time       int64
+	deviceTime int64
+	targets    []*target
+	kinds      []byte // the numbers, as varints
 }
 
 var assemblies = sync.Pool{New: func() any { return &assembly{lists: map[string][]series.Series{}} }}
@@ -57,12 +58,13 @@ func (a *assembly) reset(count int) {
 
 // add appends a reading of a device to the last measurement or to a new one.
 func (a *assembly) add(d *device, r *reading, t *target) {
-	fits := len(a.targets) > 0 && r.time == a.time && t.shape.Type == a.targets[0].shape.Type &&
+	fits := len(a.targets) > 0 && r.time == a.time && r.deviceTime == a.deviceTime && t.shape.Type == a.targets[0].shape.Type &&
 		t.series.measurement != d.measurements && len(a.targets) < series.MaxSeries
 	if !fits {
 		a.finish()
 		d.measurements++
 		a.time = r.time
+		a.deviceTime = r.deviceTime
 	}
 	t.series.measurement = d.measurements
 	a.targets = append(a.targets, t)
@@ -87,7 +89,11 @@ func (a *assembly) finish() {
 		a.lists[string(a.kinds)] = shape.Series
 	}
 	start := len(a.values) - len(a.targets)
-	a.measurements = append(a.measurements, history.Measurement{Shape: shape, Time: time.UnixMilli(a.time), Values: a.values[start:]})
+	m := history.Measurement{Shape: shape, Time: time.UnixMilli(a.time), Values: a.values[start:]}
+	if a.deviceTime != 0 {
+		m.Device = time.UnixMilli(a.deviceTime)
+	}
+	a.measurements = append(a.measurements, m)
 	a.starts = append(a.starts, start)
 	a.targets = a.targets[:0]
 	a.kinds = a.kinds[:0]

@@ -138,7 +138,25 @@ func (w *world) stored() string {
 	return strings.Join(all, ", ")
 }
 
+func TestTheTimesOfTheDevicesClocksAreStored(t *testing.T) {
+	w := newWorld(t)
+	file := "time,source,fragment.series,value,endpoint,device_time\n"
+	for i, deviceTime := range []string{"2025-01-01T00:00:00Z", "2025-01-01T00:00:00Z", "", "2025-01-01T00:00:01Z"} {
+		file += fmt.Sprintf("%s,1,w.v%d,1,a,%s\n", start.Format(time.RFC3339), i, deviceTime)
+	}
+	w.load(file, Request{})
+	var got []string
+	w.each(func(_ string, _ int, m *api.StoredMeasurement) {
+		got = append(got, fmt.Sprint(len(m.Row.Values), m.Row.Device))
+	})
+	if want := []string{"2 1735689600000", "1 0", "1 1735689601000"}; !slices.Equal(got, want) {
+		t.Errorf("the numbers of values and the times are %q, want %q", got, want)
+	}
+}
+
 func TestImports(t *testing.T) {
+	now := int(time.Since(start).Hours())
+	ahead := fmt.Sprintf("a %d w.v 1, a %d w.v 2", now+23, now+26)
 	for name, c := range map[string]struct {
 		before, file string
 		isExport     bool
@@ -147,19 +165,21 @@ func TestImports(t *testing.T) {
 		rows         []int  // of the problems
 		cause        string // of the first one
 	}{
-		"rows in any order":     {file: "b 2 w.v 1, a 2 w.v 2, a 1 w.v 3, a 2 w.v 4", want: "a 1 v=3, a 2 v=2, a 2 v=4, b 2 v=1"},
-		"several series":        {file: "a 1 w.v 1, a 1 w.x 2, a 1 w.v 3, a 1 z.y 4", want: "a 1 v=1 x=2, a 1 v=3, a 1 y=4"},
-		"the rest is added":     {before: "a 1 w.v 1", file: "a 1 w.v 1, b 1 w.v 9, a 1 w.v 1", want: "a 1 v=1, a 1 v=1, b 1 v=9"},
-		"a difference":          {before: "a 1 w.v 1", file: "a 1 w.x 3, a 1 w.v 2", want: "a 1 v=1, a 1 x=3", rows: []int{3}, cause: "begin with 1"},
-		"fewer values":          {before: "a 1 w.v 1, a 1 w.v 2", file: "a 1 w.v 1", want: "a 1 v=1, a 1 v=2", rows: []int{2}, cause: "differs"},
-		"replacing":             {before: "a 1 w.v 1, a 1 w.x 2", file: "a 1 w.v 3", request: Request{Replace: true}, want: "a 1 x=2, a 1 v=3"},
-		"an unknown device":     {file: "z 1 w.v 1, a 1 w.v 2, z 2 w.v 3", want: "a 1 v=2", rows: []int{2, 4}, cause: `endpoint name "z"`},
-		"an expired reading":    {file: "a 1 w.v 1, a -9000 w.v 2", want: "a 1 v=1", rows: []int{3}, cause: "retention"},
-		"another unit":          {before: "a 5 w.v 1 l", file: "a 1 w.v 2 m3, b 1 w.v 3 m3", want: "a 5 v=1l, b 1 v=3m3", rows: []int{2}, cause: `unit "l"`},
-		"no unit":               {before: "a 5 w.v 1 l", file: "a 1 w.v 2", want: "a 5 v=1l", rows: []int{2}, cause: "no unit"},
-		"another spelling":      {before: "a 5 w.v 1 Cel", file: "a 5 w.v 1 °C, a 6 w.v 2 °C", want: "a 5 v=1Cel, a 6 v=2°C"},
-		"two units in a file":   {file: "a 1 w.v 1 l, a 2 w.v 2 m3", want: "a 1 v=1l", rows: []int{3}, cause: `unit "l"`},
-		"other units by choice": {before: "a 5 w.v 1 l", file: "a 1 w.v 2 m3", request: Request{OtherUnits: true}, want: "a 1 v=2m3, a 5 v=1l"},
+		"rows in any order":                   {file: "b 2 w.v 1, a 2 w.v 2, a 1 w.v 3, a 2 w.v 4", want: "a 1 v=3, a 2 v=2, a 2 v=4, b 2 v=1"},
+		"several series":                      {file: "a 1 w.v 1, a 1 w.x 2, a 1 w.v 3, a 1 z.y 4", want: "a 1 v=1 x=2, a 1 v=3, a 1 y=4"},
+		"the rest is added":                   {before: "a 1 w.v 1", file: "a 1 w.v 1, b 1 w.v 9, a 1 w.v 1", want: "a 1 v=1, a 1 v=1, b 1 v=9"},
+		"a difference":                        {before: "a 1 w.v 1", file: "a 1 w.x 3, a 1 w.v 2", want: "a 1 v=1, a 1 x=3", rows: []int{3}, cause: "begin with 1"},
+		"fewer values":                        {before: "a 1 w.v 1, a 1 w.v 2", file: "a 1 w.v 1", want: "a 1 v=1, a 1 v=2", rows: []int{2}, cause: "differs"},
+		"replacing":                           {before: "a 1 w.v 1, a 1 w.x 2", file: "a 1 w.v 3", request: Request{Replace: true}, want: "a 1 x=2, a 1 v=3"},
+		"an unknown device":                   {file: "z 1 w.v 1, a 1 w.v 2, z 2 w.v 3", want: "a 1 v=2", rows: []int{2, 4}, cause: `endpoint name "z"`},
+		"an expired reading":                  {file: "a 1 w.v 1, a -9000 w.v 2", want: "a 1 v=1", rows: []int{3}, cause: "retention"},
+		"another unit":                        {before: "a 5 w.v 1 l", file: "a 1 w.v 2 m3, b 1 w.v 3 m3", want: "a 5 v=1l, b 1 v=3m3", rows: []int{2}, cause: `unit "l"`},
+		"no unit":                             {before: "a 5 w.v 1 l", file: "a 1 w.v 2", want: "a 5 v=1l", rows: []int{2}, cause: "no unit"},
+		"another spelling":                    {before: "a 5 w.v 1 Cel", file: "a 5 w.v 1 °C, a 6 w.v 2 °C", want: "a 5 v=1Cel, a 6 v=2°C"},
+		"two units in a file":                 {file: "a 1 w.v 1 l, a 2 w.v 2 m3", want: "a 1 v=1l", rows: []int{3}, cause: `unit "l"`},
+		"other units by choice":               {before: "a 5 w.v 1 l", file: "a 1 w.v 2 m3", request: Request{OtherUnits: true}, want: "a 1 v=2m3, a 5 v=1l"},
+		"a time in the future":                {file: ahead, want: fmt.Sprintf("a %d v=1", now+23), rows: []int{3}, cause: "in the future"},
+		"an export with a time in the future": {file: ahead, isExport: true, want: fmt.Sprintf("a %d v=1, a %d v=2", now+23, now+26)},
 		"an export with two units": {
 			file: "a 1 w.v 1 l, a 2 w.v 2 l, a 3 w.v 3 m3", isExport: true, want: "a 1 v=1l, a 2 v=2l, a 3 v=3m3",
 		},

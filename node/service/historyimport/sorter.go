@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// runLength is the number of readings that are sorted in memory, where each takes 44 bytes.
+	// runLength is the number of readings that are sorted in memory, where each takes 52 bytes.
 	runLength = 1 << 18
 	// smallRun is the number of readings from which on the memory for a whole run is allocated.
 	smallRun = 1 << 12
@@ -36,6 +36,8 @@ type reading struct {
 	row    uint32
 	kind   uint32 // an index in catalog.kinds
 	value  series.Number
+	// deviceTime is source.Reading.DeviceTime.
+	deviceTime int64
 }
 
 // sorter sorts any number of readings by device and time in bounded memory, and otherwise keeps their order. It writes
@@ -107,7 +109,7 @@ func (s *sorter) sortRun() {
 }
 
 // writeRun sorts the readings in memory and appends them to the file. Each has the differences of its device, time and row
-// from those of the previous one, and then a series.Row with its kind and value, preceded by the length.
+// from those of the previous one, and then a series.Row with its kind, value and device time, preceded by the length.
 func (s *sorter) writeRun() error {
 	if len(s.unsorted) == 0 {
 		return nil
@@ -125,6 +127,7 @@ func (s *sorter) writeRun() error {
 		lengthAt := len(encoded)
 		row.Shape = r.kind + 1
 		row.Values[0] = r.value
+		row.Device = r.deviceTime
 		encoded = row.Append(append(encoded, 0))
 		encoded[lengthAt] = byte(len(encoded) - lengthAt - 1)
 		_, _ = to.Write(encoded) // Flush returns the error
@@ -171,6 +174,7 @@ func (r *run) advance() (bool, error) {
 	}
 	r.kind = r.decoded.Shape - 1
 	r.value = r.decoded.Values[0]
+	r.deviceTime = r.decoded.Device
 	r.unread = f.Rest()
 	return true, nil
 }

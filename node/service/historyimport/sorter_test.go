@@ -28,6 +28,7 @@ func TestTheSorterIsStable(t *testing.T) {
 			want = append(want, reading{
 				device: index%3<<46 | index, time: []int64{0, random.Int64N(9), series.MaxTime}[random.IntN(3)],
 				row: random.Uint32(), kind: random.Uint32N(maxKinds), value: values[random.IntN(len(values))],
+				deviceTime: []int64{0, series.MaxTime}[random.IntN(2)],
 			})
 			err = cmp.Or(err, s.add(want[len(want)-1]))
 		}

@@ -1,9 +1,7 @@
 package telemetry
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
 	"time"
@@ -16,6 +14,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/metering"
 	"dormouse/node/api"
+	"dormouse/node/core/present"
 	"dormouse/node/service/consumption"
 )
 
@@ -199,17 +198,9 @@ func (r *meterReader) loadReadings(ctx context.Context, plan *metering.Plan, loo
 	return err
 }
 
-// readingOf returns one value of a measurement with its times. A measurement that was copied through the API has its
-// deviceTime among the additional fields.
+// readingOf returns one value of a measurement with its times.
 func readingOf(p *series.Point, column int) metering.Reading {
-	deviceTime := p.Device
-	if p.Other != nil && deviceTime == 0 && bytes.Contains(p.Other, []byte(`"deviceTime"`)) {
-		var fields struct{ DeviceTime time.Time }
-		if json.Unmarshal(p.Other, &fields) == nil {
-			deviceTime = fields.DeviceTime.UnixMilli()
-		}
-	}
-	return metering.NewReading(p.Time, deviceTime, p.Values[column])
+	return metering.NewReading(p.Time, present.DeviceTime(&p.Row), p.Values[column])
 }
 
 // ownFrom returns the device's history.Mark.OwnFrom, or 0 if it is not an LwM2M device.

@@ -45,7 +45,7 @@ func (w *world) askCSV(t *tenant, like *record) {
 	reply, err := w.request(t, http.MethodGet, f.path(), nil, "Accept", "text/csv")
 	w.check(err)
 	rows, err := csv.NewReader(bytes.NewReader(reply.Body)).ReadAll()
-	if err != nil || len(rows) == 0 || strings.Join(rows[0], ",") != "time,source,device_name,fragment.series,value,unit,endpoint,type" {
+	if err != nil || len(rows) == 0 || strings.Join(rows[0], ",") != "time,source,device_name,fragment.series,value,unit,endpoint,type,device_time" {
 		w.failf("%s: GET %s as CSV: status %d, %v: %.300s", t.name, f.path(), reply.Status, err, reply.Body)
 	}
 	var shown, wanted []string

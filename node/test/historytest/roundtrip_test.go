@@ -76,11 +76,17 @@ func TestAnExportCanBeImportedIntoAnEmptyCluster(t *testing.T) {
 		}
 		add(8, `"type":"power","power":{"P":{"value":1500,"unit":"W"}}`)
 		add(9, `"type":"power","power":{"P":{"value":1.5,"unit":"kW"}}`)
+		// This reading has arrived in December, but counts for September.
+		measured := first.Add(10*24*time.Hour + 30*time.Minute).Format(time.RFC3339)
+		add(96*24, fmt.Sprintf(`"type":"late","deviceTime":%q,"water":{"used":{"value":1000,"unit":"l"}}`, measured))
 		origin.post(meter, all)
 	}
 	wantRows, wantMonths := origin.rowsWithoutIDs(), origin.monthly(year)
 	if october := wantMonths[1]; len(wantMonths) != 3*meters || october.Readings != 31*24+1 || october.Value != (31*24+1)*1.125 {
 		t.Fatalf("the origin has the consumption %+v", wantMonths)
+	}
+	if september := wantMonths[0]; september.Readings != 30*24+1 {
+		t.Fatalf("the time of the device's clock does not count: %+v", september)
 	}
 	// In a cluster of three, most readings travel to another node.
 	for path, nodes := range map[string]int{exportCSV: 1, exportParquet: 3} {

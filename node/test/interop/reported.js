@@ -43,7 +43,7 @@ module.exports = ({ client, refused, walk }) => {
 
       const file = async (accept, more) => client.measurement.getMeasurementsFile({ source: kiln.id, valueFragmentType: 'c8y_Heat', ...more }, { accept });
       const csv = (await (await file('text/csv')).text()).trimEnd().split('\r\n');
-      assert.equal(csv[0], 'time,source,device_name,fragment.series,value,unit,endpoint,type');
+      assert.equal(csv[0], 'time,source,device_name,fragment.series,value,unit,endpoint,type,device_time');
       assert.equal(csv[1].split(',').slice(0, 7).join(), `${at(12)},${kiln.id},'=kiln,c8y_Heat.T,112,C,`);
       assert.equal(csv.length, 1 + 2 * 12); // all of it, though a list has five
       const part = await file('text/csv', { pageSize: 3 });

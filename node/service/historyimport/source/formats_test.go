@@ -30,8 +30,8 @@ func TestEveryFormatOfTheExportIsReadExactly(t *testing.T) {
 		value, err := series.ParseNumber(text)
 		must(t, err)
 		name := texts[i]
-		rows = append(rows, readingfile.Row{Time: 1735689600123, Source: "9007199254740993", DeviceName: "Kitchen", Series: name + ".v", Value: value, Unit: name, Endpoint: name, Type: name})
-		want = append(want, fmt.Sprintf("endpoint:%[1]s 2025-01-01T00:00:00.123 %[1]s %[1]s/v=%s[%[1]s]", name, value))
+		rows = append(rows, readingfile.Row{Time: 1735689600123, Source: "9007199254740993", DeviceName: "Kitchen", Series: name + ".v", Value: value, Unit: name, Endpoint: name, Type: name, DeviceTime: 1735603200007 + int64(i)})
+		want = append(want, fmt.Sprintf("endpoint:%[1]s 2025-01-01T00:00:00.123 %[1]s %[1]s/v=%s[%[1]s] @%[3]d", name, value, rows[i].DeviceTime))
 	}
 	rows = append(rows, readingfile.Row{Source: "9007199254740993", Series: "w.v", Type: "t"})
 	want = append(want, "id:9007199254740993 1970-01-01T00:00:00 t w/v=0[]")
@@ -47,8 +47,12 @@ func TestEveryFormatOfTheExportIsReadExactly(t *testing.T) {
 		must(t, w.Row(header...))
 		for _, r := range rows {
 			at := time.UnixMilli(r.Time).In(time.FixedZone("", -3600)).Format("2006-01-02T15:04:05.000Z07:00")
+			deviceTime := ""
+			if r.DeviceTime != 0 {
+				deviceTime = time.UnixMilli(r.DeviceTime).UTC().Format(time.RFC3339Nano)
+			}
 			must(t, w.Row(table.Text(at), table.Text(r.Source), table.Text(r.DeviceName), table.Text(r.Series), table.Number(r.Value.String()),
-				table.Text(r.Unit), table.Text(r.Endpoint), table.Text(r.Type)))
+				table.Text(r.Unit), table.Text(r.Endpoint), table.Text(r.Type), table.Text(deviceTime)))
 		}
 		must(t, w.Close())
 		expect(t, file.String(), "", want...)
@@ -64,6 +68,12 @@ func TestEveryFormatOfTheExportIsReadExactly(t *testing.T) {
 	if d.Format != "Parquet" || !d.IsExport {
 		t.Errorf("described as %+v", d)
 	}
+}
+
+func TestAParquetFileOfSummariesIsRefusedAsSuch(t *testing.T) {
+	var file bytes.Buffer
+	must(t, readingfile.NewSummaryWriter(&file).Close())
+	expect(t, file.String(), "", "The file holds summaries, which cannot be imported.")
 }
 
 // The styles of workbookOf.

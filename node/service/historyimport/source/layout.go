@@ -19,6 +19,8 @@ const absent = -1
 // maxColumns bounds the columns of a table.
 const maxColumns = 1024
 
+const refusalOfSummaries = "The file holds summaries, which cannot be imported. Export the readings themselves, without a period."
+
 // layout says what the columns of a table hold.
 type layout struct {
 	*settings
@@ -32,6 +34,7 @@ type layout struct {
 	device, deviceID   int // deviceID is the column of an export that is used for rows without an endpoint name
 	deviceBy           NameKind
 	time, date         int // date is absent unless the time of day has its own column
+	deviceTime         int // absent unless the table is an export
 	unusedClock        int // a column that is not imported, although its name suggests a time of day
 	series, unit, kind int
 	values             []valueColumn
@@ -77,6 +80,9 @@ func readHeader(s *settings, header []string) *headerReader {
 		h.bare = append(h.bare, provision.PlainName(bare))
 	}
 	h.isExport = slices.Contains(h.plain, readingfile.ColumnSource) && slices.Contains(h.plain, readingfile.ColumnSeries)
+	if readingfile.IsSummary(func(name string) bool { return slices.Contains(h.plain, name) }) {
+		h.fail(refusalOfSummaries)
+	}
 	h.claimNamedColumns()
 	h.findDevice()
 	h.findTime()
@@ -204,7 +210,10 @@ func (h *headerReader) findDevice() {
 
 func (h *headerReader) findTime() {
 	h.recognize(&h.time, h.TimeColumn, timeNames, "time")
-	if !h.isExport {
+	h.deviceTime = absent
+	if h.isExport {
+		h.recognize(&h.deviceTime, "", []string{provision.PlainName(readingfile.ColumnDeviceTime)}, "time according to the device's clock")
+	} else {
 		h.recognize(&h.date, h.DateColumn, dateNames, "date")
 	}
 	h.unusedClock = absent

@@ -78,16 +78,20 @@ func parquetRows(ctx context.Context, file io.ReaderAt, size int64) rowSource {
 // parquetCells holds a row as cells, in the order of readingfile.Columns.
 type parquetCells struct {
 	timeLayout string
-	values     [8]table.Value
+	values     [9]table.Value
 }
 
 func (c *parquetCells) fill(row *readingfile.Row) (fault string) {
 	text := func(s string) table.Value { return table.Value{Text: s, Name: s} }
+	var deviceTime table.Value
+	if row.DeviceTime != 0 {
+		deviceTime = c.timeCell(row.DeviceTime)
+	}
 	c.values = [...]table.Value{
-		{Text: time.UnixMilli(row.Time).UTC().Format(c.timeLayout), Kind: table.TimeValue},
+		c.timeCell(row.Time),
 		text(row.Source), text(row.DeviceName), text(row.Series),
 		{Text: row.Value.String(), Kind: table.NumberValue},
-		text(row.Unit), text(row.Endpoint), text(row.Type),
+		text(row.Unit), text(row.Endpoint), text(row.Type), deviceTime,
 	}
 	isInvalid := func(s string) bool { return len(s) > maxName || !utf8.ValidString(s) }
 	if slices.ContainsFunc([]string{row.Source, row.Series, row.Unit, row.Endpoint, row.Type}, isInvalid) {
@@ -96,8 +100,14 @@ func (c *parquetCells) fill(row *readingfile.Row) (fault string) {
 	return ""
 }
 
+func (c *parquetCells) timeCell(ms int64) table.Value {
+	return table.Value{Text: time.UnixMilli(ms).UTC().Format(c.timeLayout), Kind: table.TimeValue}
+}
+
 func refuseParquet(err error) error {
 	switch {
+	case errors.Is(err, readingfile.ErrSummaries):
+		return refuse(refusalOfSummaries)
 	case errors.Is(err, readingfile.ErrTooLarge):
 		return api.Refuse(api.ErrTooLarge, "The file is refused, because %v.", err)
 	case errors.Is(err, readingfile.ErrFormat):

@@ -126,6 +126,10 @@ func (r *Reader) readRow(number int, cells []table.Value, fault string) error {
 	if cause != "" {
 		return r.problem(l.time, cause)
 	}
+	r.reading.DeviceTime, cause = r.readDeviceTime(cells)
+	if cause != "" {
+		return r.problem(l.deviceTime, cause)
+	}
 	for i := range l.values {
 		err := r.readValue(&l.values[i], cells, at)
 		if err != nil {

@@ -33,6 +33,8 @@ type Reading struct {
 	// series with the same joined name.
 	Series series.Series
 	Value  series.Number
+	// DeviceTime is the time from the device's clock that an export has beside Time, or 0.
+	DeviceTime int64
 }
 
 // Problem says why a row, or one value of a row, is not imported.

@@ -26,6 +26,9 @@ func readAll(file string, o Options) (lines []string, d Description, err error) 
 		at := time.UnixMilli(one.Time).UTC().Format("2006-01-02T15:04:05.999")
 		lines = append(lines, fmt.Sprintf("%d %s:%s %s %s %s/%s=%s[%s]", one.Row, one.Device.By, one.Device.Name, at, one.Type,
 			one.Series.Fragment, one.Series.Name, one.Value, one.Series.Unit))
+		if one.DeviceTime != 0 {
+			lines[len(lines)-1] += fmt.Sprint(" @", one.DeviceTime)
+		}
 		return nil
 	}, func(p Problem) error {
 		lines = append(lines, p.String())
@@ -72,6 +75,11 @@ var tables = []struct {
 		"\"INCOMPLETE: the export failed here.\n", "", []string{
 		"2 endpoint:=m 2025-01-01T00:00:00 t w/v=1[]", "4 id:2 2025-01-01T00:00:00 t w/v.x=-2[-]", "6 endpoint:=m", "8 id:2",
 		"row 9: the export that wrote this file failed"}},
+	{"the times of the devices' clocks", "time,source,fragment.series,value,device_time\n" +
+		"2025-01-02T00:00Z,1,w.v,1,2025-01-01 01:00:00.5+01\n2025-01-02T00:00Z,1,w.v,2,soon\n2025-01-02T00:00Z,1,w.v,3,2025-01-01 01:00\n", "",
+		[]string{"w/v=1[] @1735689600500", `row 3, column "device_time": "soon" is not a date`, "has no offset from UTC"}},
+	{"summaries", "time,source,device_name,fragment.series,count,min,max,mean,last,unit,endpoint\n2025-01-01T00:00Z,1,m,w.v,1,2,2,2,2,l,m\n", "",
+		[]string{"The file holds summaries, which cannot be imported."}},
 	{"an export that a German Excel has saved again", "time;source;device_name;fragment.series;value;unit\n" +
 		"2025-01-01T00:00:00.000Z;4,71123E+17;K;w.v;1;m3\n2025-01-01T00:00:00.000Z;7;K;w.v;1.234;m3\n", "",
 		[]string{"a spreadsheet has rounded", "specify the option decimalMark"}},

@@ -58,11 +58,39 @@ func (r *Reader) readTime(cells []table.Value) (at instant, cause string) {
 		return at, fmt.Sprintf("%s has no time of day: if the column %s has it, name this column with the option dateColumn, and "+
 			"otherwise set the option dateColumn to -", quote(text), quote(l.header[l.unusedClock]))
 	}
-	day, cause := r.readDay(&s, text)
+	return r.instantOf(&s, text)
+}
+
+// readDeviceTime returns the time that a row of an export has from the device's clock, or 0 if it has none.
+func (r *Reader) readDeviceTime(cells []table.Value) (ms int64, cause string) {
+	if r.layout.deviceTime == absent {
+		return 0, ""
+	}
+	cell := &cells[r.layout.deviceTime]
+	switch {
+	case cell.Kind == table.NoValue:
+		return 0, "the cell " + cell.Fault.Reason()
+	case cell.Text == "":
+		return 0, ""
+	}
+	s, ok := parseStamp(cell.Text)
+	if !ok || s.possible == 0 {
+		return 0, fmt.Sprintf("%s is not a date and time, such as 2025-01-31T14:00:00Z", quote(cell.Text))
+	}
+	at, cause := r.instantOf(&s, cell.Text)
+	if cause == "" && at.first != at.second {
+		cause = fmt.Sprintf("%s occurs twice in %s, so it needs its offset from UTC", quote(cell.Text), r.layout.zone)
+	}
+	return at.first, cause
+}
+
+// instantOf returns the instant that a stamp with a date stands for.
+func (r *Reader) instantOf(s *stamp, text string) (at instant, cause string) {
+	day, cause := r.readDay(s, text)
 	if cause != "" {
 		return at, cause
 	}
-	at, cause = r.place(&s, day+s.clock, text)
+	at, cause = r.place(s, day+s.clock, text)
 	if cause == "" && (at.first < 0 || at.second > series.MaxTime) {
 		cause = outOfRange(text)
 	}
