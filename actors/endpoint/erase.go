@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"math"
+	"slices"
 	"time"
 
 	"dormouse/actors/history"
@@ -45,7 +46,14 @@ func (ev *Erase) handle(e *Endpoint, now time.Time, fx *Effects) {
 		created = e.reg().Created
 	}
 	c.Endpoint = ev.Endpoint
+	moves := slices.Clone(c.Former)
 	c.Begin(began, ev.Until, created)
+	for i, move := range moves {
+		// The device has moved on to another tenant, which alone decides about the history that it has taken along.
+		if !isOurs && e.known && !e.reg().Created.After(move.Left) {
+			c.Former[i] = move
+		}
+	}
 	for _, former := range ev.Former {
 		c.AddFormer(former)
 	}
