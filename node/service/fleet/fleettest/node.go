@@ -42,21 +42,47 @@ type Node struct {
 	telemetry *telemetry.Service
 }
 
+// Options adapts a Node to a test of restarts, failures or retention. All fields are optional.
+type Options struct {
+	// Store has the records with which the node starts.
+	Store *storetest.Store
+	// Commit decides the outcome of each commit. The batch is stored only if it calls store.
+	Commit func(b *wire.Batch, store func()) error
+	// Kept replaces the retention of one year.
+	Kept func(tenant string, now time.Time) telemetry.Kept
+}
+
 // New returns a node that has no devices. It starts no background work.
 func New(t testing.TB) *Node {
 	t.Helper()
+	return NewWith(t, Options{})
+}
+
+// NewWith is like New, with options.
+func NewWith(t testing.TB, o Options) *Node {
+	t.Helper()
+	if o.Store == nil {
+		o.Store = new(storetest.Store)
+	}
+	if o.Commit == nil {
+		o.Commit = func(_ *wire.Batch, store func()) error { store(); return nil }
+	}
+	if o.Kept == nil {
+		o.Kept = keepForAYear
+	}
 	ring, err := seal.New(make([]byte, seal.KeySize))
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := &Node{t: t, Store: new(storetest.Store)}
+	n := &Node{t: t, Store: o.Store}
 	var followers []func([]wire.ShardBatch)
 	n.Node = nodetest.New(n.Store, func(shard ids.Shard, b *wire.Batch) error {
-		n.Store.Apply(shard, b)
-		for _, wrote := range followers {
-			wrote([]wire.ShardBatch{{Shard: shard, Batch: b}})
-		}
-		return nil
+		return o.Commit(b, func() {
+			n.Store.Apply(shard, b)
+			for _, wrote := range followers {
+				wrote([]wire.ShardBatch{{Shard: shard, Batch: b}})
+			}
+		})
 	})
 	n.Env.Seal = ring
 	n.Env.Config = endpoint.Config{AwakeTime: -1, MaxQueued: 1000, MaxRequestTimeout: time.Hour, ServerKnown: true}
@@ -68,13 +94,18 @@ func New(t testing.TB) *Node {
 		Limits: &fleet.BinaryLimits{File: MaxFile}, Connector: n.connector,
 	})
 	n.telemetry = telemetry.New(telemetry.Options{
-		Door: n.Door, Env: n.Env, Sources: n.Fleet, Files: n.Fleet, Kept: keepForAYear,
+		Door: n.Door, Env: n.Env, Sources: n.Fleet, Files: n.Fleet, Kept: o.Kept,
 		Lives: func(tenant string) api.Events { return n.Fleet.In(tenant) },
 	})
 	roster := n.Fleet.Follow(func(ids.Node) string { return "n1" })
 	followers = append(followers, roster.Wrote, n.telemetry.Follow())
-	n.Door.Open(n.Node, n.Fleet, n.Credentials, n.connector, n.telemetry)
+	n.Serve()
 	return n
+}
+
+// Serve lets the Door run the calls of further services, besides those of the node's own.
+func (n *Node) Serve(services ...any) {
+	n.Door.Open(n.Node, append([]any{n.Fleet, n.Credentials, n.connector, n.telemetry}, services...)...)
 }
 
 // Backend returns the backend of a tenant, as admin.Options expects it.
