@@ -189,6 +189,7 @@ func (m *model) move(from claim, tenant string, now int64) {
 		}
 	}
 	m.cutoffs[claim{tenant, from.name}] = m.cutoffs[from]
+	m.doubt(claim{tenant, from.name}, func(r reading) bool { return r.time < m.cutoffs[from] })
 }
 
 // recover brings back a device that the tenant had in a backup.
