@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"dormouse/actors/keyring"
@@ -118,6 +119,9 @@ func (e *Endpoint) planDeletion() *storedDeletion {
 	before := d.Append(nil)
 	if e.known {
 		d.WasSuspended = e.Suspended() && !d.IsUnderWay || isReplaced(e)
+		partners := e.reg().Replacement()
+		d.Predecessor = cmp.Or(partners.Previous.Device, d.Predecessor)
+		d.Successor = cmp.Or(partners.Next.Device, d.Successor)
 	}
 	d.IsUnderWay = false
 	if configuration != nil || c.Exist() {

@@ -10,7 +10,6 @@ import (
 	"dormouse/actors/history"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/attributes"
 	"dormouse/internal/util/timing"
@@ -178,14 +177,12 @@ func (e *Endpoint) takeCutoff(fx *Effects) time.Time {
 func (e *Endpoint) takeAlarms(now time.Time, d *Returning, erasedUntil time.Time, fx *Effects) {
 	e.adoptKeptAlarms(e.reg().Tenant, now.After)
 	e.at.Missing = d.contact.Missing
-	isErased := func(a *series.Alarm) bool { return a.Time < erasedUntil.UnixMilli() }
-	alarms := slices.DeleteFunc(slices.Clone(d.alarms), isErased)
-	if len(d.ruleState) > 0 && (erasedUntil.IsZero() || len(alarms) > 0) {
+	if len(d.ruleState) > 0 && (erasedUntil.IsZero() || len(d.alarms) > 0) {
 		fx.Batch.Put(wire.ClassRuleState, wire.EndpointKey(e.id), d.ruleState)
 		e.at.Rules = true
 		e.at.RulesSilence = d.contact.RulesSilence
 	}
-	if len(alarms) == 0 {
+	if len(d.alarms) == 0 {
 		return
 	}
 	r, err := e.openRecorder(fx)
@@ -193,7 +190,7 @@ func (e *Endpoint) takeAlarms(now time.Time, d *Returning, erasedUntil time.Time
 		fx.Fail(err)
 		return
 	}
-	for _, a := range alarms {
+	for _, a := range d.alarms {
 		_, err = r.RecoverReport(history.Report{Key: a.First, Alarm: a}, &fx.Batch)
 		fx.Fail(err)
 	}

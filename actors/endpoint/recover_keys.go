@@ -33,6 +33,10 @@ type KeyPlan struct {
 	IsPossible bool
 	// IsSuspended says that the device returns suspended, with plain bootstrap closed.
 	IsSuspended bool
+	// NeedsSuspension says that there is a reason for the suspension besides the state in the backup.
+	NeedsSuspension bool
+	// Partners are the devices with which it had a replacement when it was deleted.
+	Partners []ids.Object
 }
 
 // WithholdsKey reports whether the device returns without one of its keys.
@@ -55,7 +59,11 @@ func (d *Returning) PlanKeys(s State, shard ids.Shard, choice UnverifiedKeys) (p
 	p.withholdsServer = withholds(p.Server)
 	p.withholdsBootstrap = withholds(p.Bootstrap)
 	p.IsPossible = choice == RestoreUnverified || !p.HasUnverified() || choice == WithholdUnverified && p.Others == keyring.KeyCurrent
-	p.IsSuspended = d.contact.Suspended || p.WasSuspended || p.WasSecured || p.WithholdsKey()
+	p.NeedsSuspension = p.WasSuspended || p.WasSecured || p.WithholdsKey()
+	p.IsSuspended = d.contact.Suspended || p.NeedsSuspension
+	for _, deletion := range deletions {
+		p.Partners = append(p.Partners, deletion.Predecessor, deletion.Successor)
+	}
 	return p, nil
 }
 

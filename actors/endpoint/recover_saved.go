@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"dormouse/actors/desired"
 	"dormouse/actors/history"
 	"dormouse/actors/keyring"
 	"dormouse/actors/lifecycle"
 	"dormouse/actors/observe"
+	"dormouse/actors/replacement"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
@@ -194,6 +196,12 @@ func parseOpenAlarms(id ids.Endpoint, records [][]byte) (alarms []*series.Alarm,
 
 // Name returns the endpoint name.
 func (d *Returning) Name() string { return d.registration.Name }
+
+// Created returns when the device was first added.
+func (d *Returning) Created() time.Time { return d.registration.Created }
+
+// Replacement returns the replacements that the device has in the backup.
+func (d *Returning) Replacement() replacement.Record { return d.registration.Replacement() }
 
 // Gateway returns the gateway of an end device, and 0 for any other device.
 func (d *Returning) Gateway() ids.Endpoint { return d.contact.Gateway }

@@ -90,6 +90,7 @@ func (r *replacer) apply(s *replacement.Step) error {
 	case next.Link != s.Other:
 		return errOtherReplacement
 	case s.Action == replacement.Reinstate && next.State == replacement.Undoing:
+		next.WasSuspended = next.WasSuspended || s.StaysSuspended
 		r.reinstate()
 		return nil
 	case s.Action == replacement.Retire:

@@ -12,19 +12,15 @@ import (
 // its readers have been told of them before.
 
 // RecoverReport writes an event or an alarm, and reports whether it was missing. It leaves a record with the same ID as it is,
-// and likewise an open alarm of the same type. It returns ErrErased for an item from before the device's cut-off.
+// and likewise an open alarm of the same type. It returns ErrErased for an item from before the device's cut-off, except for an
+// open alarm, which erasing keeps too.
 func (r *Recorder) RecoverReport(saved Report, b *wire.Batch) (isNew bool, err error) {
-	isOpen := saved.Alarm != nil && saved.Alarm.Status != series.Cleared
-	last := saved.Key.Time
-	if isOpen {
-		last = saved.Alarm.Time
+	if saved.Alarm != nil && saved.Alarm.Status != series.Cleared {
+		return r.recoverOpenAlarm(saved.Alarm, b)
 	}
-	isErased, err := r.IsErased(last)
+	isErased, err := r.IsErased(saved.Key.Time)
 	if err != nil || isErased {
 		return false, cmp.Or(err, ErrErased)
-	}
-	if isOpen {
-		return r.recoverOpenAlarm(saved.Alarm, b)
 	}
 	isStored, err := r.view().hasReport(saved)
 	if err != nil || isStored {

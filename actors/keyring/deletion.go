@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
 
@@ -23,6 +24,7 @@ const (
 	deletionHasMoreKeys
 	deletionWasKeyUnused
 	deletionWasAlwaysOpen
+	deletionHasPartners
 	knownDeletionFlags = 1<<iota - 1
 )
 
@@ -58,6 +60,8 @@ type Deletion struct {
 	Others Fingerprint
 	// The stand-ins are the random keys that a recovered device got instead of those in the backup. They replace no key.
 	ServerStandIn, BootstrapStandIn Fingerprint
+	// These are the devices that it had replaced and that had replaced it, or 0. A recovery compares the backup with their records.
+	Predecessor, Successor ids.Object
 }
 
 // End adds keys to the ended ones. The oldest key always stays, because it is in the factory's lists.
@@ -122,7 +126,13 @@ func (d *Deletion) Append(dst []byte) []byte {
 		flags |= deletionHasMoreKeys
 		keys = append(keys, d.Others, d.ServerStandIn, d.BootstrapStandIn)
 	}
+	if d.Predecessor|d.Successor != 0 {
+		flags |= deletionHasPartners
+	}
 	dst = wire.AppendTime(append(dst, deletionVersion, flags), d.KeyChanged)
+	if flags&deletionHasPartners != 0 {
+		dst = d.Successor.Append(d.Predecessor.Append(dst))
+	}
 	for _, key := range append(keys, d.Ended...) {
 		dst = binary.BigEndian.AppendUint64(dst, uint64(key))
 	}
@@ -138,6 +148,10 @@ func ParseDeletion(record []byte) (d Deletion, err error) {
 		*isSet = flags&flag != 0
 	}
 	d.KeyChanged = f.Time()
+	if flags&deletionHasPartners != 0 {
+		d.Predecessor = ids.Object(f.Uint64())
+		d.Successor = ids.Object(f.Uint64())
+	}
 	d.Server = Fingerprint(f.Uint64())
 	d.Bootstrap = Fingerprint(f.Uint64())
 	if flags&deletionHasMoreKeys != 0 {

@@ -28,6 +28,8 @@ type returningDevice struct {
 	id      ids.Object
 	records *endpoint.Returning // nil if it is no LwM2M device
 	object  platform.ManagedObject
+
+	replacements replacementPlan
 }
 
 func (d *returningDevice) gateway() ids.Object {
@@ -176,14 +178,17 @@ func (r *recoverer) plan(ctx context.Context) error {
 
 func (r *recoverer) planDevice(v view, d *returningDevice, choice endpoint.UnverifiedKeys) (err error) {
 	d.Status, err = v.recoveryStatus(d.id)
-	if err != nil || d.Status != recovery.Returns || d.records == nil {
-		return err
-	}
-	c, hasCredentials, err := v.everybodys().credentialsOf(d.id.Endpoint())
-	if err != nil {
+	if err != nil || !d.Status.IsRecovered() || d.records == nil {
 		return err
 	}
 	keys, err := d.records.PlanKeys(v.state, v.env.Shards.OfObject(d.id), choice)
+	if err == nil {
+		err = v.planReplacements(d, &keys)
+	}
+	if err != nil || d.Status == recovery.Unfinished {
+		return err
+	}
+	c, hasCredentials, err := v.everybodys().credentialsOf(d.id.Endpoint())
 	switch {
 	case err != nil:
 	case hasCredentials && !v.whose.has(c.Tenant):
@@ -198,7 +203,7 @@ func (r *recoverer) planDevice(v view, d *returningDevice, choice endpoint.Unver
 		d.HasEndedKey = keys.Server == keyring.KeyEnded || keys.Bootstrap == keyring.KeyEnded
 		d.HasUnverifiedKey = keys.HasUnverified()
 		d.LacksKey = keys.WithholdsKey()
-		d.IsSuspended = keys.IsSuspended
+		d.IsSuspended = d.replacements.isSuspended
 	}
 	return err
 }

@@ -52,7 +52,7 @@ func (r *recoverer) connect(ctx context.Context, d *returningDevice, present map
 			return err
 		}
 	}
-	return nil
+	return d.note("A replacement does not agree with the other device.", r.alignReplacements(ctx, d))
 }
 
 // note adds a refusal to the notes of the device, and returns any other error.

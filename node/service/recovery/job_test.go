@@ -276,7 +276,8 @@ func TestErasedAndExpiredHistoryStaysAway(t *testing.T) {
 
 				w.equal("the history", w.run(w.job(), all).History, recovery.HistoryResult{Devices: 1, Readings: 1, Expired: 1, Erased: 4})
 				w.equal("the readings", w.values(id), "4")
-				w.equal("events, alarms and files", w.Store.Count(wire.ClassReport, wire.ClassAlarm, wire.ClassFile, wire.ClassBytes), 0)
+				w.equal("events, cleared alarms and files", w.Store.Count(wire.ClassReport, wire.ClassFile, wire.ClassBytes), 0)
+				w.equal("open alarms, which erasing keeps", w.Store.Count(wire.ClassAlarm), 1)
 			})
 		})
 	}
