@@ -142,7 +142,8 @@ func eraseLifecycle(e *Endpoint, until time.Time, b *wire.Batch) error {
 	return EachLifecycleEventBefore(e.shard.state(), e.shard.ID, e.id, until, func(key []byte) { b.Delete(wire.ClassEvent, key) })
 }
 
-// FinishErasure is the event that marks an erasure as finished, unless another one has begun in the meantime.
+// FinishErasure is the event that marks an erasure as finished, unless another one has begun or the device has moved in
+// the meantime. If the device has arrived after the erasure began, the event also erases its small records.
 type FinishErasure struct {
 	Done  *history.StoredCutoff
 	Reply func(error)
@@ -150,13 +151,19 @@ type FinishErasure struct {
 
 func (ev *FinishErasure) refuse(err error) { ev.Reply(err) }
 
-func (ev *FinishErasure) handle(e *Endpoint, _ time.Time, fx *Effects) {
+func (ev *FinishErasure) handle(e *Endpoint, now time.Time, fx *Effects) {
 	replyError(ev.Reply, nil, fx)
 	c, err := history.ReadCutoff(e.shard.state(), e.shard.ID, ev.Done.Tenant, e.id.Object())
 	fx.Fail(err)
-	if c.IsUnfinished && c.Until.Equal(ev.Done.Until) && c.Erased.Equal(ev.Done.Erased) {
-		c.IsUnfinished = false
-		fx.Fail(e.shard.Data().PutCutoff(ev.Done.Tenant, e.id.Object(), &c, &fx.Batch))
+	moved := lastMove(&c)
+	isSame := c.Until.Equal(ev.Done.Until) && c.Erased.Equal(ev.Done.Erased) && moved.Equal(lastMove(&ev.Done.Cutoff))
+	if !c.IsUnfinished || !isSame {
+		return
+	}
+	c.IsUnfinished = false
+	fx.Fail(e.shard.Data().PutCutoff(ev.Done.Tenant, e.id.Object(), &c, &fx.Batch))
+	if e.known && e.reg().Tenant == ev.Done.Tenant && !moved.Before(c.Erased) {
+		eraseState(e, now, c.Until, fx)
 	}
 	e.recording = nil
 }

@@ -70,6 +70,7 @@ var (
 	erasureResultSchema = schemaOf[api.ErasureResult]("ErasureResult", notes{
 		"unfinished": "The server is still erasing the data, and finishes by itself.",
 		"erased":     "What this request erases.",
+		"noDevice":   "The tenant has no device with this endpoint name. The cut-off applies to archives and to data that arrives later.",
 	})
 	erasureListSchema = schemaOf[api.ErasureList]("ErasureList", notes{
 		"erasures.until":         "The data before this time is erased. The field is absent for a device that has only moved.",

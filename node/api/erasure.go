@@ -67,7 +67,8 @@ type DeviceErasure struct {
 // ErasureResult is the response to an [ErasureRequest].
 type ErasureResult struct {
 	DeviceErasure
-	Erased ErasureCounts `json:"erased"`
+	Erased   ErasureCounts `json:"erased"`
+	NoDevice bool          `json:"noDevice,omitempty"` // the tenant has no device with the endpoint name
 }
 
 // ErasureCounts are the numbers of the items that an erasure removes.
@@ -79,6 +80,14 @@ type ErasureCounts struct {
 	Payloads      int64 `json:"payloads"`
 	DeadLetters   int64 `json:"deadLetters"`
 	LastValues    int64 `json:"lastValues"`
+}
+
+// Plus returns the sums of both counts.
+func (n ErasureCounts) Plus(m ErasureCounts) ErasureCounts {
+	return ErasureCounts{
+		n.Measurements + m.Measurements, n.Events + m.Events, n.ClearedAlarms + m.ClearedAlarms, n.Operations + m.Operations,
+		n.Payloads + m.Payloads, n.DeadLetters + m.DeadLetters, n.LastValues + m.LastValues,
+	}
 }
 
 // String lists the counts for a sentence.

@@ -58,12 +58,12 @@ func (a *App) newConfigurationCheck(scheduled *mail.Reports, bulk *campaigns.Ser
 }
 
 // newCoverage creates the service that works out what changes do to stored selections of devices.
-func (a *App) newCoverage(rules *alarmrules.Service, scheduled *mail.Reports) serviceEntry {
+func (a *App) newCoverage(rules *alarmrules.Service, scheduled *mail.Reports, eraser coverage.Erasures) serviceEntry {
 	a.coverage = &coverage.Service{
 		Fleet:      func(tenant string) coverage.Fleet { return a.fleet.In(access.Stored(tenant)) },
 		AlarmRules: func(tenant string) *alarmrule.Set { return a.env.AlarmRules(time.Now(), access.Stored(tenant)) },
 		Stores:     map[string]coverage.Store{api.ConfigRules: rules, api.ConfigReports: scheduled, api.ConfigSubscriptions: a.subscriptions},
-		Data:       a.reported, Retention: a.retention,
+		Data:       a.reported, Retention: a.retention, Erasures: eraser,
 	}
 	return serviceEntry{Name: "effects of changes", Routes: admin.EffectRoutes(a.coverage)}
 }

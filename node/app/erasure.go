@@ -7,9 +7,8 @@ import (
 	"dormouse/node/service/erasure"
 )
 
-// newErasure returns the service that erases the data of devices.
-func (a *App) newErasure() serviceEntry {
-	eraser := erasure.New(a.door, a.allShards(), a.telemetry, a.changes)
+// erasureEntry returns the entry of the service that erases the data of devices.
+func erasureEntry(eraser *erasure.Service) serviceEntry {
 	return serviceEntry{
 		Name: "erasures", Methods: eraser, Run: eraser.Run, ChangeOwner: eraser.ChangeOwner, RemoveTenant: eraser.RemoveTenant,
 		Routes:  admin.ErasureRoutes(func(tenant string) admin.Eraser { return eraser.In(access.Stored(tenant)) }),

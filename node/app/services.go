@@ -12,6 +12,7 @@ import (
 	"dormouse/node/ops/peers"
 	"dormouse/node/service/credentials"
 	"dormouse/node/service/devicetypes"
+	"dormouse/node/service/erasure"
 	"dormouse/node/service/geo"
 	"dormouse/node/service/groups"
 	"dormouse/node/service/traffic"
@@ -76,6 +77,7 @@ func (a *App) listServices() serviceList {
 	ruleService, alarmRules := a.newAlarmRules()
 	reportService, scheduledReports := a.newReports()
 	typeUpkeep := devicetypes.Upkeep{Service: a.protocols, Door: a.door, Tenants: a.allTenants, Logger: a.logger}
+	eraser := erasure.New(a.door, a.allShards(), a.telemetry, a.changes)
 	return serviceList{
 		{
 			Name: "endpoints", Run: a.registers.Run, ChangeOwner: a.forgetRefusal,
@@ -171,7 +173,7 @@ func (a *App) listServices() serviceList {
 			},
 		},
 		{Name: "time index of events and alarms", Run: a.telemetry.MaintainTimeline, Records: records{wire.ClassTimeline: ofHint}},
-		a.newErasure(),
+		erasureEntry(eraser),
 		a.newArchiveFeed(), // after the erasures, whose removal leaves retractions of the tenant
 		a.newLossReports(),
 		a.newHistoryImport(),
@@ -180,7 +182,7 @@ func (a *App) listServices() serviceList {
 		a.subscriptionsEntry(),
 		scheduledReports,
 		a.newConfigurationCheck(reportService, bulkService),
-		a.newCoverage(ruleService, reportService),
+		a.newCoverage(ruleService, reportService, eraser),
 		{Name: "streams", Run: hub.Run, Routes: admin.StreamRoutes(hub), Caches: caches{"recent pages of changes": ofHint}},
 		a.newRealtime(hub),
 		a.newNotifications(hub),

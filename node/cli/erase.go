@@ -2,6 +2,7 @@ package cli
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -50,6 +51,9 @@ func (c *eraseCommand) erase() error {
 	address := platform.DeviceAddress(name, api.ErasureResource)
 	if !c.request.Deleted {
 		device, err := c.findDevice(name)
+		if errors.Is(err, errNoDevice) {
+			return fmt.Errorf("%w %s; if the device has been deleted, specify its endpoint name and add --deleted", errNoDevice, shown(name))
+		}
 		if err != nil {
 			return err
 		}
@@ -64,7 +68,22 @@ func (c *eraseCommand) erase() error {
 	if err != nil {
 		return err
 	}
-	return c.say("The data of %s before %s is erased: %s.", shown(name), result.Until.In(zone).Format(time.RFC3339), result.Erased)
+	return c.sayResult(shown(name), result.Until.In(zone).Format(time.RFC3339), &result)
+}
+
+func (c *eraseCommand) sayResult(name, until string, result *api.ErasureResult) error {
+	switch {
+	case result.NoDevice:
+		stored := "nothing from before the cut-off is stored for it here"
+		if result.Erased != (api.ErasureCounts{}) {
+			stored = "what it had left here is erased: " + result.Erased.String()
+		}
+		return c.say("The tenant has no device with the endpoint name %s, and %s. "+
+			"The cut-off %s applies to archives and to data that arrives later.", name, stored, until)
+	case result.Until.After(c.request.Until):
+		return c.say("The data of %s before %s had already been erased, so nothing has changed.", name, until)
+	}
+	return c.say("The data of %s before %s is erased: %s.", name, until, result.Erased)
 }
 
 // parseUntil sets the time of the request, and returns the zone in which to show it.
@@ -76,12 +95,20 @@ func (c *eraseCommand) parseUntil() (zone *time.Location, err error) {
 	if err != nil {
 		return nil, err
 	}
-	until := time.Now()
-	if c.until != "now" {
-		until, err = parseTimeFlag("until", c.until, zone)
+	if c.until == "now" {
+		c.request.Until = time.Now().In(zone)
+		return zone, nil
+	}
+	until, err := parseTimeFlag("until", c.until, zone)
+	if err != nil {
+		return nil, err
+	}
+	err = api.CheckLocalTime(c.until, zone)
+	if err != nil {
+		return nil, wrong("--until %v", err)
 	}
 	c.request.Until = until.In(zone)
-	return zone, err
+	return zone, nil
 }
 
 // awaitErasure waits until the server has finished an erasure in the background.
@@ -113,11 +140,17 @@ func declareErasures(inv *invocation) command {
 	}
 }
 
+var errListForbidden = errors.New("this list covers all tenants, so it requires the role platform-admin or one of its tokens " +
+	"with the permission backup:create; to see the cut-off of one device, open that device's page")
+
 func (inv *invocation) listErasures() error {
 	all := api.ErasureList{Erasures: []api.Erasure{}}
 	for after, isLast := "", false; !isLast; {
 		var page api.ErasureList
 		err := inv.ask(http.MethodGet, api.ErasuresPath+"?after="+after, nil, &page)
+		if statusOf(err) == http.StatusForbidden {
+			return errListForbidden
+		}
 		if err != nil {
 			return err
 		}

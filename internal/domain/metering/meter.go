@@ -15,6 +15,8 @@ type Meter struct {
 	Unit string
 	// Service limits the time for which the device counts.
 	Service Service
+	// ErasedUntil is the device's cut-off, or 0. The intervals that end at or before it do not count.
+	ErasedUntil int64
 	// WithDials adds the first and the last reading to each result of a total.
 	WithDials bool
 
@@ -52,6 +54,14 @@ func (m *Meter) resultAt(at int64) *Result {
 func (m *Meter) flag(at int64, f Flags) {
 	if result := m.resultAt(at); result != nil && m.Service.includes(at) {
 		result.Flags |= f
+	}
+}
+
+// dropErased removes the readings of erased intervals. The reading at the cut-off is still stored, but describes the time
+// before it. A total keeps that reading, because the consumption after the cut-off starts from it.
+func (m *Meter) dropErased() {
+	if m.plan.Kind == Interval && m.ErasedUntil != 0 {
+		m.Readings = slices.Delete(m.Readings, 0, m.countUpTo(m.ErasedUntil))
 	}
 }
 
@@ -161,6 +171,7 @@ func (m *Meter) hasIgnored(from, to int64) bool {
 // Results returns one result for each period of the plan. It overwrites the readings.
 func (m *Meter) Results() []Result {
 	m.Readings = inTimeOrder(m.Readings, m.OwnFrom)
+	m.dropErased()
 	m.dropOutOfService()
 	m.dropInvalid()
 	m.findScale()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"dormouse/codec/ids"
 	"dormouse/node/api"
@@ -28,12 +29,13 @@ func (s *Service) confirmMove(ctx context.Context, from, to string, devices []id
 		return nil
 	}
 	loss, lossErr := s.Retention.ReviewMove(ctx, from, to, devices)
+	erased, erasedErr := s.Erasures.ReviewMove(ctx, from, to, devices)
 	undecoded, err := s.Fleet(from).CountUndecoded(devices)
-	err = cmp.Or(lossErr, err)
+	err = cmp.Or(lossErr, erasedErr, err)
 	if err != nil {
 		return err
 	}
-	return api.RequireConfirmation(ctx, append(api.Expiring(loss), api.Discarding(undecoded, "the device")...)...)
+	return api.RequireConfirmation(ctx, slices.Concat(api.Expiring(loss), api.Discarding(undecoded, "the device"), erased)...)
 }
 
 // reviewData returns what a plan does to retention, and finds the removed groups that have a history of their own, which

@@ -54,6 +54,11 @@ type Retention interface {
 	ReviewMove(ctx context.Context, from, to string, devices []ids.Object) (api.ConfigEffect, error)
 }
 
+// Erasures holds the cut-offs of endpoint names. Package node/service/erasure documents the method.
+type Erasures interface {
+	ReviewMove(ctx context.Context, from, to string, devices []ids.Object) ([]platform.Effect, error)
+}
+
 // Service serves all tenants. Its functions take the name of a tenant.
 type Service struct {
 	Fleet      func(tenant string) Fleet
@@ -61,6 +66,7 @@ type Service struct {
 	AlarmRules func(tenant string) *alarmrule.Set
 	Stores     map[string]Store // by kind
 	Retention  Retention
+	Erasures   Erasures
 }
 
 // API is what the HTTP API needs of a Service.

@@ -3,6 +3,7 @@ package erasure
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -46,7 +47,7 @@ func (s *Service) Erase(ctx context.Context, device ids.Object, request api.Eras
 	if d == nil {
 		return api.ErasureResult{}, api.Refuse(api.ErrNotFound, "There is no device with ID %s.", device)
 	}
-	return s.confirmAndErase(ctx, deviceArgs{Device: device, Endpoint: d.name}, request, d.notes)
+	return s.confirmAndErase(ctx, deviceArgs{Device: device, Endpoint: d.name}, request, d.describe)
 }
 
 // EraseName is like Erase for an endpoint name that the tenant may no longer have. It erases each device that can have
@@ -55,16 +56,22 @@ func (s *Service) EraseName(ctx context.Context, name string, request api.Erasur
 	if !isEndpointName(name) {
 		return result, api.Refuse(api.ErrUnprocessable, "%.40q is not a valid endpoint name.", name)
 	}
+	result.NoDevice = true
 	for _, device := range s.possibleIDs(name) {
-		result, err = s.confirmAndErase(ctx, deviceArgs{Device: device, Endpoint: name}, request, " The tenant has no device with this endpoint name at present.")
+		one, err := s.confirmAndErase(ctx, deviceArgs{Device: device, Endpoint: name}, request, describeWithoutDevice)
 		if err != nil {
-			break
+			return result, err
 		}
+		result.DeviceErasure = one.DeviceErasure
+		result.Erased = result.Erased.Plus(one.Erased)
 	}
-	return result, err
+	return result, nil
 }
 
-func (s *Service) confirmAndErase(ctx context.Context, args deviceArgs, request api.ErasureRequest, notes string) (r api.ErasureResult, err error) {
+// describer returns the message of a confirmation.
+type describer func(name, until string, n api.ErasureCounts) string
+
+func (s *Service) confirmAndErase(ctx context.Context, args deviceArgs, request api.ErasureRequest, describe describer) (r api.ErasureResult, err error) {
 	zone, err := s.checkRequest(request)
 	if err != nil {
 		return r, err
@@ -73,10 +80,23 @@ func (s *Service) confirmAndErase(ctx context.Context, args deviceArgs, request 
 	if err != nil {
 		return r, err
 	}
-	args.Until = timing.Max(request.Until.Truncate(time.Millisecond), before.Until)
+	args.Until = request.Until.Truncate(time.Millisecond)
 	r.Erased, err = countErasure.Call(ctx, s, args)
-	if err == nil && (args.Until.After(before.Until) || r.Erased != api.ErasureCounts{}) {
-		err = api.RequireConfirmation(ctx, describe(args.Endpoint, showTime(args.Until, zone), r.Erased, notes))
+	if err != nil {
+		return r, err
+	}
+	hasData := r.Erased != api.ErasureCounts{}
+	hasFormerData := reachesFormerTenant(&before, args.Until)
+	if args.Until.Before(before.Until) { // an erasure works up to the cut-off, which would be more than was requested
+		if hasFormerData || hasData && !before.IsUnfinished {
+			return r, api.RefuseField(api.ErrUnprocessable, "until", "the cut-off of %q is already %s, and never moves back. "+
+				"To erase the older data that remains here or in a former tenant, specify that time or a later one.",
+				args.Endpoint, showTime(before.Until, zone))
+		}
+		return api.ErasureResult{DeviceErasure: presentState(&before)}, nil
+	}
+	if hasData || hasFormerData || args.Until.After(before.Until) {
+		err = api.RequireConfirmation(ctx, effectOf(describe(args.Endpoint, showTime(args.Until, zone), r.Erased), r.Erased))
 	}
 	if err == nil {
 		err = beginErasure.Do(ctx, s, args)
@@ -86,6 +106,13 @@ func (s *Service) confirmAndErase(ctx context.Context, args deviceArgs, request 
 	}
 	r.DeviceErasure = s.await(ctx, args.Device, args.Until)
 	return r, nil
+}
+
+// reachesFormerTenant reports whether a former tenant of a device may still have archived data from before until.
+func reachesFormerTenant(c *history.Cutoff, until time.Time) bool {
+	return slices.ContainsFunc(c.Former, func(f history.FormerTenant) bool {
+		return f.Until.UnixMilli() < timing.Min(until, f.Left).UnixMilli()
+	})
 }
 
 // checkRequest validates a request, and returns the zone in which its time is to be shown.
@@ -125,12 +152,24 @@ func showTime(t time.Time, zone *time.Location) string {
 	return text
 }
 
-// describe returns the effect that the user must confirm.
-func describe(name, until string, n api.ErasureCounts, notes string) platform.Effect {
+func (d *device) describe(name, until string, n api.ErasureCounts) string {
+	return fmt.Sprintf("This erases for good what the device %q has reported and done before %s: %s, and its timeline. "+
+		"Data from before that time can never be stored again, and the next run of each archive removes it there.%s", name, until, n, d.notes)
+}
+
+func describeWithoutDevice(name, until string, n api.ErasureCounts) string {
+	stored := "and nothing from before that time is stored for it here"
+	if n != (api.ErasureCounts{}) {
+		stored = "but this erases for good what is still stored for it: " + n.String()
+	}
+	return fmt.Sprintf("This sets the cut-off %s. The tenant has no device with the endpoint name %q, %s. Check the spelling. "+
+		"The next run of each archive removes the name's older data for good, and such data is discarded if it arrives later.", until, name, stored)
+}
+
+// effectOf returns the effect that the user must confirm.
+func effectOf(message string, n api.ErasureCounts) platform.Effect {
 	return platform.Effect{
-		Code: api.EffectEraseData,
-		Message: fmt.Sprintf("This erases for good what the device %q has reported and done before %s: %s, and its timeline. "+
-			"Data from before that time can never be stored again, and the next run of each archive removes it there.%s", name, until, n, notes),
+		Code: api.EffectEraseData, Message: message,
 		Counts: map[string]int64{
 			"measurements": n.Measurements, "events": n.Events, "clearedAlarms": n.ClearedAlarms, "operations": n.Operations,
 			"payloads": n.Payloads, "deadLetters": n.DeadLetters, "lastValues": n.LastValues,

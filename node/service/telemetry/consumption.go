@@ -78,6 +78,10 @@ func (s *Service) readConsumption(ctx context.Context, _ owner.Here, r *consumpt
 		if results.Endpoint, err = reader.readRegistration(); err != nil {
 			return part, err
 		}
+		err = reader.readCutoff(s.tenant)
+		if err != nil {
+			return part, err
+		}
 		results.Periods, err = reader.results(ctx)
 		if err == nil && r.WithGroups {
 			results.Groups, err = s.directGroups(r.In, id)

@@ -35,6 +35,7 @@ type meterReader struct {
 	read    *int64 // the number of measurements within the range that the call has read
 	meter   *metering.Meter
 	service metering.Service
+	cutoff  int64 // see metering.Meter.ErasedUntil
 
 	shapes  *history.ShapeTable
 	columns []meterColumn // for each shape in shapes.Own
@@ -79,10 +80,21 @@ func (r *meterReader) readRegistration() (name string, err error) {
 	return name, err
 }
 
+// readCutoff looks up until when the tenant has erased the device's data, if that affects the request.
+func (r *meterReader) readCutoff(tenant string) error {
+	if r.request.Plan.Kind != metering.Interval {
+		return nil
+	}
+	c, err := history.ReadCutoff(r.place.State, r.place.Shard, tenant, r.place.Device)
+	r.cutoff = max(0, c.Until.UnixMilli())
+	return err
+}
+
 func (r *meterReader) begin(plan *metering.Plan) {
 	r.meter.Begin(plan)
 	r.meter.Unit = r.request.Unit
 	r.meter.Service = r.service
+	r.meter.ErasedUntil = r.cutoff
 	r.meter.WithDials = r.request.WithReadings
 }
 

@@ -1,0 +1,111 @@
+package endpoint
+
+import (
+	"testing"
+	"time"
+
+	"dormouse/actors/changelog"
+	"dormouse/actors/history"
+	"dormouse/codec/format"
+	"dormouse/codec/lwm2m"
+)
+
+func atLevelEight() format.Level { return format.Eighth }
+
+func failOnError(t *testing.T) func(error) {
+	return func(err error) {
+		if err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func storedCutoff(t *testing.T, e *Endpoint, tenant string) *history.StoredCutoff {
+	c, err := history.ReadCutoff(e.shard.Env.State, e.shard.ID, tenant, e.id.Object())
+	failOnError(t)(err)
+	return &history.StoredCutoff{Cutoff: c, Tenant: tenant, Device: e.id.Object()}
+}
+
+func countValuesBefore(t *testing.T, e *Endpoint, until time.Time) (n int) {
+	failOnError(t)(EachValueBefore(e.shard.Env.State, e.shard.ID, e.id, until, func(lwm2m.Path, *LastValue) { n++ }))
+	return n
+}
+
+func TestAnErasedDeviceReturnsWithoutItsPast(t *testing.T) {
+	c := newDTLSClient(t, `{"1":{`+heatSeries+`,`+hotAlarm+`,"autoObserve":true}}`, "lwm2m=1.1")
+	c.env.Level = atLevelEight
+	c.shard.Log.Want("", ^changelog.Kinds(0))
+	c.sequence = 40
+	c.play("notify 40000/0/1; wait 5s")
+	done := failOnError(t)
+	saved := save(t, c.e, c.e.id)
+	until := c.now
+	c.handle(&Move{Tenant: "north", Reply: done})
+	c.play("wait 1s")
+	if countValuesBefore(t, c.e, until) == 0 {
+		t.Fatal("the device has no value to erase")
+	}
+	c.handle(&Erase{Tenant: "north", Endpoint: c.e.reg().Name, Until: until, Reply: done})
+	c.handle(&FinishErasure{Done: storedCutoff(t, c.e, "north"), Reply: done})
+	if countValuesBefore(t, c.e, until) != 0 || storedCutoff(t, c.e, "north").IsUnfinished {
+		t.Error("a value has stayed, or the erasure is unfinished")
+	}
+	c.handle(&Remove{Reply: func(_ []string, err error) { done(err) }})
+	c.handle(&Recover{Device: saved, Reply: func(_ []string, err error) { done(err) }})
+	c.handle(&FinishRecovery{Reply: done})
+	returned := save(t, c.e, c.e.id)
+	if len(saved.lifecycle) == 0 || len(returned.lifecycle) != 0 || storedCutoff(t, c.e, "").Until.UnixMilli() != until.UnixMilli() {
+		t.Errorf("%d of %d events have returned, with %+v", len(returned.lifecycle), len(saved.lifecycle), storedCutoff(t, c.e, ""))
+	}
+}
+
+func TestAMoveAppliesTheLaterCutoffOfTheNewTenant(t *testing.T) {
+	c := newDTLSClient(t, `{"1":{`+heatSeries+`,`+hotAlarm+`,"autoObserve":true}}`, "lwm2m=1.1")
+	c.env.Level = atLevelEight
+	c.sequence = 40
+	c.play("notify 40000/0/1; wait 5s")
+	done := failOnError(t)
+	until := c.now
+	c.handle(&Erase{Tenant: "north", Endpoint: c.e.reg().Name, Until: until, Reply: done})
+	beforeMove := storedCutoff(t, c.e, "north")
+	c.handle(&FinishErasure{Done: beforeMove, Reply: done})
+	if countValuesBefore(t, c.e, until) == 0 {
+		t.Fatal("another tenant has erased the device's values")
+	}
+	c.play("wait 1s")
+	c.handle(&Move{Tenant: "north", Reply: done})
+	c.handle(&FinishErasure{Done: beforeMove, Reply: done})
+	moved := storedCutoff(t, c.e, "north")
+	if !moved.IsUnfinished || !moved.Former[0].Until.IsZero() {
+		t.Errorf("the erasure does not cover the device, or reaches its former tenant: %+v", moved)
+	}
+	c.handle(&FinishErasure{Done: moved, Reply: done})
+	if countValuesBefore(t, c.e, until) != 0 || storedCutoff(t, c.e, "north").IsUnfinished {
+		t.Error("a value has stayed, or the erasure is unfinished")
+	}
+}
+
+// playErasedGateway erases a gateway and one of its end devices.
+func playErasedGateway(t *testing.T) {
+	r := newRig(t)
+	r.env.Level = atLevelEight
+	r.expectSteps("join A B", "", "register", "2.01", "send A B", "2.04")
+	until := r.now.Add(time.Millisecond)
+	r.deliver(r.idOf("B"), &Erase{Until: until, Reply: r.expectNoError})
+	r.handle(&Erase{Until: until, Reply: r.expectNoError})
+}
+
+// playErasedPayloads erases a meter with decoded fields and a waiting payload, and lets it upload an erased reading.
+func playErasedPayloads(t *testing.T) {
+	m := newScriptedMeter(t)
+	m.env.Level = atLevelEight
+	times := []int64{m.now.Add(-time.Hour).UnixMilli()}
+	m.send(m.pack(1, m.now, time.Second))
+	m.decodeOldest(times, 1)
+	m.send(m.pack(1, m.now, time.Second))
+	m.now = m.now.Add(time.Minute)
+	m.handle(&Erase{Until: m.now, Reply: m.expectNoError})
+	m.now = m.now.Add(time.Minute)
+	m.send(m.pack(1, m.now, time.Second))
+	m.decodeOldest(times, 2)
+}
