@@ -14,6 +14,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/core/system"
 	"dormouse/node/service/alarmrules"
+	"dormouse/node/service/telemetry"
 )
 
 func init() {
@@ -26,7 +27,7 @@ func init() {
 			noGroups := func(context.Context, string, ...search.Search) ([]search.Groups, error) {
 				return []search.Groups{nil}, nil
 			}
-			return admin.AlarmRuleRoutes(alarmrules.New(alarmrules.Options{Group: group, ResolveGroups: noGroups}))
+			return admin.AlarmRuleRoutes(alarmrules.New(alarmrules.Options{Group: group, ResolveGroups: noGroups, Data: telemetry.New(telemetry.Options{Door: door, Env: door.Env})}))
 		},
 		populate: func(w *world, _ string) map[string]string {
 			w.want(201, "POST", alarmrules.Path, ruleOn("warm", "/3303/*/5700"))

@@ -26,7 +26,7 @@ type Erasure struct {
 	Until      time.Time `json:"until,omitzero"` // data before this time is erased; zero for a device that has only moved
 	ErasedAt   time.Time `json:"erasedAt,omitzero"`
 	Unfinished bool      `json:"unfinished,omitempty"`
-	Discarded  uint64    `json:"discardedReadings"`
+	Discarded  uint64    `json:"discardedReadings,omitempty"`
 
 	FormerTenants []FormerTenant `json:"formerTenants,omitempty"`
 }

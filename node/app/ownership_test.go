@@ -218,7 +218,7 @@ func TestMovedDevice(t *testing.T) {
 	}
 	s.ask(seller, 201, "POST", "/identity/globalIds/"+s.group+"/externalIds", `{"type":"asset","externalId":"a-1"}`)
 	for class, n := range s.mentions(s.deviceKey(), []byte(seller)) {
-		if class != wire.ClassOperation { // which names its creator
+		if class != wire.ClassOperation && class != wire.ClassCutoff { // these name their creator, and where an erasure must reach
 			t.Errorf("%d records of class %c tie the device to its old tenant", n, class)
 		}
 	}

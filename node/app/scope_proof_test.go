@@ -68,6 +68,7 @@ var scopeFixtures = map[string][]string{
 	"listValues":          {"~/devices/{device}/values"},
 	"getReplacement":      {"~/devices/{device}/replacement", "~/devices/{endpoint}/replacement"},
 	"getTimeline":         {"~/devices/{device}/timeline?dateFrom=2020-01-01&dateTo=2020-02-01", "~/devices/{endpoint}/timeline?dateFrom=2020-01-01&dateTo=2020-02-01"},
+	"getErasure":          {"~/devices/{device}/erasure", "~/devices/{endpoint}/erasure"},
 	"getRhythm":           {"~/devices/{device}/rhythm"},
 	"getProtocol":         {"~/deviceProtocols/3"},
 
