@@ -127,13 +127,13 @@ func (n *node) stop() {
 // restart kills the node, lets some time pass, and starts a node that has nothing but the stored records.
 func (w *world) restart(pause time.Duration) {
 	w.node.stop()
-	time.Sleep(pause)
+	<-time.After(pause)
 	w.startNode(w.node.Store.Clone())
 }
 
 // settle gives the node time to finish its background work.
 func settle() {
-	time.Sleep(2 * backgroundDelay)
+	<-time.After(2 * backgroundDelay)
 	synctest.Wait()
 }
 

@@ -137,7 +137,7 @@ func runScenario(t *testing.T, seed uint64, interrupted map[string]int) {
 }
 
 func newWorld(t *testing.T, seed uint64, interrupted map[string]int) *world {
-	time.Sleep(time.Until(start))
+	<-time.After(time.Until(start))
 	w := &world{
 		t: t, random: rand.New(rand.NewPCG(seed, 0)), temporary: t.TempDir(), archive: t.TempDir(), interrupted: interrupted,
 		retained: map[string]*atomic.Int64{},
@@ -153,7 +153,7 @@ func newWorld(t *testing.T, seed uint64, interrupted map[string]int) *world {
 	w.startNode(store)
 	t.Cleanup(func() {
 		w.node.stop()
-		time.Sleep(time.Hour) // what a killed node has left running gives up
+		<-time.After(time.Hour) // what a killed node has left running gives up
 	})
 	w.noteRetention()
 	return w

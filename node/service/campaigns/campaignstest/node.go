@@ -62,7 +62,8 @@ func New(t testing.TB) *Node {
 	logger := slog.New(slog.DiscardHandler)
 	n.door = owner.NewDoor(owner.Options{Env: n.Env, Logger: logger})
 	n.Fleet = fleet.New(n.Env, n.records, n.door, credentials.New(n.Env, n.records, n.door, logger), logger, fleet.Options{})
-	n.Fleet.Follow(func(ids.Node) string { return "n1" })
+	roster := n.Fleet.Follow(func(ids.Node) string { return "n1" })
+	n.records.Followers = append(n.records.Followers, roster.Wrote)
 	n.door.Open(n)
 	return n
 }

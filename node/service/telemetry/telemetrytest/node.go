@@ -32,9 +32,11 @@ type Node struct {
 	// request.
 	Disk Disk
 
+	// Followers are told of each commit. More can be added before the first request.
+	Followers []func([]wire.ShardBatch)
+
 	records storetest.Store
 	gate    *nodetest.Node
-	wrote   func([]wire.ShardBatch)
 }
 
 // Disk is the part of a persistence/store that a Node needs to keep its records on disk.
@@ -65,7 +67,7 @@ func NewSharded(shards ids.Shards, sources telemetry.Sources, lives func(tenant 
 			return k
 		},
 	})
-	n.wrote = n.Follow()
+	n.Followers = append(n.Followers, n.Follow())
 	door.Open(n, n.Service)
 	return n
 }
@@ -134,7 +136,9 @@ func (n *Node) Do(shard ids.Shard, f func(now time.Time, s *endpoint.Shard, fx *
 
 func (n *Node) commit(shard ids.Shard, b *wire.Batch) error {
 	batches := []wire.ShardBatch{{Shard: shard, Batch: b}}
-	defer n.wrote(batches)
+	for _, wrote := range n.Followers {
+		defer wrote(batches)
+	}
 	if n.Disk != nil {
 		return n.Disk.Commit(batches, false)
 	}
