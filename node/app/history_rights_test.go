@@ -38,7 +38,7 @@ func TestALimitedUserAndAnotherTenantGainNothingByMovingReadings(t *testing.T) {
 
 	export := api.MeasurementExportPath + "?dateFrom=2000-01-01"
 	stored := string(admin.do("GET", export, ""))
-	annsExport := string(caller{t, ann}.do("GET", export, ""))
+	annsExport := string(caller{t, ann}.do("GET", export+"&q=*", ""))
 	if !strings.Contains(stored, fmt.Sprint(secret)) || !strings.Contains(annsExport, fmt.Sprint(own)) {
 		t.Fatalf("the administrator exports %q, and Ann %q", stored, annsExport)
 	}
@@ -56,8 +56,8 @@ func TestALimitedUserAndAnotherTenantGainNothingByMovingReadings(t *testing.T) {
 		{403, 200, "POST", historyimport.Path + "?deviceColumn=device&deviceBy=endpoint&replace=true", file("foreign")},
 		{403, 200, "POST", historyimport.Path + "?deviceColumn=device&deviceBy=id&replace=true", file(foreign)},
 		{403, 200, "POST", historyimport.Path + "?deviceColumn=device&deviceBy=id&replace=true", file(mine)},
-		{200, 200, "GET", export, ""},
-		{200, 200, "GET", export + "&every=day", ""},
+		{403, 200, "GET", export, ""},
+		{403, 200, "GET", export + "&every=day", ""},
 		{200, 200, "GET", export + "&q=foreign", ""},
 		{404, 404, "GET", export + "&source=" + foreign, ""},
 		{404, 404, "GET", export + "&every=hour&source=" + foreign, ""},
@@ -77,7 +77,7 @@ func TestALimitedUserAndAnotherTenantGainNothingByMovingReadings(t *testing.T) {
 		{403, 403, "GET", api.ArchiveDaysPath + "?tenantId=management", ""},
 		{403, 403, "GET", api.ArchiveReadingsPath + day, ""},
 		{403, 404, "DELETE", platform.ObjectsPath + "/" + foreign + "?fromArchive=true", ""},
-		{403, 204, "DELETE", platform.MeasurementsPath + "?fromArchive=true&source=" + foreign, ""},
+		{403, 404, "DELETE", platform.MeasurementsPath + "?fromArchive=true&source=" + foreign, ""},
 	} {
 		for user, want := range map[*apptest.API]int{ann: test.ann, boss: test.boss} {
 			header := []string{platform.ConfirmHeader, strings.Join([]string{api.EffectEraseData, historyimport.EffectReplace, recovery.ConfirmRecovery}, ",")}
