@@ -43,7 +43,7 @@ type reading struct {
 type archived struct {
 	reading
 	partition string
-	// holders are the tenants that have had the reading or, later, its device. Their requests can remove the row.
+	// holders are the tenants that have had the reading or, later, its device. Their erasures can remove the row.
 	holders   []string
 	mayBeGone bool // the manual allows both outcomes
 }
@@ -215,15 +215,17 @@ func (row *archived) isHeldBy(c claim) bool {
 	return row.name == c.name && slices.Contains(row.holders, c.tenant)
 }
 
+func (row *archived) isIn(c claim) bool { return row.name == c.name && row.partition == c.tenant }
+
+// unarchive removes rows from the tenant's own partition. Only an erasure reaches those of former tenants.
 func (m *model) unarchive(c claim, which func(reading) bool) {
-	m.archive = slices.DeleteFunc(m.archive, func(row archived) bool { return row.isHeldBy(c) && which(row.reading) })
-	m.doubt(c, which)
+	m.archive = slices.DeleteFunc(m.archive, func(row archived) bool { return row.isIn(c) && which(row.reading) })
 }
 
-// doubt lets rows stay or go. After a move, a request also reaches the rows of other lives of the name.
+// doubt lets rows of the tenant's own partition stay or go.
 func (m *model) doubt(c claim, which func(reading) bool) {
 	for i, row := range m.archive {
-		m.archive[i].mayBeGone = row.mayBeGone || (row.isHeldBy(c) || row.name == c.name && m.hasMoved(c.name)) && which(row.reading)
+		m.archive[i].mayBeGone = row.mayBeGone || row.isIn(c) && which(row.reading)
 	}
 }
 

@@ -280,7 +280,7 @@ func (w *world) move() {
 	to := c.other().tenant
 	w.perform(request{
 		kind: "move", details: fmt.Sprint(c, " to ", to), apply: func(m *model) { m.move(c, to, time.Now().UnixMilli()) },
-		// The manual does not say what a later cut-off of the receiving tenant does to the readings that arrive.
+		// The model leaves out moves to a tenant that has a later cut-off, which need a confirmation and erase readings.
 		applies: func() bool { return w.model.owns(c) && w.model.cutoffs[claim{to, c.name}] <= w.model.cutoffs[c] },
 		send: func(ctx context.Context) error {
 			return w.node.fleetOf(c.tenant).MoveDevice(ctx, w.node.id(c.name), to)

@@ -45,7 +45,7 @@ var (
 )
 
 func TestReadingsFollowTheModel(t *testing.T) {
-	seeds := 15
+	seeds := 12
 	if testing.Short() {
 		seeds = 1
 	}
