@@ -107,7 +107,7 @@ func (c *column[T]) readPage() (err error) {
 	}
 	switch {
 	case err != nil || present == 0:
-	case p.encoding == format.PlainDictionary || p.encoding == format.RLEDictionary:
+	case p.encoding == olderDictionary || p.encoding == format.RLEDictionary:
 		c.indexes, err = decodeIndexes(&p, present, len(c.dictionary))
 	default:
 		c.values, err = c.decodeValues(&p, present)

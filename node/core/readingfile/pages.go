@@ -236,7 +236,7 @@ func (p *page) checkCount() error {
 	switch p.encoding {
 	case format.Plain, format.ByteStreamSplit:
 		return nil
-	case format.PlainDictionary, format.RLEDictionary:
+	case olderDictionary, format.RLEDictionary:
 		if len(p.values) == 0 {
 			return nil
 		}
@@ -279,3 +279,6 @@ func checkRuns(data []byte, width uint64, count int) error {
 	}
 	return nil
 }
+
+// olderDictionary is the encoding PLAIN_DICTIONARY. Parquet has deprecated it, but other programs still write it.
+const olderDictionary format.Encoding = 2
