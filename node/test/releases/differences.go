@@ -2,6 +2,7 @@ package releases
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -26,6 +27,17 @@ var reword = strings.NewReplacer(
 
 	"\ufeff", "", // the CSV files of release 0.1.0 have no byte order mark
 ).Replace
+
+var lastThreeCells = regexp.MustCompile(`(?:,[^,\r\n]*){3}(\r?\n)`)
+
+// withoutNewColumns removes the columns that release 0.7.0 has added from a table of measurements, unless want has them too.
+func withoutNewColumns(want, got string) string {
+	const added = ",unit,endpoint,type,device_time"
+	if !strings.Contains(got, added) || strings.Contains(want, added) {
+		return got
+	}
+	return lastThreeCells.ReplaceAllString(got, "$1")
+}
 
 // mayDiffer reports whether a field of an object is left out of the comparison. at is the object's place in the response.
 func (d *Data) mayDiffer(at, name string, want, got map[string]any) bool {

@@ -65,7 +65,7 @@ func (d *Data) Compare(t *testing.T, when string, api *apptest.API) {
 			t.Errorf("%s: %v", when, err)
 			continue
 		}
-		found := d.differences("", parse(reword(want.Body)), parse(reword(got)))
+		found := d.differences("", parse(reword(want.Body)), parse(reword(withoutNewColumns(want.Body, got))))
 		if len(found) > 0 {
 			t.Errorf("%s: %s of %s has %d differences:\n%s", when, want.Path, want.Tenant, len(found), strings.Join(found[:min(len(found), 5)], "\n"))
 		}
