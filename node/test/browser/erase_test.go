@@ -18,6 +18,7 @@ func TestEraseTheHistoryOfAMeter(t *testing.T) {
 	w.until("the time", `document.querySelector("#erase-until").value = "`+time.Now().AddDate(0, 0, -10).Format("2006-01-02T15:04")+`"`)
 	w.press("Erase the history…")
 	w.see("This erases for good")
+	w.expected("409")
 	w.picture("erase-confirmation")
 	w.press("Go ahead")
 	w.see("The data of this device before")
