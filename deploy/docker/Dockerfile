@@ -9,7 +9,7 @@
 # Then open https://localhost:8443. The node uses a self-signed certificate; docs/install.md
 # explains how to configure your own certificate.
 
-FROM golang:1.26-bookworm AS build
+FROM golang:1.27-bookworm AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

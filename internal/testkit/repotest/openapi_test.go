@@ -9,7 +9,7 @@ import (
 // The generator and its library stay out of go.mod: the client has a module of its own.
 const (
 	oapiCodegen = "github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.9.0"
-	clientGoMod = "module client\n\ngo 1.26.0\n\nrequire github.com/oapi-codegen/runtime v1.10.0\n"
+	clientGoMod = "module client\n\ngo 1.27.0\n\nrequire github.com/oapi-codegen/runtime v1.11.1\n"
 )
 
 // TestGeneratedClient generates a client from the OpenAPI document of a running node. The

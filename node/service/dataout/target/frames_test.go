@@ -101,7 +101,7 @@ func TestOddBrokers(t *testing.T) {
 
 // A NATS server in memory announces another one, sees the login, and hangs up.
 func TestNATSLoginsAndAnnouncedServers(t *testing.T) {
-	user, _ := nkeys.CreateUser()
+	user, _ := nkeys.CreateUser(nkeys.AlgEd25519)
 	seed, _ := user.Seed()
 	signature, _ := user.Sign([]byte("nonce"))
 	credentials := "-----BEGIN NATS USER JWT-----\na.b.c\n------END NATS USER JWT------\n\n" +
