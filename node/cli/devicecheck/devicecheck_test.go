@@ -1,7 +1,9 @@
 package devicecheck
 
 import (
+	"bytes"
 	"context"
+	"encoding/csv"
 	"errors"
 	"fmt"
 	"os"
@@ -165,15 +167,20 @@ func TestSilence(t *testing.T) {
 	})
 }
 
-func TestCasesAreThoseOfTheConformancePage(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/conformance.md")
+func TestCasesAreThoseOfTheConformanceTable(t *testing.T) {
+	table, err := os.ReadFile("../../test/conformance/testdata/cases.csv")
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows, err := csv.NewReader(bytes.NewReader(table)).ReadAll()
 	if err != nil {
 		t.Fatal(err)
 	}
 	seen := map[int]bool{}
 	for _, c := range Cases {
-		if row := fmt.Sprintf("| %d | %s | %v |", c.ID, c.Title, c.Since); !strings.Contains(string(page), row) {
-			t.Errorf("the page has no row %s", row)
+		want := []string{fmt.Sprint(c.ID), c.Title, fmt.Sprint(c.Since)}
+		if !slices.ContainsFunc(rows, func(row []string) bool { return slices.Equal(row[:len(want)], want) }) {
+			t.Errorf("the table has no row %q", want)
 		}
 		if seen[c.ID] || c.after != 0 && !seen[c.after] {
 			t.Errorf("case %d stands twice, or before case %d", c.ID, c.after)

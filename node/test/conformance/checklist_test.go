@@ -15,7 +15,7 @@ import (
 )
 
 // The tests of this file are for lines of the server's checklist in
-// docs/conformance.md that no case or rule has.
+// testdata/checklist.csv that no case or rule has.
 
 // Two failures that look alike from above: nobody acknowledged the request, or
 // the answer that was promised did not come. Both end by a time-out here; the

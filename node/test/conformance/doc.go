@@ -1,5 +1,5 @@
 // Package conformance shows, case by case, that a node passes the OMA Enabler
-// Test Specification and keeps the rules of docs/conformance.md, whose rows
+// Test Specification and keeps the rules of the tables in testdata, whose rows
 // point to its tests. It has no program code.
 //
 // A test starts from outside, as the specification does: an operator gives

@@ -1,6 +1,8 @@
 package conformance
 
 import (
+	"bytes"
+	"encoding/csv"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -16,7 +18,7 @@ import (
 
 const root = "../../.."
 
-// cases are all numbers of the specification, in the order of the page.
+// cases are all numbers of the specification, in the order of cases.csv.
 var cases = slices.Concat(
 	span(0, 12), []int{19}, // bootstrap
 	span(101, 111),
@@ -36,37 +38,28 @@ func span(first, last int) (out []int) {
 	return out
 }
 
-// row is one row of a table of the page.
+// row is one row of a table in testdata.
 type row struct {
 	number int
 	status string
 	tests  []string // "codec/tlv.TestVectors", with a scenario's name behind a slash
 }
 
-var named = regexp.MustCompile("`([a-z0-9/]+\\.Test\\w+(?:/\\w+)?)`")
-
-// sections reads the numbered rows of each "## " section.
-func sections(t *testing.T) map[string][]row {
+// readTable reads a CSV file of testdata. Each row begins with its number, and ends with its status and its tests.
+func readTable(t *testing.T, name string) []row {
 	t.Helper()
-	page, err := os.ReadFile(filepath.Join(root, "docs", "conformance.md"))
+	text, err := os.ReadFile(filepath.Join("testdata", name))
 	check(t, err)
-	all, section := map[string][]row{}, ""
-	for line := range strings.Lines(string(page)) {
-		if title, ok := strings.CutPrefix(line, "## "); ok {
-			section = strings.TrimSpace(title)
-		}
-		cells := strings.Split(strings.Trim(strings.TrimSpace(line), "|"), "|")
-		number, err := strconv.Atoi(strings.TrimSpace(cells[0]))
-		if err != nil || len(cells) < 4 {
-			continue
-		}
-		r := row{number: number, status: strings.TrimSpace(cells[len(cells)-2])}
-		for _, m := range named.FindAllStringSubmatch(cells[len(cells)-1], -1) {
-			r.tests = append(r.tests, m[1])
-		}
-		all[section] = append(all[section], r)
+	records, err := csv.NewReader(bytes.NewReader(text)).ReadAll()
+	check(t, err)
+	var rows []row
+	for _, cells := range records[1:] {
+		number, err := strconv.Atoi(cells[0])
+		check(t, err)
+		last := len(cells) - 1
+		rows = append(rows, row{number: number, status: cells[last-1], tests: strings.Fields(cells[last])})
 	}
-	return all
+	return rows
 }
 
 // tests are the test functions of a package, read once each.
@@ -103,34 +96,49 @@ func exists(t *testing.T, read map[string][]string, test string) bool {
 	return slices.Contains(tests(t, read, pkg), name)
 }
 
-// The page has one row for each case of the specification, each rule and each
+// The tables have one row for each case of the specification, each rule and each
 // line of the checklist; what passes there has tests, which exist.
-func TestPage(t *testing.T) {
+func TestTables(t *testing.T) {
 	t.Parallel()
-	all := sections(t)
-	wanted := map[string][]int{"Cases of the ETS": cases, "Thirty rules": span(1, 30), "Checklist": span(1, 33)}
-	if len(cases) != 155 || len(all) != len(wanted) {
-		t.Errorf("%d cases, %d sections with rows", len(cases), len(all))
+	wanted := map[string][]int{"cases.csv": cases, "rules.csv": span(1, 30), "checklist.csv": span(1, 33)}
+	if len(cases) != 155 {
+		t.Errorf("%d cases", len(cases))
 	}
 	read := map[string][]string{}
-	for section, numbers := range wanted {
+	for table, numbers := range wanted {
 		var got []int
-		for _, r := range all[section] {
+		for _, r := range readTable(t, table) {
 			got = append(got, r.number)
-			checkRow(t, read, section, r)
+			checkRow(t, read, table, r)
 		}
 		if !slices.Equal(got, numbers) {
-			t.Errorf("%s: rows %v, want %v", section, got, numbers)
+			t.Errorf("%s: rows %v, want %v", table, got, numbers)
 		}
 	}
-	checkNames(t, all["Cases of the ETS"], tests(t, read, "node/test/conformance"))
+	checkNames(t, readTable(t, "cases.csv"), tests(t, read, "node/test/conformance"))
 }
 
-func checkRow(t *testing.T, read map[string][]string, section string, r row) {
+func TestManualCountsTheCases(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile(filepath.Join(root, "docs", "clients.md"))
+	check(t, err)
+	count := map[string]int{}
+	for _, r := range readTable(t, "cases.csv") {
+		count[knownStatus.FindString(r.status)]++
+	}
+	want := fmt.Sprintf("has %d cases, of which the server passes %d. For %d cases, the ETS defines no test procedure, and %d cases need",
+		len(cases), count["passes"], count["no procedure"], count["out of scope"])
+	if !strings.Contains(string(page), want) {
+		t.Errorf("docs/clients.md does not say %q", want)
+	}
+}
+
+var knownStatus = regexp.MustCompile(`^(passes|no procedure|out of scope)\b`)
+
+func checkRow(t *testing.T, read map[string][]string, table string, r row) {
 	t.Helper()
-	known := regexp.MustCompile(`^(passes|no procedure|out of scope)\b`)
-	at := fmt.Sprintf("%s, %d", section, r.number)
-	if !known.MatchString(r.status) {
+	at := fmt.Sprintf("%s, %d", table, r.number)
+	if !knownStatus.MatchString(r.status) {
 		t.Errorf("%s: status %q", at, r.status)
 	}
 	if strings.HasPrefix(r.status, "passes") && len(r.tests) == 0 {

@@ -16,8 +16,8 @@ import (
 	"dormouse/node/config"
 )
 
-// The tests of this file are for the rules of docs/conformance.md, under their
-// numbers. Rules without one have their tests elsewhere: the page says where.
+// The tests of this file are for the rules of testdata/rules.csv, under their
+// numbers. Rules without one have their tests elsewhere: the table says where.
 
 const (
 	none  = lwm2m.FormatNone

@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-// The firmware cases of the OMA Enabler Test Specification (docs/conformance.md).
+// The firmware cases of the OMA Enabler Test Specification (node/test/conformance/testdata/cases.csv).
 
 func TestOMA770(t *testing.T) { omaCase(t, fota.Options{}, 0, 1) }
 func TestOMA771(t *testing.T) { omaCase(t, pullFails(0), 0, 1) }
