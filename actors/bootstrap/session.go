@@ -117,6 +117,18 @@ func (s *Session) Last() *Result {
 	return s.result()
 }
 
+// KeysTakenAt returns the time of the newest session if the device has accepted a server account in it, and otherwise the
+// zero time. The session need not have ended.
+func (s *Session) KeysTakenAt() time.Time {
+	if len(s.result().Security) == 0 {
+		return time.Time{}
+	}
+	if s.r.Phase == Running {
+		return s.r.Started
+	}
+	return s.r.Ended
+}
+
 // Handle takes one event and adds what is to be done to fx.
 func (s *Session) Handle(now time.Time, ev Event, fx *Effects) {
 	switch ev := ev.(type) {

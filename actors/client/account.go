@@ -31,6 +31,8 @@ type account struct {
 	refused refusals
 
 	mayGoElsewhere bool // as in the configuration that the session has read last
+
+	delivered time.Time // keyring.PlainUsage.Delivered, as it was when the session read that configuration
 }
 
 // resumeAfter is how long a bootstrap that a node left behind waits for the next one: a

@@ -31,6 +31,9 @@ func (c *Client) withNewKeys(stored *bootstrap.Config) (*bootstrap.Config, error
 func (a *account) followKeys(now time.Time, fx *endpoint.Effects) {
 	disclosed := a.own.Disclosed
 	result := a.own.Result
+	if disclosed != bootstrap.NoKeys && !a.delivered.IsZero() { // this bootstrap replaces the record that shows the delivery
+		a.endpoint.NoteUnseenDelivery(a.delivered, fx)
+	}
 	if disclosed != bootstrap.NoKeys {
 		a.endpoint.OfferSecrets(now, a.mayGoElsewhere, fx)
 	}

@@ -23,13 +23,12 @@ func (c *Client) withGate(stored *bootstrap.Config) (*bootstrap.Config, error) {
 		return nil, errKeysChanging
 	}
 	c.bootstrap.mayGoElsewhere = stored.MayGoElsewhere
-	var delivered time.Time
-	last := c.bootstrap.session.Last()
-	if stored.MayGoElsewhere && last != nil && len(last.Security) > 0 {
-		delivered = last.At
+	c.bootstrap.delivered = time.Time{}
+	if stored.MayGoElsewhere {
+		c.bootstrap.delivered = c.bootstrap.session.KeysTakenAt()
 	}
 	config := *stored
-	config.IsClosed = !c.endpoint.IsPlainBootstrapOpen(c.bootstrap.now, delivered)
+	config.IsClosed = !c.endpoint.IsPlainBootstrapOpen(c.bootstrap.now, c.bootstrap.delivered)
 	return &config, nil
 }
 

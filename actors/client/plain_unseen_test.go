@@ -84,9 +84,18 @@ func TestRepeatedBootstrapsDoNotKeepTheKeyOfAnotherServerAvailable(t *testing.T)
 	}
 }
 
-// bootstrapsUntil begins a bootstrap in which the device falls silent at the first request with the given method whose
-// path has the given prefix.
+// bootstrapsUntil is beginsBootstrapUntil, followed by an hour in which the bootstrap fails.
 func (d *plainDevice) bootstrapsUntil(method coap.Code, prefix string) {
+	d.t.Helper()
+	d.beginsBootstrapUntil(method, prefix)
+	d.deaf = true
+	d.advance(time.Hour)
+	d.deaf = false
+}
+
+// beginsBootstrapUntil begins a bootstrap in which the device falls silent at the first request with the given method
+// whose path has the given prefix.
+func (d *plainDevice) beginsBootstrapUntil(method coap.Code, prefix string) {
 	d.t.Helper()
 	isReached := func(s endpoint.Send) bool {
 		var m coap.Message
@@ -102,7 +111,6 @@ func (d *plainDevice) bootstrapsUntil(method coap.Code, prefix string) {
 	if !d.deaf {
 		d.t.Fatalf("the request was not sent: %q", d.asked)
 	}
-	d.advance(time.Hour)
 	d.intercept = nil
 	d.deaf = false
 }
@@ -120,6 +128,7 @@ func TestTheDayOfAnUnseenKeyBeginsWhenTheKeyIsSent(t *testing.T) {
 		{"no response to the key", format.Eighth, "coaps://other", coap.PUT, "0/", true},
 		{"no response to Finish", format.Eighth, "coaps://other", coap.POST, "bs", true},
 		{"no response to Discover at level 7", format.Seventh, "coaps://other", coap.GET, "", false},
+		{"no response to the key at level 7", format.Seventh, "coaps://other", coap.PUT, "0/", true},
 		{"no response to Finish at level 7", format.Seventh, "coaps://other", coap.POST, "bs", true},
 		{"no response to the key of this server", format.Eighth, "coaps://h:5784", coap.PUT, "0/", false},
 		{"no response to Finish for this server", format.Eighth, "coaps://h:5784", coap.POST, "bs", false},
@@ -219,7 +228,7 @@ func TestRestoreAtLevel7ClosesPlainBootstrapToo(t *testing.T) {
 		if version := d.record(wire.ClassProvision)[0]; version != 1 {
 			t.Errorf("at level 7, the device configuration has version %d", version)
 		}
-		d.env.Level = func() format.Level { return format.Eighth }
+		d.setLevel(format.Eighth)
 		return d
 	}
 	d := restored()

@@ -88,6 +88,7 @@ func (e *Endpoint) putProvision(now time.Time, serial uint64, d *provision.Devic
 	old, _ := e.provisioned() // the caller has read it
 	if old != nil {
 		p.Gate = old.Gate
+		p.interimGate = old.interimGate
 	}
 	if d.HasUsedKey {
 		p.Gate.ImportUsed()
@@ -134,6 +135,9 @@ func (e *Endpoint) announced(now time.Time, ev *Announce, fx *Effects) (before [
 		return nil, fmt.Errorf("%w: the device configuration was changed by another request", ErrBusy)
 	case !e.known || e.left(ev.Tenant):
 		err = e.room(ev.Tenant)
+	}
+	if said == nil && e.known { // an earlier release may have released the name
+		e.deleteInterimGate(fx)
 	}
 	var changeRing func(*keyring.Ring)
 	if err == nil {

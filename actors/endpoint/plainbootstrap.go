@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/keyring"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 )
 
@@ -78,18 +77,19 @@ func (e *Endpoint) exposedConfiguration() *Provision {
 	return p
 }
 
-// changeGate stores a change of the gate, if the device needs a gate and the format level allows it.
+// changeGate stores a change of the gate, if the device needs a gate.
 func (e *Endpoint) changeGate(change func(*keyring.PlainGate), fx *Effects) {
 	old := e.exposedConfiguration()
-	if old == nil || e.shard.Env.FormatLevel() < format.Eighth && old.Gate.IsZero() { // a new leader may not know the level yet
+	if old == nil {
 		return
 	}
 	before := e.gateOf(old)
+	after := before
+	change(&after)
 	p := *old
-	p.Gate = before
-	change(&p.Gate)
-	if p.Gate != before {
-		e.storeProvision(&p, fx)
+	isStored := p.putGate(e.gatePlace(), before, after, e.shard.Env.FormatLevel(), &fx.Batch)
+	if isStored {
+		e.said = &p
 	}
 }
 
@@ -112,10 +112,10 @@ func (e *Endpoint) OfferSecrets(now time.Time, mayStayUnseen bool, fx *Effects) 
 	e.changeGate(func(g *keyring.PlainGate) { g.Offer(now, e.secretUsage(), mayStayUnseen) }, fx)
 }
 
-// NoteUnseenDelivery records that secrets are being sent whose use this cluster may never see. It must be called
-// inside Endpoint.Transact.
-func (e *Endpoint) NoteUnseenDelivery(now time.Time, fx *Effects) {
-	e.changeGate(func(g *keyring.PlainGate) { g.DeliverUnseen(now) }, fx)
+// NoteUnseenDelivery records that secrets whose use this cluster may never see are sent at the given time. It must be
+// called inside Endpoint.Transact.
+func (e *Endpoint) NoteUnseenDelivery(sent time.Time, fx *Effects) {
+	e.changeGate(func(g *keyring.PlainGate) { g.DeliverUnseen(sent) }, fx)
 }
 
 // NoteClosedBootstrap records that the gate has rejected a bootstrap. It must be called inside Endpoint.Transact.

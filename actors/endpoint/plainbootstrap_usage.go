@@ -62,6 +62,20 @@ func storedUsage(s State, shard ids.Shard, key []byte) (keyring.PlainUsage, erro
 	return usageByRegistration(&at, registered), nil
 }
 
+// storedGatePlace is Endpoint.gatePlace for an endpoint that is not loaded.
+func storedGatePlace(s State, shard ids.Shard, key []byte) (gatePlace, error) {
+	at := gatePlace{shard: shard, key: key}
+	record, _, err := s.Get(shard, wire.ClassRegistration, key, nil)
+	if err != nil {
+		return at, err
+	}
+	r, err := ParseRegistration(record)
+	if err == nil {
+		at.created = r.Created
+	}
+	return at, nil
+}
+
 // MayHaveUsedKey reports whether the device gets secrets by plain bootstrap, and may have used them. p must be the
 // stored configuration of the endpoint id.
 func (p *Provision) MayHaveUsedKey(s State, shard ids.Shard, id ids.Endpoint) (bool, error) {
@@ -72,7 +86,11 @@ func (p *Provision) MayHaveUsedKey(s State, shard ids.Shard, id ids.Endpoint) (b
 	if err != nil {
 		return false, err
 	}
-	gate, err := p.readGate(s, shard, wire.EndpointKey(id))
+	at, err := storedGatePlace(s, shard, wire.EndpointKey(id))
+	if err != nil {
+		return false, err
+	}
+	gate, err := p.readGate(s, at)
 	if err != nil {
 		return false, err
 	}
@@ -93,14 +111,16 @@ func RestorePlainBootstrap(
 	if err != nil {
 		return false, err
 	}
-	before := p.Gate
-	closes = p.Gate.Restored(now, u)
-	switch {
-	case p.Gate == before:
-	case level < format.Eighth && before.IsZero():
-		b.Put(wire.ClassMeta, doubtKey(key), nil)
-	default:
-		b.Put(wire.ClassProvision, key, p.Append(nil))
+	at, err := storedGatePlace(s, shard, key)
+	if err != nil {
+		return false, err
 	}
+	before, err := p.readGate(s, at)
+	if err != nil {
+		return false, err
+	}
+	after := before
+	closes = after.Restored(now, u)
+	p.putGate(at, before, after, level, b)
 	return closes, nil
 }

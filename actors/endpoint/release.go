@@ -45,7 +45,7 @@ func (e *Endpoint) release(now time.Time, ev *Release, fx *Effects) {
 	key := wire.EndpointKey(e.id)
 	fx.Batch.Delete(wire.ClassProvision, key)
 	fx.Batch.Delete(wire.ClassBootstrap, key)
-	e.deleteDoubt(fx)
+	e.deleteInterimGate(fx)
 	if secured {
 		e.withdraw(now, &c, fx)
 	}

@@ -108,7 +108,7 @@ func (e *Endpoint) wipe(now time.Time, cause dropped.Cause, also *wire.Batch, fx
 	}
 	e.conn().Close(now, "the device was removed", fx)
 	e.deleteHandshakes(fx)
-	e.deleteDoubt(fx)
+	e.deleteInterimGate(fx)
 	e.shard.writeDiary(e.id, nil, fx)
 	e.forgetTraffic()
 	if path := e.at.Path; e.at.Signposted || path.Peer.IsValid() && !path.Secure() && !path.IsStream() {

@@ -48,8 +48,8 @@ type PlainUsage struct {
 	Proven time.Time // the newest handshake, or other evidence that the secrets work
 	Heard  time.Time // the newest message
 
-	// Delivered is the end of the last bootstrap, if the device has accepted secrets whose use this cluster may never see.
-	// It stands in for PlainGate.UsedFrom after a bootstrap below format level 8.
+	// Delivered is the time of the last bootstrap, if the device has accepted secrets whose use this cluster may never see.
+	// It stands in for PlainGate.UsedFrom after a bootstrap by an earlier release.
 	Delivered time.Time
 }
 

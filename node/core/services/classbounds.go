@@ -71,5 +71,5 @@ var Bounds = map[wire.Class]Bound{
 	wire.ClassBytes:          {AsIndex, "the content of files; a daily sweep removes abandoned uploads"},
 
 	wire.ClassObject: {ByUser, "the groups, files and other objects that users create, within the tenant's storage quota"},
-	wire.ClassMeta:   {ByUser, "a few records per shard, node, tenant and maintenance task; 256 records of submitted forms; notes that are deleted once handled; at most one mark per device after a restore below format level 8; a mark of 18 bytes per shard for each backup ever taken"},
+	wire.ClassMeta:   {ByUser, "a few records per shard, node, tenant and maintenance task; 256 records of submitted forms; notes that are deleted once handled; at most one gate of plain bootstrap per device, written only below format level 8; a mark of 18 bytes per shard for each backup ever taken"},
 }
