@@ -2,11 +2,11 @@ package endpoint
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
 
 	"dormouse/actors/keyring"
 	"dormouse/codec/format"
+	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
@@ -28,7 +28,11 @@ func (e *Endpoint) deletion(tenant string) (keyring.Deletion, error) {
 	if e.deleted != nil && e.deleted.tenant == tenant {
 		return e.deleted.Deletion, nil
 	}
-	record, found, err := e.shard.state().Get(e.shard.ID, wire.ClassDeletion, wire.DeletionKey(tenant, e.id), nil)
+	return readDeletion(e.shard.state(), e.shard.ID, e.id, tenant)
+}
+
+func readDeletion(s State, shard ids.Shard, id ids.Endpoint, tenant string) (keyring.Deletion, error) {
+	record, found, err := s.Get(shard, wire.ClassDeletion, wire.DeletionKey(tenant, id), nil)
 	if err != nil || !found {
 		return keyring.Deletion{}, err
 	}
@@ -102,7 +106,8 @@ func hasOpenBootstrap(d *provision.Device) bool {
 
 // planDeletion returns the record that a deletion of the device or its credentials must leave, or nil if there is
 // nothing to remember. What cannot be decoded or decrypted is left out, so that a damaged device can still be deleted.
-func (e *Endpoint) planDeletion() *storedDeletion {
+// The alarms are those that are deleted with the device while they are open.
+func (e *Endpoint) planDeletion(alarms ...uint64) *storedDeletion {
 	if e.shard.Env.FormatLevel() < format.Eighth {
 		return nil
 	}
@@ -118,10 +123,12 @@ func (e *Endpoint) planDeletion() *storedDeletion {
 	}
 	before := d.Append(nil)
 	if e.known {
-		d.WasSuspended = e.Suspended() && !d.IsUnderWay || isReplaced(e)
-		partners := e.reg().Replacement()
-		d.Predecessor = cmp.Or(partners.Previous.Device, d.Predecessor)
-		d.Successor = cmp.Or(partners.Next.Device, d.Successor)
+		d.WasSuspended = e.Suspended() && !d.IsUnderWay
+		d.WasReplaced = isReplaced(e)
+		if d.WasReplaced {
+			d.WasSuspended = e.reg().Replacement().Next.WasSuspended
+		}
+		d.OpenAlarms = alarms
 	}
 	d.IsUnderWay = false
 	if configuration != nil || c.Exist() {

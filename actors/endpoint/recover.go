@@ -12,7 +12,6 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/attributes"
-	"dormouse/internal/util/timing"
 )
 
 // ErrUnverifiedKey is returned if a device from a backup has a key about which the operator has not decided.
@@ -83,11 +82,11 @@ func (ev *Recover) recoverDevice(e *Endpoint, now time.Time, fx *Effects) error 
 		return err
 	}
 	e.create(now, d.Name(), ev.Tenant, fx)
-	e.takeRecords(now, d, plan.IsSuspended, fx)
-	e.takeKeys(now, d, fx)
 	if plan.WithholdsKey() {
 		e.storeDeletion(&storedDeletion{deletion, ev.Tenant}, fx)
 	}
+	e.takeRecords(now, d, plan.IsSuspended, fx)
+	e.takeKeys(now, d, fx)
 	return nil
 }
 
@@ -119,13 +118,14 @@ func (e *Endpoint) takeRecords(now time.Time, d *Returning, isSuspended bool, fx
 	*e.reg() = r
 	e.saveRegistration = true
 	e.at.Suspended = isSuspended
-	erasedUntil := e.takeCutoff(fx)
+	erasure := e.takeCutoff(d, fx)
+	erasedUntil := erasure.cutoff.Until
 	e.at.Located = d.contact.Located && erasedUntil.IsZero()
 	if d.contact.Located && !e.at.Located { // the device has reported this position at an unknown time
 		fragments := storedFragments(r.Settings.Fragments).Without(attributes.PositionFragment)
 		e.reg().Settings.Fragments = string(fragments.Append(nil))
 	}
-	e.takeAlarms(now, d, erasedUntil, fx)
+	e.takeAlarms(now, d, &erasure, fx)
 	for _, record := range d.lifecycle {
 		event, err := lifecycle.Parse(record)
 		if err == nil && !event.At.Before(erasedUntil) { // no reader shows a malformed event
@@ -142,47 +142,17 @@ func (e *Endpoint) takeRecords(now time.Time, d *Returning, isSuspended bool, fx
 	}
 }
 
-// takeCutoff returns up to when the device's data is erased. An erasure in a tenant to which the device moved after the backup
-// counts too, and becomes the cut-off of this tenant.
-func (e *Endpoint) takeCutoff(fx *Effects) time.Time {
-	device := e.id.Object()
-	tenant := e.reg().Tenant
-	latest := e.shard.Data().LatestCutoff(device)
-	if latest == 0 {
-		return time.Time{}
-	}
-	own, err := history.ReadCutoff(e.shard.state(), e.shard.ID, tenant, device)
-	fx.Fail(err)
-	if own.Until.UnixMilli() >= latest {
-		return own.Until
-	}
-	before := own.Until
-	fx.Fail(history.WalkCutoffs(e.shard.state(), e.shard.ID, nil, nil, func(other *history.StoredCutoff) bool {
-		for _, former := range other.Former {
-			if other.Device == device && former.Tenant == tenant && former.Until.After(own.Until) {
-				own.Until = former.Until
-				own.Erased = timing.Max(own.Erased, other.Erased)
-			}
-		}
-		return true
-	}))
-	if own.Until.After(before) {
-		own.Endpoint = e.reg().Name
-		fx.Fail(e.shard.Data().PutCutoff(tenant, device, &own, &fx.Batch))
-	}
-	return own.Until
-}
-
 // takeAlarms opens the alarms from the backup again, together with the state from which the server knows when to clear them.
-func (e *Endpoint) takeAlarms(now time.Time, d *Returning, erasedUntil time.Time, fx *Effects) {
+func (e *Endpoint) takeAlarms(now time.Time, d *Returning, erasure *ErasurePlan, fx *Effects) {
+	e.forgetOpenAlarms(fx)
 	e.adoptKeptAlarms(e.reg().Tenant, now.After)
 	e.at.Missing = d.contact.Missing
-	if len(d.ruleState) > 0 && (erasedUntil.IsZero() || len(d.alarms) > 0) {
+	if len(d.ruleState) > 0 && (erasure.cutoff.Until.IsZero() || len(erasure.alarms) > 0) {
 		fx.Batch.Put(wire.ClassRuleState, wire.EndpointKey(e.id), d.ruleState)
 		e.at.Rules = true
 		e.at.RulesSilence = d.contact.RulesSilence
 	}
-	if len(d.alarms) == 0 {
+	if len(erasure.alarms) == 0 {
 		return
 	}
 	r, err := e.openRecorder(fx)
@@ -190,7 +160,7 @@ func (e *Endpoint) takeAlarms(now time.Time, d *Returning, erasedUntil time.Time
 		fx.Fail(err)
 		return
 	}
-	for _, a := range d.alarms {
+	for _, a := range erasure.alarms {
 		_, err = r.RecoverReport(history.Report{Key: a.First, Alarm: a}, &fx.Batch)
 		fx.Fail(err)
 	}

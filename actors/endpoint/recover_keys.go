@@ -33,10 +33,8 @@ type KeyPlan struct {
 	IsPossible bool
 	// IsSuspended says that the device returns suspended, with plain bootstrap closed.
 	IsSuspended bool
-	// NeedsSuspension says that there is a reason for the suspension besides the state in the backup.
-	NeedsSuspension bool
-	// Partners are the devices with which it had a replacement when it was deleted.
-	Partners []ids.Object
+	// StaysSuspended says that there is a reason for the suspension besides a replacement, so that it must outlast an undo.
+	StaysSuspended bool
 }
 
 // WithholdsKey reports whether the device returns without one of its keys.
@@ -59,48 +57,54 @@ func (d *Returning) PlanKeys(s State, shard ids.Shard, choice UnverifiedKeys) (p
 	p.withholdsServer = withholds(p.Server)
 	p.withholdsBootstrap = withholds(p.Bootstrap)
 	p.IsPossible = choice == RestoreUnverified || !p.HasUnverified() || choice == WithholdUnverified && p.Others == keyring.KeyCurrent
-	p.NeedsSuspension = p.WasSuspended || p.WasSecured || p.WithholdsKey()
-	p.IsSuspended = d.contact.Suspended || p.NeedsSuspension
-	for _, deletion := range deletions {
-		p.Partners = append(p.Partners, deletion.Predecessor, deletion.Successor)
+	wasSuspended := d.contact.Suspended
+	if d.Replacement().IsReplaced() {
+		wasSuspended = d.Replacement().Next.WasSuspended
 	}
+	p.StaysSuspended = wasSuspended || p.WasSuspended || p.WasSecured || p.WithholdsKey()
+	p.IsSuspended = d.contact.Suspended || p.WasReplaced || p.StaysSuspended
 	return p, nil
 }
 
 func (d *Returning) keyPrinter() keyPrinter { return keyPrinter{unsealed{}, wire.EndpointKey(d.id)} }
 
-// readDeletions returns the records of all tenants for an endpoint name. It needs two lookups for each tenant that has
-// deleted a device in the shard.
+// readDeletions returns the records of all tenants for an endpoint name.
 func readDeletions(s State, shard ids.Shard, id ids.Endpoint, own string) (all keyring.Deletions, err error) {
+	err = eachTenantsRecord(s, shard, wire.ClassDeletion, id, func(tenant string, record []byte) error {
+		d, err := keyring.ParseDeletion(record)
+		at := len(all)
+		if tenant == own {
+			at = 0
+		}
+		all = slices.Insert(all, at, d)
+		return err
+	})
+	return all, err
+}
+
+// eachTenantsRecord visits the records that all tenants have for an endpoint name, in a class with the keys of
+// wire.DeletionKey. It needs two lookups for each tenant that has records of the class in the shard.
+func eachTenantsRecord(s State, shard ids.Shard, class wire.Class, id ids.Endpoint, visit func(tenant string, record []byte) error) error {
 	for from := []byte(nil); ; {
 		var tenant string
 		isLast := true
-		err = s.Scan(shard, wire.ClassDeletion, from, nil, false, func(key, _ []byte) bool {
+		err := s.Scan(shard, class, from, nil, false, func(key, _ []byte) bool {
 			name, _, _ := bytes.Cut(key, []byte{0})
 			tenant = string(name)
 			isLast = false
 			return false
 		})
 		if err != nil || isLast {
-			return all, err
+			return err
 		}
 		from = wire.PrefixEnd(wire.DeletionPrefix(tenant))
-		record, found, err := s.Get(shard, wire.ClassDeletion, wire.DeletionKey(tenant, id), nil)
+		record, found, err := s.Get(shard, class, wire.DeletionKey(tenant, id), nil)
+		if err == nil && found {
+			err = visit(tenant, record)
+		}
 		if err != nil {
-			return nil, err
+			return err
 		}
-		if !found {
-			continue
-		}
-		d, err := keyring.ParseDeletion(record)
-		if err != nil {
-			return nil, err
-		}
-		at := len(all)
-		if tenant == own {
-			at = 0
-		}
-		all = slices.Insert(all, at, d)
 	}
 }
 

@@ -31,6 +31,7 @@ type SavedDevice struct {
 	Profile       []byte   `json:"profile,omitempty"`
 	RuleState     []byte   `json:"ruleState,omitempty"`
 	OpenAlarms    [][]byte `json:"openAlarms,omitempty"`
+	Cutoff        []byte   `json:"cutoff,omitempty"`
 	Lifecycle     [][]byte `json:"lifecycle,omitempty"` // the events of its registrations
 }
 
@@ -80,7 +81,14 @@ func ReadSavedDevice(backup State, shard ids.Shard, id ids.Endpoint, seal Sealer
 		}
 		s.Configuration = d.configuration.Append(nil)
 	}
-	s.OpenAlarms, err = readOpenAlarms(backup, shard, id, d.registration.Tenant)
+	alarms, err := readOpenAlarms(backup, shard, id, d.registration.Tenant)
+	if err != nil {
+		return s, err
+	}
+	for _, a := range alarms {
+		s.OpenAlarms = append(s.OpenAlarms, a.Append(nil))
+	}
+	s.Cutoff, _, err = backup.Get(shard, wire.ClassCutoff, history.CutoffKey(d.registration.Tenant, id.Object()), nil)
 	if err != nil {
 		return s, err
 	}
@@ -98,17 +106,13 @@ func isObservationOfUpdate(o observe.Observation) bool {
 	return slices.ContainsFunc(o.Paths, isOfUpdate)
 }
 
-func readOpenAlarms(backup State, shard ids.Shard, id ids.Endpoint, tenant string) (records [][]byte, err error) {
+func readOpenAlarms(backup State, shard ids.Shard, id ids.Endpoint, tenant string) ([]*series.Alarm, error) {
 	number, found, err := history.TenantOf(backup, shard, tenant)
 	if err != nil || !found {
 		return nil, err
 	}
 	place := history.Place{State: backup, Shard: shard, Tenant: number, Device: id.Object()}
-	alarms, err := place.Alarms()
-	for _, a := range alarms {
-		records = append(records, a.Append(nil))
-	}
-	return records, err
+	return place.Alarms()
 }
 
 // returningFlags returns the part of a contact that a recovered device keeps. It has nothing of a session or an address.
@@ -130,6 +134,7 @@ type Returning struct {
 	profile       *desired.Kept    // may be nil
 	ruleState     []byte
 	alarms        []*series.Alarm
+	cutoff        history.Cutoff // as the backup has it
 	lifecycle     [][]byte
 }
 
@@ -172,6 +177,9 @@ func (s *SavedDevice) parse(id ids.Endpoint, seal Sealer) (d *Returning, err err
 	}
 	if err == nil && len(s.Profile) > 0 {
 		d.profile, err = desired.Parse(s.Profile)
+	}
+	if err == nil && len(s.Cutoff) > 0 {
+		d.cutoff, err = history.ParseCutoff(s.Cutoff)
 	}
 	if err == nil {
 		d.alarms, err = parseOpenAlarms(id, s.OpenAlarms)

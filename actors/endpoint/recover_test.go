@@ -98,9 +98,11 @@ func TestADeviceReturnsWithoutItsSession(t *testing.T) {
 
 func TestTheFurtherFieldsOfADeletionAreStored(t *testing.T) {
 	d := keyring.Deletion{IsUnderWay: true, Server: 1, Others: 2, ServerStandIn: 3, BootstrapStandIn: 4, Ended: []keyring.Fingerprint{5}}
+	d.WasReplaced = true
+	d.OpenAlarms = []uint64{8, 9}
 	record := d.Append(nil)
-	want := wire.AppendTime([]byte{1, 6}, d.KeyChanged)
-	for _, key := range []byte{1, 0, 2, 3, 4, 5} {
+	want := append(wire.AppendTime([]byte{1, 102}, d.KeyChanged), 2)
+	for _, key := range []byte{8, 9, 1, 0, 2, 3, 4, 5} {
 		want = append(want, 0, 0, 0, 0, 0, 0, 0, key)
 	}
 	parsed, err := keyring.ParseDeletion(record)

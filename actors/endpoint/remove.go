@@ -56,7 +56,7 @@ func (e *Endpoint) remove(now time.Time, ev *Remove, fx *Effects) {
 	}
 	if err == nil {
 		name := e.reg().Name
-		deletion := e.planDeletion()
+		deletion := e.planDeletion(e.openAlarmIDs()...)
 		err = e.wipe(now, dropped.Deleted, &also, fx)
 		if err == nil {
 			e.storeDeletion(deletion, fx)

@@ -78,6 +78,9 @@ func (r *replacer) save() {
 
 func (r *replacer) apply(s *replacement.Step) error {
 	next := &r.record.Next
+	if s.StaysSuspended != nil {
+		next.WasSuspended = *s.StaysSuspended
+	}
 	switch {
 	case s.Action == replacement.Check, s.Action == replacement.TakeOver:
 		return r.takeOver(s)
@@ -90,7 +93,6 @@ func (r *replacer) apply(s *replacement.Step) error {
 	case next.Link != s.Other:
 		return errOtherReplacement
 	case s.Action == replacement.Reinstate && next.State == replacement.Undoing:
-		next.WasSuspended = next.WasSuspended || s.StaysSuspended
 		r.reinstate()
 		return nil
 	case s.Action == replacement.Retire:

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
 
@@ -16,6 +15,8 @@ const (
 	deletionVersion = 1
 	// maxFingerprints limits the ended keys in a Deletion. It exceeds the number of keys in a full Ring.
 	maxFingerprints = 128
+	// maxOpenAlarms limits the alarms in a Deletion, whose number is stored in one byte.
+	maxOpenAlarms = 255
 )
 
 const (
@@ -24,7 +25,8 @@ const (
 	deletionHasMoreKeys
 	deletionWasKeyUnused
 	deletionWasAlwaysOpen
-	deletionHasPartners
+	deletionWasReplaced
+	deletionHasAlarms
 	knownDeletionFlags = 1<<iota - 1
 )
 
@@ -47,7 +49,8 @@ func FingerprintOf(key, salt []byte) Fingerprint {
 // Deletion is what remains of a device, or of its credentials, after they have been deleted. It keeps an old device
 // list from making a leaked key valid again.
 type Deletion struct {
-	WasSuspended      bool
+	WasSuspended      bool // for another reason than a replacement
+	WasReplaced       bool // another device had taken its place, which also suspends a device
 	KeyChanged        time.Time
 	Server, Bootstrap Fingerprint   // the keys that were current; nothing had replaced them
 	Ended             []Fingerprint // the keys that had been replaced, beginning with the newest
@@ -58,10 +61,13 @@ type Deletion struct {
 	WasKeyUnused, WasAlwaysOpen bool
 	// Others stands for all other keys together, such as a key pair and the keys for other servers.
 	Others Fingerprint
-	// The stand-ins are the random keys that a recovered device got instead of those in the backup. They replace no key.
+	// If a key from a backup must not become valid again, a recovery gives the device a random key that nobody knows, so
+	// that the device is not left unprotected. These are the fingerprints of such stand-in keys. They let the server tell a
+	// stand-in from a real change of the key: the device itself still has the key Server or Bootstrap, so an operator may
+	// set that key again, and it does not count as replaced.
 	ServerStandIn, BootstrapStandIn Fingerprint
-	// These are the devices that it had replaced and that had replaced it, or 0. A recovery compares the backup with their records.
-	Predecessor, Successor ids.Object
+	// OpenAlarms identifies the alarms that were open when the device was deleted, and that no erasure can have removed.
+	OpenAlarms []uint64
 }
 
 // End adds keys to the ended ones. The oldest key always stays, because it is in the factory's lists.
@@ -108,7 +114,7 @@ func (d *Deletion) hasEnded(current, key Fingerprint, hasSuccessor bool) bool {
 
 func (d *Deletion) flags() map[byte]*bool {
 	return map[byte]*bool{
-		deletionWasSuspended: &d.WasSuspended, deletionIsUnderWay: &d.IsUnderWay,
+		deletionWasSuspended: &d.WasSuspended, deletionWasReplaced: &d.WasReplaced, deletionIsUnderWay: &d.IsUnderWay,
 		deletionWasKeyUnused: &d.WasKeyUnused, deletionWasAlwaysOpen: &d.WasAlwaysOpen,
 	}
 }
@@ -126,12 +132,16 @@ func (d *Deletion) Append(dst []byte) []byte {
 		flags |= deletionHasMoreKeys
 		keys = append(keys, d.Others, d.ServerStandIn, d.BootstrapStandIn)
 	}
-	if d.Predecessor|d.Successor != 0 {
-		flags |= deletionHasPartners
+	alarms := d.OpenAlarms[:min(len(d.OpenAlarms), maxOpenAlarms)]
+	if len(alarms) > 0 {
+		flags |= deletionHasAlarms
 	}
 	dst = wire.AppendTime(append(dst, deletionVersion, flags), d.KeyChanged)
-	if flags&deletionHasPartners != 0 {
-		dst = d.Successor.Append(d.Predecessor.Append(dst))
+	if len(alarms) > 0 {
+		dst = append(dst, byte(len(alarms)))
+	}
+	for _, alarm := range alarms {
+		dst = binary.BigEndian.AppendUint64(dst, alarm)
 	}
 	for _, key := range append(keys, d.Ended...) {
 		dst = binary.BigEndian.AppendUint64(dst, uint64(key))
@@ -148,9 +158,10 @@ func ParseDeletion(record []byte) (d Deletion, err error) {
 		*isSet = flags&flag != 0
 	}
 	d.KeyChanged = f.Time()
-	if flags&deletionHasPartners != 0 {
-		d.Predecessor = ids.Object(f.Uint64())
-		d.Successor = ids.Object(f.Uint64())
+	if flags&deletionHasAlarms != 0 {
+		for range f.Byte() {
+			d.OpenAlarms = append(d.OpenAlarms, f.Uint64())
+		}
 	}
 	d.Server = Fingerprint(f.Uint64())
 	d.Bootstrap = Fingerprint(f.Uint64())

@@ -27,6 +27,7 @@ type Judgement struct {
 	WasKeyUnused bool // the device's present key for the LwM2M server was still waiting for its first use at the deletion
 	WasClosable  bool // a record shows that the plain bootstrap was not always open
 	WasSuspended bool
+	WasReplaced  bool
 	WasSecured   bool // an account that has no pre-shared key in the backup was protected better at the deletion
 }
 
@@ -63,6 +64,7 @@ func (all Deletions) Judge(saved *SavedKeys) (j Judgement) {
 		j.Others = KeyUnverified
 	}
 	j.WasSuspended = last.WasSuspended || len(all) > 0 && all[0].WasSuspended
+	j.WasReplaced = last.WasReplaced || len(all) > 0 && all[0].WasReplaced
 	j.WasKeyUnused = last.WasKeyUnused && saved.HasServerKey && j.Server == KeyCurrent && j.Others == KeyCurrent
 	j.WasClosable = len(all) > 0 && !last.WasAlwaysOpen
 	isServerOpen := !saved.HasServerKey && !saved.HasKeyPair

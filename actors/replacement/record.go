@@ -122,8 +122,9 @@ type Step struct {
 	Action Action `json:"action"`
 	Other  Link   `json:"other"`
 
-	// StaysSuspended keeps Reinstate from resuming the device. Only a recovery sets it, and therefore only from format level 8 on.
-	StaysSuspended bool `json:"staysSuspended,omitempty"`
+	// StaysSuspended, if it is not nil, makes Complete and Reinstate overwrite Retirement.WasSuspended. Only a recovery sets
+	// it, and therefore only from format level 8 on.
+	StaysSuspended *bool `json:"staysSuspended,omitempty"`
 
 	// The remaining fields hold what Check and TakeOver give to the new device.
 	Details Details      `json:"details,omitempty"`

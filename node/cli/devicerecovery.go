@@ -169,6 +169,8 @@ func (c *recoverCommand) printPreview(m *archive.Manifest, r *recovery.Report) {
 		countLine{"  with an unverified key", r.UnverifiedKeys},
 		countLine{"  suspended", r.Suspended},
 		countLine{"Groups to create again", int64(len(r.Groups))},
+		countLine{"  existing devices and subgroups that rejoin them", r.Members},
+		countLine{"Open alarms that do not return, because they may have been cleared and erased", r.WithheldAlarms},
 		countLine{"Devices of an interrupted recovery to complete", r.Devices[recovery.Unfinished]},
 		countLine{existing, r.Devices[recovery.Exists]},
 		countLine{"Names that now belong to another tenant and get nothing", r.Devices[recovery.OtherTenant]},
@@ -211,14 +213,19 @@ func (c *recoverCommand) printResult(preview, r *recovery.Report) {
 			c.printOutcome(o)
 		}
 	}
+	for _, note := range r.Notes {
+		fmt.Fprintln(c.Out, printable(note))
+	}
 	h := r.History
 	fmt.Fprintf(c.Out, "Recovered %s and %s.\n", human.Count(r.Devices[recovery.Returns]+r.Devices[recovery.Unfinished], "device"), human.Count(len(r.Groups), "group"))
 	c.printCounts(
+		countLine{"Existing devices and subgroups that rejoined a group", r.Members},
 		countLine{"Readings added", h.Readings},
 		countLine{"Events and alarms added", h.Reports},
 		countLine{"Left out because their time already has a value", h.Present},
 		countLine{"Left out because they have expired", h.Expired},
 		countLine{"Left out because they were erased", h.Erased},
+		countLine{"Open alarms left out because they may have been cleared and erased", r.WithheldAlarms},
 		countLine{"Left out because their millisecond has too many readings", h.Refused},
 	)
 }
@@ -226,7 +233,7 @@ func (c *recoverCommand) printResult(preview, r *recovery.Report) {
 // failureOf returns an error if a selected device, or a part of one, cannot return.
 func failureOf(r *recovery.Report) error {
 	isIncomplete := func(o recovery.Outcome) bool { return len(o.Notes) > 0 || o.Status == recovery.OtherTenant }
-	if slices.ContainsFunc(r.Remarkable, isIncomplete) || r.History.Refused > 0 {
+	if slices.ContainsFunc(r.Remarkable, isIncomplete) || len(r.Notes) > 0 || r.History.Refused > 0 {
 		return errors.New("some of the selected devices cannot be recovered completely")
 	}
 	return nil

@@ -18,7 +18,8 @@ import (
 	"dormouse/node/service/recovery"
 )
 
-// recoveringFragment marks an unfinished device that is no LwM2M device; see endpoint.Registration.IsRecovering.
+// recoveringFragment marks a group that may still lack members, and an unfinished device that is no LwM2M device (see
+// endpoint.Registration.IsRecovering).
 const recoveringFragment = "dormouse_Recovering"
 
 // returningDevice is one device of a recovery.Request.
@@ -50,6 +51,8 @@ type recoverer struct {
 	result  recovery.Result
 	devices []*returningDevice
 	byID    map[ids.Object]*returningDevice
+
+	rejoining []ids.Object // the objects in request.Members that must join their group
 }
 
 // Recover brings devices back from a backup, with their groups, relations and external IDs. They stay unfinished until
@@ -64,6 +67,9 @@ func (f *Fleet) Recover(ctx context.Context, request *recovery.Request) (recover
 	}
 	if err == nil {
 		err = r.plan(ctx)
+	}
+	if err == nil && len(request.FindPartners) > 0 {
+		r.result.Partners, err = f.findPartners(ctx, request.FindPartners)
 	}
 	if err != nil || request.DryRun {
 		return r.result, err
@@ -172,8 +178,11 @@ func (r *recoverer) plan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, err = r.recoverGroups(ctx, true)
-	return err
+	planned, err := r.recoverGroups(ctx, true)
+	if err != nil {
+		return err
+	}
+	return r.planMembers(ctx, planned)
 }
 
 func (r *recoverer) planDevice(v view, d *returningDevice, choice endpoint.UnverifiedKeys) (err error) {
@@ -204,6 +213,9 @@ func (r *recoverer) planDevice(v view, d *returningDevice, choice endpoint.Unver
 		d.HasUnverifiedKey = keys.HasUnverified()
 		d.LacksKey = keys.WithholdsKey()
 		d.IsSuspended = d.replacements.isSuspended
+		var erasure endpoint.ErasurePlan
+		erasure, err = d.records.PlanErasure(v.state, v.env.Shards.OfObject(d.id))
+		d.WithheldAlarms = erasure.WithheldAlarms
 	}
 	return err
 }
@@ -265,9 +277,7 @@ func (r *recoverer) confirmReturn(d *returningDevice, refusal error) error {
 
 func (r *recoverer) createFamily(ctx context.Context, head ids.Object, family []*returningDevice) error {
 	if family[0].records == nil {
-		change := changeThatCreates(family[0].object)
-		change.Fragments = change.Fragments.With(recoveringFragment, []byte("{}"))
-		_, err := makeObject.Call(ctx, r.Fleet, objectArgs{ID: head, Change: change})
+		_, err := makeObject.Call(ctx, r.Fleet, objectArgs{ID: head, Change: changeThatCreates(family[0].object)})
 		return err
 	}
 	a := recoverArgs{ID: head}
@@ -283,9 +293,9 @@ func (r *recoverer) createFamily(ctx context.Context, head ids.Object, family []
 	return recoverDevice.Do(ctx, r.Fleet, a)
 }
 
-// changeThatCreates returns the change that gives a new managed object the content of m.
+// changeThatCreates returns the change that gives a new managed object the content of m, and marks it as unfinished.
 func changeThatCreates(m platform.ManagedObject) platform.ObjectChange {
-	return platform.ObjectChange{Type: &m.Type, Name: &m.Name, Owner: &m.Owner, Fragments: m.Fragments}
+	return platform.ObjectChange{Type: &m.Type, Name: &m.Name, Owner: &m.Owner, Fragments: m.Fragments.With(recoveringFragment, []byte("{}"))}
 }
 
 // recoverArgs have a device, its end devices, or both. Arguments are never logged, so they may contain keys.
@@ -324,7 +334,8 @@ func (f *Fleet) recoverDevice(ctx context.Context, at owner.Here, a *recoverArgs
 
 var finishRecovery = owner.NewVoid("finishRecovery", owner.Again, (*Fleet).finishRecovery)
 
-// FinishRecovery records that a recovered device has all its history. Later recoveries then treat it like any other device.
+// FinishRecovery records that a recovered device has all its history, or a group all its members. Later recoveries then treat
+// it like any other device or group.
 func (f *Fleet) FinishRecovery(ctx context.Context, id ids.Object) error {
 	return finishRecovery.Do(ctx, f, objectArgs{ID: id})
 }

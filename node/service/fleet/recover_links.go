@@ -19,7 +19,10 @@ import (
 // This file gives recovered devices their groups, relations and external IDs.
 
 func (r *recoverer) connectDevices(ctx context.Context) error {
-	present, err := r.recoverGroups(ctx, false)
+	g, err := r.recoverGroups(ctx, false)
+	if err == nil {
+		err = r.rejoinMembers(ctx, g)
+	}
 	if err != nil {
 		return err
 	}
@@ -29,7 +32,7 @@ func (r *recoverer) connectDevices(ctx context.Context) error {
 			recovered = append(recovered, d.id)
 		}
 	}
-	return r.changeAll(ctx, recovered, func(id ids.Object) error { return r.connect(ctx, r.byID[id], present) })
+	return r.changeAll(ctx, recovered, func(id ids.Object) error { return r.connect(ctx, r.byID[id], g.present) })
 }
 
 // connect gets the present ID of each group of the backup. It leaves out a relation to any other object that does not exist,
@@ -105,12 +108,17 @@ type groupRecoverer struct {
 	isDryRun bool
 	saved    map[ids.Object]*recovery.Group
 	present  map[ids.Object]ids.Object // by the ID in the backup; 0 while the group's parents are being handled
+	pending  map[ids.Object]bool       // by the ID in the backup; the groups that are missing or unfinished
+	links    []api.ConfigLink          // of the pending groups to their parents
 }
 
-// recoverGroups makes sure that the selected groups and the groups of the recovered devices exist, and returns their present
-// IDs. A dry run only lists the missing groups in the result.
-func (r *recoverer) recoverGroups(ctx context.Context, isDryRun bool) (map[ids.Object]ids.Object, error) {
-	g := groupRecoverer{r, isDryRun, map[ids.Object]*recovery.Group{}, map[ids.Object]ids.Object{}}
+// recoverGroups makes sure that the selected groups and the groups of the recovered devices exist. A dry run only lists
+// the missing and the unfinished groups in the result, each after its parents.
+func (r *recoverer) recoverGroups(ctx context.Context, isDryRun bool) (*groupRecoverer, error) {
+	g := &groupRecoverer{
+		recoverer: r, isDryRun: isDryRun,
+		saved: map[ids.Object]*recovery.Group{}, present: map[ids.Object]ids.Object{}, pending: map[ids.Object]bool{},
+	}
 	var wanted []ids.Object
 	for i, group := range r.request.Groups {
 		g.saved[group.ID] = &r.request.Groups[i]
@@ -131,7 +139,7 @@ func (r *recoverer) recoverGroups(ctx context.Context, isDryRun bool) (map[ids.O
 			return nil, err
 		}
 	}
-	return g.present, nil
+	return g, nil
 }
 
 // ensure returns the present ID of a group. It returns 0 for an object that is no group, and for a group within a cycle.
@@ -164,7 +172,7 @@ func (g *groupRecoverer) ensure(ctx context.Context, id ids.Object) (ids.Object,
 	return g.present[id], err
 }
 
-// isSettled reports whether a group exists under its former ID, and needs no parents from the backup.
+// isSettled reports whether a group exists under its former ID, and needs no parents or members from the backup.
 func (g *groupRecoverer) isSettled(saved *platform.ManagedObject) (bool, error) {
 	v := g.Fleet.request()
 	m, found, err := v.other(saved.ID)
@@ -172,7 +180,7 @@ func (g *groupRecoverer) isSettled(saved *platform.ManagedObject) (bool, error) 
 		return found, err
 	}
 	parents, err := v.graph().Related(saved.ID, platform.AssetParents)
-	return isSameGroup(&m, saved) && len(parents) > 0, err
+	return isSameGroup(&m, saved) && len(parents) > 0 && !m.Has(recoveringFragment), err
 }
 
 // isSameGroup reports whether a newer object with the ID of a deleted group takes its place. The ID of a group can follow
@@ -190,13 +198,15 @@ func (g *groupRecoverer) create(ctx context.Context, saved *platform.ManagedObje
 	if err != nil {
 		return 0, err
 	}
-	if g.isDryRun {
-		if result.IsNew {
-			g.result.Groups = append(g.result.Groups, recovery.ReturnedGroup{ID: saved.ID, Name: saved.Name})
+	g.pending[saved.ID] = result.IsNew
+	if g.isDryRun && result.IsNew {
+		g.result.Groups = append(g.result.Groups, recovery.ReturnedGroup{ID: saved.ID, Name: saved.Name})
+		for _, parent := range parents {
+			g.links = append(g.links, api.ConfigLink{Group: parent, Member: result.ID})
 		}
-		return result.ID, nil
 	}
-	if !result.IsNew && result.ID != saved.ID { // a user has placed this group
+	isPlacedByUser := !result.IsNew && result.ID != saved.ID
+	if g.isDryRun || isPlacedByUser {
 		return result.ID, nil
 	}
 	for _, parent := range parents {
@@ -218,7 +228,7 @@ type recoverGroupArgs struct {
 
 type recoveredGroup struct {
 	ID    ids.Object `json:"id"`
-	IsNew bool       `json:"new,omitempty"`
+	IsNew bool       `json:"new,omitempty"` // the group was missing, or is unfinished
 }
 
 var recoverGroup = coordinated("recoverGroup", owner.Again, (*Fleet).recoverGroup)
@@ -245,7 +255,7 @@ func (f *Fleet) recoverGroup(ctx context.Context, a *recoverGroupArgs) (result r
 	for _, id := range []ids.Object{a.Group.ID, namesake} {
 		m, found, err := f.request().other(id)
 		if err != nil || found && isSameGroup(&m, &a.Group) && m.Created.After(a.Group.Created) && (id == a.Group.ID || m.Created.After(a.Backup)) {
-			return recoveredGroup{ID: id}, err
+			return recoveredGroup{ID: id, IsNew: m.Has(recoveringFragment)}, err
 		}
 	}
 	result = recoveredGroup{ID: a.Group.ID, IsNew: true}

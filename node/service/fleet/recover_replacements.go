@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -8,6 +9,8 @@ import (
 	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/node/core/owner"
 	"dormouse/node/service/recovery"
 )
 
@@ -18,13 +21,51 @@ import (
 type replacementPlan struct {
 	previous, next replacement.Link // zero if there is none
 	isSuspended    bool
+	staysSuspended bool // after an undo of the replacement next
 }
 
-// planReplacements asks each device that was a partner in the backup or at the deletion, or that is one now. The record of a
+// findPartners returns the present devices that name one of the wanted devices as their predecessor or successor. No index
+// leads to them, so it reads all registration records.
+func (f *Fleet) findPartners(ctx context.Context, wanted []recovery.Reference) ([]recovery.Partner, error) {
+	isWanted := map[ids.Object]bool{}
+	for _, device := range wanted {
+		isWanted[device.ID] = true
+	}
+	byShard, err := owner.AskShards(f.env.Shards, func(shard ids.Shard) (found []recovery.Partner, err error) {
+		err = wire.Walk(f.request().state, shard, wire.ClassRegistration, nil, nil, false, func(key, record []byte) (bool, error) {
+			links := f.replacementIn(record)
+			id, err := ids.ParseEndpoint(key)
+			for _, other := range []ids.Object{links.Previous.Device, links.Next.Device} {
+				if other != 0 && isWanted[other] {
+					found = append(found, recovery.Partner{ID: id.Object(), Of: other})
+				}
+			}
+			return true, cmp.Or(err, ctx.Err())
+		})
+		return found, err
+	})
+	return slices.Concat(byShard...), err
+}
+
+// replacementIn returns the replacements in a registration record. Those of another tenant's device, and of a damaged one,
+// are empty.
+func (v view) replacementIn(record []byte) (links replacement.Record) {
+	var g endpoint.Glimpse
+	err := g.Parse(record)
+	if err == nil && g.Replacement != nil && v.whose.has(string(g.Tenant)) {
+		links, _ = replacement.Parse(g.Replacement)
+	}
+	return links
+}
+
+// planReplacements asks each device that was a partner in the backup, or that is one now. The record of a
 // partner that exists takes precedence over the backup.
 func (v view) planReplacements(d *returningDevice, keys *endpoint.KeyPlan) error {
 	saved := d.records.Replacement()
-	partners := append([]ids.Object{saved.Previous.Device, saved.Next.Device}, keys.Partners...)
+	partners := []ids.Object{saved.Previous.Device, saved.Next.Device}
+	for _, partner := range d.Partners {
+		partners = append(partners, partner.ID)
+	}
 	if d.Status == recovery.Unfinished {
 		device, err := v.requireDevice(d.id)
 		if err != nil {
@@ -44,11 +85,8 @@ func (v view) planReplacements(d *returningDevice, keys *endpoint.KeyPlan) error
 			plan.next = d.agreedLink(plan.next, &partner, partner.Record.Replacement().Previous.Link)
 		}
 	}
-	plan.isSuspended = keys.IsSuspended
-	if plan.next != saved.Next.Link {
-		wasSuspended := saved.Next.WasSuspended // the replacement in the backup was undone
-		plan.isSuspended = plan.next.At != 0 || wasSuspended || keys.NeedsSuspension
-	}
+	plan.staysSuspended = keys.StaysSuspended
+	plan.isSuspended = plan.next.At != 0 || keys.WasReplaced || keys.StaysSuspended
 	if plan.previous != saved.Previous.Link {
 		d.Links = slices.DeleteFunc(slices.Clone(d.Links), func(l recovery.Link) bool {
 			return l.Relation == platform.AssetParents && slices.Contains(saved.Previous.Groups, l.Other)
@@ -88,7 +126,7 @@ func (f *Fleet) alignReplacements(ctx context.Context, d *returningDevice) error
 		err = f.applyStep(ctx, &device, replacement.BeginUndo, present.Next.Link)
 	}
 	if err == nil && isReinstated {
-		step := replacement.Step{Action: replacement.Reinstate, Other: present.Next.Link, StaysSuspended: plan.isSuspended}
+		step := replacement.Step{Action: replacement.Reinstate, Other: present.Next.Link, StaysSuspended: &plan.isSuspended}
 		err = replacementStep.Do(ctx, f, replacementStepArgs{d.id, step})
 	}
 	if err == nil && present.IsReplacement() && present.Previous.Link != plan.previous {
@@ -98,14 +136,16 @@ func (f *Fleet) alignReplacements(ctx context.Context, d *returningDevice) error
 		err = f.succeed(ctx, d.id, plan.previous)
 	}
 	isAsSaved := !isReinstated && present.Next.Link == saved.Next.Link && present.Next.State == saved.Next.State
-	if err != nil || plan.next.At == 0 || isAsSaved && plan.next == saved.Next.Link {
+	isAsPlanned := present.Next.Link == plan.next && present.Next.WasSuspended == plan.staysSuspended
+	if err != nil || plan.next.At == 0 || isAsSaved && isAsPlanned {
 		return err
 	}
 	err = f.applyStep(ctx, &device, replacement.Retire, plan.next)
 	if err != nil {
 		return err
 	}
-	return f.applyStep(ctx, &device, replacement.Complete, plan.next)
+	step := replacement.Step{Action: replacement.Complete, Other: plan.next, StaysSuspended: &plan.staysSuspended}
+	return replacementStep.Do(ctx, f, replacementStepArgs{d.id, step})
 }
 
 // succeed completes a replacement that the predecessor of a device has recorded.

@@ -43,6 +43,9 @@ type Request struct {
 	TenantCreated time.Time `json:"tenantCreated,omitzero"`
 	Devices       []Device  `json:"devices,omitempty"`
 	Groups        []Group   `json:"groups,omitempty"`
+	Members       *Members  `json:"members,omitempty"`
+	// FindPartners has the devices for which the result lists Partners.
+	FindPartners []Reference `json:"findPartners,omitempty"`
 
 	DryRun                bool `json:"dryRun,omitempty"`
 	WithoutUnverifiedKeys bool `json:"withoutUnverifiedKeys,omitempty"`
@@ -57,6 +60,18 @@ type Device struct {
 	Object      []byte                `json:"object,omitempty"`
 	Links       []Link                `json:"links,omitempty"`
 	ExternalIDs []ExternalID          `json:"externalIds,omitempty"`
+	Partners    []Reference           `json:"partners,omitempty"` // from the result of an earlier request
+}
+
+// Reference names a device.
+type Reference struct {
+	ID ids.Object `json:"id,string"`
+}
+
+// Partner is a present device whose record names the device Of as its predecessor or successor.
+type Partner struct {
+	ID ids.Object `json:"id,string"`
+	Of ids.Object `json:"of,string"`
 }
 
 // Group is a device group from a backup.
@@ -65,6 +80,21 @@ type Group struct {
 	Object     []byte     `json:"object"`
 	Parents    []Link     `json:"parents,omitempty"`
 	IsSelected bool       `json:"selected,omitempty"` // it returns even if no device needs it
+}
+
+// Members has some of the members that a selected group has in the backup. If the recovery has created the group again,
+// those that still exist rejoin it.
+type Members struct {
+	Group   ids.Object `json:"group,string"`
+	Objects []Member   `json:"objects,omitempty"`
+	HasMore bool       `json:"more,omitempty"` // another request follows, so the group stays unfinished
+}
+
+// Member is a direct member of a group.
+type Member struct {
+	ID          ids.Object `json:"id,string"`
+	Group       []byte     `json:"group,omitempty"`     // the record of a subgroup
+	IsInherited bool       `json:"inherited,omitempty"` // the device is a member only because it has replaced one
 }
 
 // Link is a relation to another managed object.
@@ -106,9 +136,10 @@ type Outcome struct {
 	HasUnverifiedKey bool `json:"unverifiedKey,omitempty"`
 	LacksKey         bool `json:"withoutKey,omitempty"`
 	IsSuspended      bool `json:"suspended,omitempty"`
+	WithheldAlarms   int  `json:"withheldAlarms,omitempty"` // see endpoint.ErasurePlan
 }
 
-// ReturnedGroup is a group that a request creates again.
+// ReturnedGroup is a group that a request creates again, or that an interrupted recovery has left unfinished.
 type ReturnedGroup struct {
 	ID   ids.Object `json:"id,string"` // in the backup
 	Name string     `json:"name"`
@@ -116,8 +147,12 @@ type ReturnedGroup struct {
 
 // Result says what a Request has done or, after a dry run, would do.
 type Result struct {
-	Devices []Outcome       `json:"devices"`
-	Groups  []ReturnedGroup `json:"groups,omitempty"`
+	Devices  []Outcome         `json:"devices"`
+	Groups   []ReturnedGroup   `json:"groups,omitempty"`  // each after its parents
+	Members  int64             `json:"members,omitempty"` // the existing objects that rejoin a group
+	Notes    []string          `json:"notes,omitempty"`   // about the members that could not rejoin
+	Losses   []platform.Effect `json:"losses,omitempty"`  // the unconfirmed expiry of the members' data
+	Partners []Partner         `json:"partners,omitempty"`
 	// IsOtherTenant says that the tenant in the backup was removed, and that the present one only has the same ID.
 	IsOtherTenant bool `json:"otherTenant,omitempty"`
 }
@@ -147,8 +182,11 @@ func (h *HistoryResult) include(other HistoryResult) {
 type Summary struct {
 	Devices map[Status]int64
 	Groups  map[ids.Object]string // the names of those that return
+	Members int64
+	Losses  []platform.Effect
 
 	EndedKeys, UnverifiedKeys, WithoutKey, Suspended int64 // these count devices
+	WithheldAlarms                                   int64
 	IsOtherTenant                                    bool
 }
 
@@ -169,10 +207,13 @@ func (s *Summary) Include(r *Result) {
 		count(&s.UnverifiedKeys, o.HasUnverifiedKey)
 		count(&s.WithoutKey, o.LacksKey)
 		count(&s.Suspended, o.IsSuspended)
+		s.WithheldAlarms += int64(o.WithheldAlarms)
 	}
 	for _, g := range r.Groups {
 		s.Groups[g.ID] = g.Name
 	}
+	s.Members += r.Members
+	s.Losses = append(s.Losses, r.Losses...)
 	s.IsOtherTenant = s.IsOtherTenant || r.IsOtherTenant
 }
 
@@ -186,6 +227,9 @@ func (s *Summary) Effects(withoutUnverifiedKeys, fills bool) (effects []platform
 	if returning > 0 || len(s.Groups) > 0 {
 		add(ConfirmRecovery, returning, fmt.Sprintf("This brings back %s and %s.", human.Count(returning, "deleted device"), human.Count(len(s.Groups), "group")))
 	}
+	if s.Members > 0 {
+		add(ConfirmRecovery, s.Members, fmt.Sprintf("This returns %s to the recovered groups.", human.Count(s.Members, "existing member")))
+	}
 	if fills && s.Devices[Exists] > 0 {
 		add(ConfirmRecovery, s.Devices[Exists], fmt.Sprintf("This adds history from the backup to %s.", human.Count(s.Devices[Exists], "existing device")))
 	}
@@ -196,5 +240,5 @@ func (s *Summary) Effects(withoutUnverifiedKeys, fills bool) (effects []platform
 		add(ConfirmUnverifiedKeys, s.UnverifiedKeys, fmt.Sprintf("For %s, the server cannot rule out that a key was replaced after the backup. "+
 			"If such a key has leaked, anybody who has it could connect as the device.", human.Count(s.UnverifiedKeys, "device")))
 	}
-	return effects
+	return append(effects, s.Losses...)
 }

@@ -12,10 +12,17 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 )
 
-// concurrentBatches is the number of batches that are under way at once, so that their commits overlap.
-const concurrentBatches = 3
+const (
+	// concurrentBatches is the number of batches that are under way at once, so that their commits overlap.
+	concurrentBatches = 3
+	// membersAtOnce is the number of a group's members in one request.
+	membersAtOnce = 500
+	// searchedAtOnce is the number of devices whose partners one request finds. Their IDs fill half of MaxRequest.
+	searchedAtOnce = 500_000
+)
 
 // Job is one run of the command that recovers devices. Call Preview, and then Run.
 type Job struct {
@@ -28,8 +35,10 @@ type Job struct {
 	// Progress, which may be nil, is told how many of the devices are done. Its calls do not overlap.
 	Progress func(done, total int)
 
-	batches [][]ids.Object
-	groups  []ids.Object // the selected ones
+	batches         [][]ids.Object
+	groups          []ids.Object // the selected ones
+	returningGroups []ids.Object // those that the preview has found missing or unfinished, each after its parents
+	partners        map[ids.Object][]Reference
 }
 
 // Report is the result of a preview or of a run.
@@ -38,10 +47,20 @@ type Report struct {
 	History HistoryResult
 	// Remarkable has the devices that do not return as they were, sorted by name.
 	Remarkable []Outcome
+	Notes      []string // see Result
+
+	groups []ids.Object // the keys of Groups, each after its parents
 }
 
 func (r *Report) include(result *Result) {
+	for _, g := range result.Groups {
+		_, isKnown := r.Groups[g.ID]
+		if !isKnown {
+			r.groups = append(r.groups, g.ID)
+		}
+	}
 	r.Include(result)
+	r.Notes = append(r.Notes, result.Notes...)
 	for _, o := range result.Devices {
 		if len(o.Notes) > 0 || o.Status == OtherTenant || o.LacksKey || o.HasUnverifiedKey || o.IsSuspended {
 			r.Remarkable = append(r.Remarkable, o)
@@ -60,7 +79,34 @@ func (j *Job) Preview(ctx context.Context, selection Selection) (*Report, error)
 	}
 	j.batches = x.batches()
 	j.groups = slices.Sorted(maps.Keys(x.groups))
-	return j.send(ctx, true)
+	j.returningGroups = nil
+	err = j.findPartners(ctx)
+	if err != nil {
+		return nil, err
+	}
+	report, err := j.send(ctx, true)
+	j.returningGroups = report.groups
+	return report, err
+}
+
+// findPartners asks which of the present devices have replaced a selected device, or were replaced by one. The cluster reads
+// all its devices for that, so the question is not repeated for each batch.
+func (j *Job) findPartners(ctx context.Context) error {
+	j.partners = map[ids.Object][]Reference{}
+	for devices := range slices.Chunk(slices.Concat(j.batches...), searchedAtOnce) {
+		request := &Request{Backup: j.Source.Time, DryRun: true}
+		for _, id := range devices {
+			request.FindPartners = append(request.FindPartners, Reference{id})
+		}
+		result, err := j.Cluster.Recover(ctx, request)
+		if err != nil {
+			return err
+		}
+		for _, p := range result.Partners {
+			j.partners[p.Of] = append(j.partners[p.Of], Reference{p.ID})
+		}
+	}
+	return nil
 }
 
 // Run recovers the devices of the preview. After an error, the report counts what has been done.
@@ -71,9 +117,56 @@ func (j *Job) HasWork(preview *Report) bool {
 	return preview.Devices[Returns]+preview.Devices[Unfinished] > 0 || len(preview.Groups) > 0 || j.FillsExisting && preview.Devices[Exists] > 0
 }
 
+// send begins with the groups that are known to return, because the retention of the devices' history can depend on them.
+// It ends with the groups that it has found itself, which in a preview are all of them.
 func (j *Job) send(ctx context.Context, isDryRun bool) (*Report, error) {
-	var mu sync.Mutex // guards report and done
 	report := new(Report)
+	err := j.sendGroups(ctx, j.returningGroups, isDryRun, report)
+	known := len(report.groups)
+	if err == nil {
+		err = j.sendBatches(ctx, isDryRun, report)
+	}
+	if err == nil {
+		err = j.sendGroups(ctx, report.groups[known:], isDryRun, report)
+	}
+	return report, err
+}
+
+// sendGroups sends groups with their members, one after another. A group is thus finished only after its parents, and a
+// repeated recovery finds every unfinished group on its way up from the devices.
+func (j *Job) sendGroups(ctx context.Context, groups []ids.Object, isDryRun bool, report *Report) error {
+	for _, group := range groups {
+		links, err := j.Source.links(group, platform.ChildAssets)
+		for hasMore := true; hasMore && err == nil; {
+			chunk := links[:min(len(links), membersAtOnce)]
+			links = links[len(chunk):]
+			hasMore = len(links) > 0
+			err = j.sendMembers(ctx, &Members{Group: group, HasMore: hasMore}, chunk, isDryRun, report)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (j *Job) sendMembers(ctx context.Context, members *Members, links []Link, isDryRun bool, report *Report) error {
+	request, err := j.Source.request(nil, []ids.Object{members.Group})
+	if err == nil {
+		members.Objects, err = j.Source.members(members.Group, links)
+	}
+	if err != nil {
+		return err
+	}
+	request.Members = members
+	request.DryRun = isDryRun
+	result, err := j.Cluster.Recover(ctx, request)
+	report.include(&result)
+	return err
+}
+
+func (j *Job) sendBatches(ctx context.Context, isDryRun bool, report *Report) error {
+	var mu sync.Mutex // guards report and done
 	done := 0
 	total := 0
 	for _, batch := range j.batches {
@@ -103,7 +196,7 @@ func (j *Job) send(ctx context.Context, isDryRun bool) (*Report, error) {
 	}
 	err := workers.Wait()
 	slices.SortFunc(report.Remarkable, func(a, b Outcome) int { return cmp.Compare(a.Name, b.Name) })
-	return report, err
+	return err
 }
 
 func (j *Job) sendBatch(ctx context.Context, devices, groups []ids.Object, isDryRun bool) (result Result, history HistoryResult, err error) {
@@ -116,6 +209,9 @@ func (j *Job) sendBatch(ctx context.Context, devices, groups []ids.Object, isDry
 	}
 	request.DryRun = isDryRun
 	request.WithoutUnverifiedKeys = j.WithoutUnverifiedKeys
+	for i, d := range request.Devices {
+		request.Devices[i].Partners = j.partners[d.ID]
+	}
 	result, err = j.Cluster.Recover(ctx, request)
 	if err != nil || isDryRun {
 		return result, history, err

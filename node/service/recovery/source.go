@@ -128,6 +128,29 @@ func (s *Source) request(devices, selectedGroups []ids.Object) (r *Request, err 
 	return r, nil
 }
 
+// members reads what the server must know of the given members of a group.
+func (s *Source) members(group ids.Object, links []Link) (list []Member, err error) {
+	for _, l := range links {
+		member := Member{ID: l.Other}
+		r, err := s.registration(l.Other)
+		if err != nil {
+			return nil, err
+		}
+		if r != nil {
+			member.IsInherited = slices.Contains(r.Replacement().Previous.Groups, group)
+		}
+		m, record, err := s.object(l.Other)
+		if err != nil {
+			return nil, err
+		}
+		if m.Has(GroupFragment) {
+			member.Group = record
+		}
+		list = append(list, member)
+	}
+	return list, nil
+}
+
 func appendParents(parents []ids.Object, links []Link) []ids.Object {
 	for _, l := range links {
 		if l.Relation == platform.AssetParents {
