@@ -32,47 +32,19 @@ func (r *run) mergeDay(ctx context.Context, p *partition, d day) error {
 	var spools spools
 	defer spools.close()
 	known := p.Days[d]
-	server, digest, err := r.download(ctx, p, d, &spools)
+	download, digest, err := r.download(ctx, p, d, &spools)
 	if err == nil && digest != known.Digest && r.isArchivedElsewhere(p, d) {
 		err = r.readCutoffs(ctx) // a device may have brought archived readings since the survey
 	}
-	if err != nil {
-		return err
+	if err == nil {
+		err = r.correctDay(ctx, p, d, download)
 	}
-	server.skips = p.isErased
-	own, err := r.openFile(ctx, p, d, &spools)
-	if err != nil {
-		return err
-	}
-	var related []input
-	for _, relative := range r.relatives[p] {
-		if digest == 0 {
-			break
-		}
-		in, err := r.openFile(ctx, relative, d, &spools)
-		if err != nil {
-			return err
-		}
-		isRemoved := in.skips
-		in.skips = func(one *row) bool { return !p.shares(relative, one.Source) || isRemoved(one) }
-		related = append(related, in)
-	}
-	var m merged
-	result, err := spools.fill(func(w io.Writer) (err error) {
-		file := readingfile.NewWriter(w)
-		m, err = merge(own, related, server, r.gateOf(p), file.Write)
-		if err != nil {
-			return err
-		}
-		return file.Close()
-	})
-	if err == nil && m.isChanged() {
-		err = r.replaceFile(ctx, p, d, result, m)
+	if err == nil {
+		err = r.rewrite(ctx, p, p, d, download, mergeRules{gate: r.gateOf(p)})
 	}
 	if err != nil {
 		return err
 	}
-	r.Withheld += m.withheld
 	if digest != known.Digest {
 		p.doubtPeriodsOf(d)
 	}
@@ -81,6 +53,67 @@ func (r *run) mergeDay(ctx context.Context, p *partition, d day) error {
 		delete(p.Days, d)
 	}
 	return nil
+}
+
+// rewrite merges the download of p, which may be nil, into the file of holder.
+func (r *run) rewrite(ctx context.Context, holder, p *partition, d day, download *io.SectionReader, rules mergeRules) error {
+	var spools spools
+	defer spools.close()
+	own, err := r.openFile(ctx, holder, d, &spools)
+	if err != nil {
+		return err
+	}
+	server := input{skips: p.isErased, blame: func(err error) error { return p.blameNode(d, err) }}
+	var related []input
+	if download != nil {
+		server.read, err = rowsOf(ctx, download)
+		if err != nil {
+			return server.blame(err)
+		}
+		related, err = r.openRelated(ctx, holder, p, d, &spools)
+		if err != nil {
+			return err
+		}
+	}
+	var m merged
+	result, err := spools.fill(func(w io.Writer) (err error) {
+		file := readingfile.NewWriter(w)
+		m, err = merge(own, related, server, rules, file.Write)
+		if err != nil {
+			return err
+		}
+		return file.Close()
+	})
+	if err == nil && m.isChanged() {
+		err = r.replaceFile(ctx, holder, d, result, m)
+	}
+	if err != nil {
+		return err
+	}
+	r.Withheld += m.withheld
+	return nil
+}
+
+// withRelatives returns the partitions that may have archived readings of the devices of p.
+func (r *run) withRelatives(p *partition) []*partition {
+	return append([]*partition{p}, r.relatives[p]...)
+}
+
+// openRelated returns the rows that partitions other than holder have archived for the devices of p.
+func (r *run) openRelated(ctx context.Context, holder, p *partition, d day, spools *spools) (related []input, _ error) {
+	for _, other := range r.withRelatives(p) {
+		if other == holder {
+			continue
+		}
+		in, err := r.openFile(ctx, other, d, spools)
+		if err != nil {
+			return nil, err
+		}
+		isRemoved := in.skips
+		in.skips = func(one *row) bool { return !p.isOrShares(other, one.Source) || isRemoved(one) }
+		related = append(related, in)
+	}
+	return related, nil
 }
 
 func (r *run) isArchivedElsewhere(p *partition, d day) bool {
@@ -115,26 +148,27 @@ func (r *run) replaceFile(ctx context.Context, p *partition, d day, content *io.
 	return nil
 }
 
-// download returns the cluster's readings of a day, and their digest.
-func (r *run) download(ctx context.Context, p *partition, d day, spools *spools) (in input, digest uint64, err error) {
+// download returns a file with the cluster's readings of a day, and their digest. The file is nil if there are none.
+func (r *run) download(ctx context.Context, p *partition, d day, spools *spools) (content *io.SectionReader, digest uint64, err error) {
 	if !p.hasPeriodOf(d) {
-		return in, 0, nil
+		return nil, 0, nil
 	}
-	in.blame = func(err error) error {
-		return fmt.Errorf("the node has sent an unusable file for tenant %s and day %s: %w", p.Tenant.ID, d, err)
-	}
-	content, err := spools.fill(func(w io.Writer) error { return r.Feed.WriteDay(ctx, p.Tenant, d, w) })
+	content, err = spools.fill(func(w io.Writer) error { return r.Feed.WriteDay(ctx, p.Tenant, d, w) })
 	if err != nil {
-		return in, 0, err
+		return nil, 0, err
 	}
 	digest, err = digestOf(content)
-	if err == nil {
-		in.read, err = rowsOf(ctx, content)
-	}
 	if err != nil {
-		return in, 0, in.blame(err)
+		return nil, 0, p.blameNode(d, err)
 	}
-	return in, digest, nil
+	if digest == 0 {
+		return nil, 0, nil
+	}
+	return content, digest, nil
+}
+
+func (p *partition) blameNode(d day, err error) error {
+	return fmt.Errorf("the node has sent an unusable file for tenant %s and day %s: %w", p.Tenant.ID, d, err)
 }
 
 // digestOf returns the digest of a file's readings, as the cluster computes it.

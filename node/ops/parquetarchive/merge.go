@@ -31,10 +31,16 @@ type merged struct {
 
 func (m merged) isChanged() bool { return m.added > 0 || m.removed > 0 }
 
+// mergeRules limit which of the server's rows a merge takes. The zero value takes all.
+type mergeRules struct {
+	gate        gate
+	corrections marks // if there are any, only the rows are taken that replace marked ones
+}
+
 // merge writes the new content of an archived day: the rows of own that are not skipped, and the rows of the server that
 // neither own nor the files of related tenants have yet. Equal readings are counted, so a reading that the server has
 // twice is archived twice. Memory is needed only for the rows of one source and one millisecond.
-func merge(own input, related []input, server input, g gate, write func(*row) error) (m merged, err error) {
+func merge(own input, related []input, server input, rules mergeRules, write func(*row) error) (m merged, err error) {
 	cursors := []*cursor{{input: own}, {input: server}}
 	for _, in := range related {
 		cursors = append(cursors, &cursor{input: in})
@@ -67,9 +73,12 @@ func merge(own input, related []input, server input, g gate, write func(*row) er
 				kept = append(kept, before[i])
 			}
 		}
+		if len(rules.corrections) > 0 {
+			kept, offered = rules.corrections.exchange(kept, elsewhere, offered)
+		}
 		after := mergeMoment(kept, elsewhere, offered)
-		if first.Time < g.takenOver && len(after) > len(kept) {
-			admitted := mergeMoment(kept, elsewhere, g.admit(before, kept, elsewhere, offered))
+		if first.Time < rules.gate.takenOver && len(after) > len(kept) {
+			admitted := mergeMoment(kept, elsewhere, rules.gate.admit(before, kept, elsewhere, offered))
 			m.withheld += int64(len(after) - len(admitted))
 			after = admitted
 		}

@@ -21,8 +21,10 @@ type model struct {
 	archived []placed
 	// doubtful are the readings that only a killed run may have archived.
 	doubtful map[row]bool
-	values   int64
-	staysPut bool // no device moves
+	// corrected are the rows of former tenants that have been replaced since the last complete run.
+	corrected map[placed]bool
+	values    int64
+	staysPut  bool // no device moves
 }
 
 func (m *model) randomTime() int64 {
@@ -43,6 +45,37 @@ func (m *model) retractIn(tenant string, which func(placed) bool) {
 	if m.staysPut {
 		maps.DeleteFunc(m.doubtful, func(r row, _ bool) bool { return which(placed{row: r}) })
 	}
+}
+
+// correct notes that a tenant has replaced some readings, which former tenants may have archived.
+func (m *model) correct(tenant string, which func(placed) bool) {
+	for _, r := range m.archived {
+		if r.place != tenant && which(r) {
+			m.corrected[r] = true
+		}
+	}
+}
+
+// withCorrections returns the archived rows after the corrected ones have been exchanged. The rows of a partition, source
+// and time leave only for the cluster's values that no other row has, and these values take their place.
+func (m *model) withCorrections() []placed {
+	all := slices.Clone(m.archived)
+	for _, old := range m.archived {
+		if !m.corrected[old] {
+			continue
+		}
+		isAt := func(r placed) bool { return r.Source == old.Source && r.Time == old.Time }
+		others := slices.DeleteFunc(slices.Clone(all), func(r placed) bool { return r.place == old.place && isAt(r) && m.corrected[r] })
+		fresh := slices.DeleteFunc(m.lackedBy(others), func(r placed) bool { return !isAt(r) })
+		if len(others) == len(all) || len(fresh) == 0 {
+			continue
+		}
+		all = others
+		for _, r := range fresh {
+			all = append(all, placed{old.place, r.row})
+		}
+	}
+	return all
 }
 
 // change makes one random change in the cluster. The sources have IDs of different lengths.
@@ -68,6 +101,7 @@ func (m *model) change() {
 		m.retract(retraction.Entry{Kind: retraction.Range, Tenant: tenant, Source: source, To: ms})
 	case 3: // an import that replaces
 		m.retractIn(tenant, isAt)
+		m.correct(tenant, isAt)
 		store(1)
 		m.retract(retraction.Entry{Kind: retraction.Readings, Tenant: tenant, Source: source, Marks: []retraction.Mark{retraction.PrintOf("water.total").MarkAll(ms)}})
 	case 4: // decoding again, which takes back one of two equal readings, or produces the same reading again
@@ -77,6 +111,7 @@ func (m *model) change() {
 		}
 		old := m.readings[i]
 		m.archived = slices.DeleteFunc(m.archived, func(r placed) bool { return r == old })
+		m.correct(tenant, func(r placed) bool { return r.row == old.row })
 		if m.staysPut {
 			delete(m.doubtful, old.row)
 		}
@@ -115,13 +150,33 @@ func (m *model) adoptPlaces(found []placed) {
 	m.archived = slices.DeleteFunc(found, func(r placed) bool { return want[r.row] == 0 })
 }
 
-// complete adds the cluster's readings that no partition has yet.
-func (m *model) complete() {
-	have := countRows(m.archived)
+// lackedBy returns the cluster's readings that are not among some rows.
+func (m *model) lackedBy(rows []placed) (lacked []placed) {
+	have := countRows(rows)
 	for _, r := range m.readings {
 		have[r.row]--
 		if have[r.row] < 0 {
-			m.archived = append(m.archived, r)
+			lacked = append(lacked, r)
+		}
+	}
+	return lacked
+}
+
+// complete applies the corrections, and adds the cluster's readings that no partition has yet.
+func (m *model) complete() {
+	m.archived = m.withCorrections()
+	m.archived = append(m.archived, m.lackedBy(m.archived)...)
+	clear(m.corrected)
+}
+
+// doubtCorrections gives up each row that an abandoned run may have corrected differently from the next run. The argument
+// early is what withCorrections returned when that run began, and has the rows that were marked then.
+func (m *model) doubtCorrections(early []placed, marked map[placed]bool) {
+	then, now := countRows(early), countRows(m.withCorrections())
+	for old := range marked {
+		if then[old.row] != now[old.row] {
+			m.doubtful[old.row] = true
+			m.archived = slices.DeleteFunc(m.archived, func(r placed) bool { return r.row == old.row })
 		}
 	}
 }
@@ -157,6 +212,7 @@ func TestAgainstAModel(t *testing.T) {
 	}
 	for history := range histories {
 		m := &model{cluster: newCluster("a", "b", "c"), random: random, owners: map[ids.Object]string{9: "a", 10: "a", 11: "b"}, doubtful: map[row]bool{}}
+		m.corrected = map[placed]bool{}
 		abandons := history%2 == 1
 		m.staysPut = history%4 == 3
 		store := newStore()
@@ -170,8 +226,10 @@ func TestAgainstAModel(t *testing.T) {
 				for _, r := range m.readings {
 					m.doubtful[r.row] = true
 				}
+				early, marked := m.withCorrections(), maps.Clone(m.corrected)
 				m.change()
 				m.change()
+				m.doubtCorrections(early, marked)
 			}
 			m.complete()
 			store = m.killAtEachWrite(t, store, !abandons)

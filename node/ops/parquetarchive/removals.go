@@ -76,15 +76,16 @@ func (s *state) partitionsByName() map[string]*partition {
 	return named
 }
 
-// shares reports whether a source has moved between two partitions, in either direction. Without a move, equal rows
-// belong to different devices that happen to have the same name.
-func (p *partition) shares(other *partition, source string) bool {
-	return p.Former[source][other.Name] != 0 || other.Former[source][p.Name] != 0
+// isOrShares reports whether two partitions are the same, or a source has moved between them in either direction. Without
+// a move, equal rows belong to different devices that happen to have the same name.
+func (p *partition) isOrShares(other *partition, source string) bool {
+	return p == other || p.cameFrom(other, source) || other.cameFrom(p, source)
 }
 
 // adoptRetractions stores the entries as one batch, and gives that batch to each existing file that they may concern.
 // Files that are written later are not affected, so a reading that is stored again after a retraction is safe.
-// An entry concerns only the partition of its own tenant, even if the device came from another one.
+// An entry removes rows only from the partition of its own tenant. If it may correct a former tenant's file, each tenant
+// that may have the new values gets the batch too.
 func (s *state) adoptRetractions(entries []retraction.Entry) {
 	batch := 1
 	for old := range s.Batches {
@@ -92,6 +93,13 @@ func (s *state) adoptRetractions(entries []retraction.Entry) {
 	}
 	relatives := s.relatives()
 	reached := map[*partition]map[day]bool{}
+	reach := func(p *partition, all []day) {
+		days := reached[p]
+		for _, d := range all {
+			put(&days, d, true)
+		}
+		reached[p] = days
+	}
 	for _, e := range entries {
 		p := s.partitionAt(access.Named(e.Tenant), e.At)
 		if p == nil || e.Kind != retraction.Readings && e.Kind != retraction.Range {
@@ -101,11 +109,13 @@ func (s *state) adoptRetractions(entries []retraction.Entry) {
 		if e.Kind == retraction.Range {
 			p.Deletions = append(p.Deletions, deletion{Entry: e})
 		}
-		days := reached[p]
-		for _, d := range p.filesOf(&e) {
-			put(&days, d, true)
+		corrected := s.correctedDays(p, &e)
+		reach(p, append(p.filesOf(&e), corrected...))
+		for _, later := range relatives[p] {
+			if later.cameFrom(p, e.Source.String()) {
+				reach(later, corrected)
+			}
 		}
-		reached[p] = days
 	}
 	for holder, days := range reached {
 		for d := range days {
@@ -136,13 +146,34 @@ func (p *partition) filesOf(e *retraction.Entry) (days []day) {
 // sieve selects the rows that must leave one file.
 type sieve struct {
 	holder *partition
-	marks  map[sourceMark]bool
+	marks  marks
 	ranges map[string][]*retraction.Entry // by source; "" has those of all sources
 }
 
 type sourceMark struct {
 	source string
 	retraction.Mark
+}
+
+// marks selects the rows that retractions of single readings name.
+type marks map[sourceMark]bool
+
+// add adds the marks that an entry has for one day.
+func (all *marks) add(e *retraction.Entry, d day) {
+	source := e.Source.String()
+	for _, m := range e.Marks {
+		if retraction.DayOf(m.Time) == d {
+			put(all, sourceMark{source, m}, true)
+		}
+	}
+}
+
+func (all marks) selects(r *row) bool {
+	if len(all) == 0 {
+		return false
+	}
+	name := retraction.PrintOf(r.Series)
+	return all[sourceMark{r.Source, name.MarkAll(r.Time)}] || all[sourceMark{r.Source, name.MarkValue(r.Time, r.Value)}]
 }
 
 // sieveOf returns the sieve for the file of a day.
@@ -170,23 +201,13 @@ func (v *sieve) add(e *retraction.Entry, d day) {
 	if e.Kind == retraction.Range {
 		put(&v.ranges, source, append(v.ranges[source], e))
 	}
-	for _, m := range e.Marks {
-		if retraction.DayOf(m.Time) == d {
-			put(&v.marks, sourceMark{source, m}, true)
-		}
-	}
+	v.marks.add(e, d)
 }
 
 // removes reports whether a row has been erased or retracted.
 func (v *sieve) removes(r *row) bool {
-	if v.holder.isErased(r) {
+	if v.holder.isErased(r) || v.marks.selects(r) {
 		return true
-	}
-	if len(v.marks) > 0 {
-		name := retraction.PrintOf(r.Series)
-		if v.marks[sourceMark{r.Source, name.MarkAll(r.Time)}] || v.marks[sourceMark{r.Source, name.MarkValue(r.Time, r.Value)}] {
-			return true
-		}
 	}
 	selects := func(e *retraction.Entry) bool { return e.Matches(r.Time, r.Type, r.Series) }
 	return slices.ContainsFunc(v.ranges[r.Source], selects) || slices.ContainsFunc(v.ranges[""], selects)

@@ -229,9 +229,9 @@ func (p *partition) forgetDaysWithoutPeriod() {
 }
 
 // put sets an entry of a map that may still be nil.
-func put[K comparable, V any](m *map[K]V, key K, value V) {
+func put[M ~map[K]V, K comparable, V any](m *M, key K, value V) {
 	if *m == nil {
-		*m = map[K]V{}
+		*m = M{}
 	}
 	(*m)[key] = value
 }

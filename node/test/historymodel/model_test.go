@@ -46,6 +46,8 @@ type archived struct {
 	// holders are the tenants that have had the reading or, later, its device. Their erasures can remove the row.
 	holders   []string
 	mayBeGone bool // the manual allows both outcomes
+	// isCorrected says that a later tenant has replaced the values of the row's cell since the last run.
+	isCorrected bool
 }
 
 // move says when a device left a tenant, and what the receiving tenant has erased since. A recovery into the former
@@ -136,6 +138,7 @@ func (m *model) importCell(c claim, at cell, file []int64, replaces bool, t *tot
 		t.added += len(file)
 		m.unarchive(c, func(r reading) bool { return r.cell == at && slices.Contains(stored, r.value) })
 		m.doubt(c, func(r reading) bool { return r.cell == at }) // values that only the archive still had
+		m.correct(c, at)
 	default:
 		t.problems += len(file)
 		return
@@ -229,13 +232,55 @@ func (m *model) doubt(c claim, which func(reading) bool) {
 	}
 }
 
+// correct notes that a tenant has replaced the values of a cell, which the device's former tenant may have archived.
+func (m *model) correct(c claim, at cell) {
+	for i, row := range m.archive {
+		if row.isIn(c.other()) && row.cell == at && m.moves[c.other()].time != 0 && !row.mayBeGone {
+			m.archive[i].isCorrected = true
+		}
+	}
+}
+
+// applyCorrections exchanges the corrected rows of a cell for the device's values that no other row has, if there are any.
+func (m *model) applyCorrections() {
+	for {
+		i := slices.IndexFunc(m.archive, func(row archived) bool { return row.isCorrected })
+		if i < 0 {
+			return
+		}
+		old := m.archive[i]
+		isOld := func(row archived) bool {
+			return row.isCorrected && row.isIn(claim{old.partition, old.name}) && row.cell == old.cell
+		}
+		fresh := slices.Clone(m.visible(old.name)[old.cell].values)
+		for _, row := range m.archive {
+			at := slices.Index(fresh, row.value)
+			if at >= 0 && row.name == old.name && row.cell == old.cell && !isOld(row) {
+				fresh = slices.Delete(fresh, at, at+1)
+			}
+		}
+		if len(fresh) > 0 {
+			m.archive = slices.DeleteFunc(m.archive, isOld)
+		}
+		for i, row := range m.archive {
+			m.archive[i].isCorrected = row.isCorrected && !isOld(row)
+		}
+		old.isCorrected = false
+		for _, value := range fresh {
+			old.value = value
+			m.archive = append(m.archive, old)
+		}
+	}
+}
+
 // isErasedElsewhere reports whether a tenant to which the name once moved may keep a reading out of the archive.
 func (m *model) isErasedElsewhere(r reading) bool {
 	return m.hasMoved(r.name) && slices.ContainsFunc(tenants, func(tenant string) bool { return r.time < m.cutoffs[claim{tenant, r.name}] })
 }
 
-// runArchive adds the readings that no partition has yet.
+// runArchive applies the corrections, and adds the readings that no partition has yet.
 func (m *model) runArchive() {
+	m.applyCorrections()
 	unmatched := map[reading][]int{}
 	for i, row := range m.archive {
 		unmatched[row.reading] = append(unmatched[row.reading], i)
