@@ -24,14 +24,27 @@ func (s *Store) Cursor(shard ids.Shard) (r wire.Reader, done func()) {
 	if err != nil {
 		return s, func() {} // each read reports the error
 	}
-	c := &shardCursor{store: s, shard: shard}
+	viewOf := func(class wire.Class) (view, error) { return s.current(shard, rangeOfScan(class, nil, nil)) }
+	c := &shardCursor{store: s, viewOf: viewOf, shard: shard}
+	return c, func() {
+		c.close()
+		s.gate.leave()
+	}
+}
+
+// Cursor is like [Store.Cursor], but shows the store as it was at the moment. The caller must call done before it closes
+// the moment.
+func (m *Moment) Cursor(shard ids.Shard) (r wire.Reader, done func()) {
+	viewOf := func(wire.Class) (view, error) { return m.view, nil }
+	c := &shardCursor{store: m, viewOf: viewOf, shard: shard}
 	return c, c.close
 }
 
 // shardCursor repeats a read in the store if its iterator fails. The damage may be in a record that the caller does not
 // need, and otherwise the store explains it.
 type shardCursor struct {
-	store   *Store
+	store   wire.Reader                    // a Store or a Moment
+	viewOf  func(wire.Class) (view, error) // returns the view in which to open the iterator of a class
 	shard   ids.Shard
 	classes []*cursorClass
 	key     []byte // reusable memory for a physical key
@@ -124,7 +137,7 @@ func (c *shardCursor) stateOf(class wire.Class) *cursorClass {
 
 // open returns an iterator over a class, or nil if a part of the class cannot be read.
 func (c *shardCursor) open(class wire.Class) *pebble.Iterator {
-	v, err := c.store.current(c.shard, rangeOfScan(class, nil, nil))
+	v, err := c.viewOf(class)
 	if err != nil {
 		return nil
 	}
@@ -139,7 +152,6 @@ func (c *shardCursor) close() {
 	for _, in := range c.classes {
 		in.close()
 	}
-	c.store.gate.leave()
 }
 
 func (in *cursorClass) close() {

@@ -81,6 +81,43 @@ func TestACursorReadsWhatTheStoreHas(t *testing.T) {
 	}
 }
 
+func TestACursorOfAMomentIgnoresLaterWrites(t *testing.T) {
+	s := opened(t, small(vfs.NewMem()))
+	putAll := func(value string, keys ...byte) {
+		noError(t, s.Commit([]wire.ShardBatch{in(1, func(b *wire.Batch) {
+			for _, key := range keys {
+				b.Put('c', []byte{key}, []byte(value))
+			}
+		})}, false))
+	}
+	putAll("old", 0, 2, 4, 6)
+	moment, err := s.Moment()
+	noError(t, err)
+	defer moment.Close()
+	putAll("new", 0, 1, 2, 3, 4, 5, 6, 7)
+	cursor, done := moment.Cursor(1)
+	defer done()
+	var got []string
+	for key := range byte(8) {
+		value, _, err := cursor.Get(1, 'c', []byte{key}, nil)
+		noError(t, err)
+		got = append(got, string(value))
+	}
+	if want := []string{"old", "", "old", "", "old", "", "old", ""}; !slices.Equal(got, want) {
+		t.Errorf("the lookups return %q, want %q", got, want)
+	}
+	for _, reverse := range []bool{false, true} {
+		var values []byte
+		noError(t, cursor.Scan(1, 'c', nil, nil, reverse, func(_, value []byte) bool {
+			values = append(values, value...)
+			return true
+		}))
+		if string(values) != "oldoldoldold" {
+			t.Errorf("a scan (reverse: %t) returns %s", reverse, values)
+		}
+	}
+}
+
 func TestACursorReportsOnlyTheDamageThatTheStoreReports(t *testing.T) {
 	o, _ := withDamagedBlock(t, flipBit)
 	s := start(t, o)

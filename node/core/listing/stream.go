@@ -30,7 +30,7 @@ func Request(s endpoint.State) endpoint.State {
 
 // Cursor returns a State for a reader that looks up many records of one shard, mostly in ascending order of their keys.
 // It shows at least what was committed before the call, and is not safe for concurrent use. The reader must call done at
-// its end. Only the local store has cursors; any other State is returned as it is.
+// its end. Only the local store and its snapshots have cursors; any other State is returned as it is.
 func Cursor(s endpoint.State, shard ids.Shard) (cursor endpoint.State, done func()) {
 	store, hasCursors := s.(interface {
 		Cursor(ids.Shard) (wire.Reader, func())

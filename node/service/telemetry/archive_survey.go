@@ -194,7 +194,9 @@ func (s *Service) digestDays(ctx context.Context, _ owner.Here, a *periodArgs) (
 	first, last := retraction.DaysOf(a.Period)
 	days := &findArgs{In: a.In, From: first.Start(), To: min(last.End(), series.MaxTime+1)}
 	d := digester{finder: s.newFinder(ctx, days, tenant), first: first, sums: make([]uint64, last-first+1)}
-	d.all.State = listing.Nearby(d.all.State, a.In, wire.ClassShape)
+	cursor, done := listing.Cursor(s.local(), a.In)
+	defer done()
+	d.all.State = cursor
 	part.Fingerprint, _, err = fingerprintBucket(&d.all, &d.kept, a.Period)
 	for from := d.window.From; err == nil && from < days.To; from = series.BucketOf(from).End() {
 		bucket := series.BucketOf(from)

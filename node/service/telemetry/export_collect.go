@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"slices"
 
+	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
@@ -34,7 +35,9 @@ func (s *Service) readBlock(ctx context.Context, _ owner.Here, a *blockArgs) (bl
 		return block{}, err
 	}
 	c := collector{finder: s.newFinder(ctx, &a.findArgs, tenant), budget: min(max(a.Bytes, 1), maxBlockBytes), kinds: map[string]*kind{}}
-	c.all.State = listing.Nearby(c.all.State, a.In, wire.ClassShape)
+	cursor, done := listing.Cursor(s.local(), a.In)
+	defer done()
+	c.all.State = cursor
 	first, last, found, err := c.all.Span(wire.ClassMeasurement, wire.ClassChunk)
 	wanted := c.window
 	wanted.From = max(wanted.From, first.Start())
@@ -54,7 +57,7 @@ func (s *Service) readBlock(ctx context.Context, _ owner.Here, a *blockArgs) (bl
 		c.cut()
 		b := encodeBlock(c.items, c.rows)
 		b.Rest = c.rest(*a, wanted)
-		nameBytes, err := s.addNames(&b, a.In)
+		nameBytes, err := s.addNames(&b, cursor)
 		if err != nil || nameBytes <= maxBlockBytes || len(c.items) == 1 {
 			return b, err
 		}
@@ -62,8 +65,8 @@ func (s *Service) readBlock(ctx context.Context, _ owner.Here, a *blockArgs) (bl
 }
 
 // addNames adds the names of a block's devices, and returns their total length.
-func (s *Service) addNames(b *block, shard ids.Shard) (bytes int, err error) {
-	sources := s.sourcesIn(listing.Nearby(s.local(), shard, wire.ClassRegistration))
+func (s *Service) addNames(b *block, state endpoint.State) (bytes int, err error) {
+	sources := s.sourcesIn(state)
 	b.Names = make([]string, len(b.Devices))
 	b.Endpoints = make([]string, len(b.Devices))
 	for i := 0; i < len(b.Devices) && err == nil; i++ {
