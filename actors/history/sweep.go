@@ -67,8 +67,9 @@ func (s *bucketScan) points(wanted Wanted, visit func(ids.Object, *series.Point)
 	if err != nil {
 		return err
 	}
-	return s.each(wire.ClassChunk, nil, func(k series.Key, value []byte) error {
-		points, err := series.ParseChunkBetween(slices.Clone(value), k.Time, s.window.From, s.window.To, wanted)
+	var points []series.Point
+	return s.each(wire.ClassChunk, nil, func(k series.Key, value []byte) (err error) {
+		points, err = series.ParseChunkInto(points, slices.Clone(value), k.Time, s.window.From, s.window.To, wanted)
 		if s.window.Reverse {
 			slices.Reverse(points)
 		}

@@ -220,6 +220,11 @@ func ParseChunk(b []byte, first int64, wanted func(shape uint32, column int) boo
 // ParseChunkBetween is like ParseChunk, but returns only the rows whose time is in the range [from,
 // to). It allocates no memory for the other rows, and may not detect corruption in them.
 func ParseChunkBetween(b []byte, first, from, to int64, wanted func(shape uint32, column int) bool) ([]Point, error) {
+	return ParseChunkInto(nil, b, first, from, to, wanted)
+}
+
+// ParseChunkInto is like ParseChunkBetween, but overwrites the memory of spare with its result as far as that fits.
+func ParseChunkInto(spare []Point, b []byte, first, from, to int64, wanted func(shape uint32, column int) bool) ([]Point, error) {
 	f := wire.NewFields(b)
 	if f.Byte() != chunkVersion {
 		return nil, ErrRecord
@@ -228,7 +233,7 @@ func ParseChunkBetween(b []byte, first, from, to int64, wanted func(shape uint32
 	if f.CutOff() || count == 0 || count > MaxChunk {
 		return nil, ErrRecord
 	}
-	c := columns{count: int(count)}
+	c := columns{count: int(count), points: spare[:0]}
 	times := f.Bytes()
 	ns := f.Bytes()
 	kinds := f.Bytes()
@@ -238,7 +243,7 @@ func ParseChunkBetween(b []byte, first, from, to int64, wanted func(shape uint32
 		return nil, ErrRecord
 	}
 	if len(c.points) == 0 {
-		return nil, nil
+		return c.points, nil
 	}
 	if !c.readNs(ns) || !c.readKinds(kinds) || !c.readOthers(others) || !c.readDevice(device) {
 		return nil, ErrRecord

@@ -2,6 +2,7 @@ package series
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"dormouse/codec/wire"
 )
@@ -61,7 +62,7 @@ func (c *columns) readTimes(b []byte, time, from, to int64) bool {
 	at := 0
 	delta := int64(0)
 	for ; time < to; time += delta {
-		if time < from && c.points == nil {
+		if time < from && len(c.points) == 0 {
 			c.skipped++
 		} else {
 			if c.points == nil && to > MaxTime {
@@ -199,6 +200,7 @@ func (c *columns) assignShape(k, at, run int) bool {
 	at = at + before - c.skipped
 	run = run - before - after
 	values := make([]Number, run*kind.values)
+	kind.rows = slices.Grow(kind.rows, run)
 	for i := at; i < at+run; i++ {
 		kind.rows = append(kind.rows, i)
 		r := &c.points[i].Row

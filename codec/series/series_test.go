@@ -172,7 +172,11 @@ func TestChunkBetween(t *testing.T) {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
 		want = slices.DeleteFunc(want, func(p Point) bool { return p.Time < from || p.Time >= to })
-		got, err := ParseChunkBetween(chunk, first, from, to, nil)
+		spare := randomPoints(r)
+		if seed%2 == 0 {
+			spare = nil
+		}
+		got, err := ParseChunkInto(spare, chunk, first, from, to, nil)
 		if err != nil || len(got) != len(want) || len(got) > 0 && !reflect.DeepEqual(got, want) {
 			t.Fatalf("seed %d: %d rows, %v; want %d equal ones", seed, len(got), err, len(want))
 		}

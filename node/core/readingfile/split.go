@@ -12,12 +12,14 @@ import (
 type Splitter struct {
 	source     ids.Object
 	sourceText string
-	names      map[series.Series]string
+	names      []namedSeries // the latest series of each column
 	row        Row
 }
 
-// maxKeptNames limits the names of series that a Splitter keeps.
-const maxKeptNames = 1024
+type namedSeries struct {
+	series series.Series
+	name   string
+}
 
 // Each calls visit with one row for each value of m, in the order of the values. The row is reused after the call.
 func (s *Splitter) Each(m *api.StoredMeasurement, visit func(*Row) error) error {
@@ -27,9 +29,9 @@ func (s *Splitter) Each(m *api.StoredMeasurement, visit func(*Row) error) error 
 	}
 	deviceTime := present.DeviceTime(&m.Row)
 	for i, value := range m.Row.Values {
-		one := m.Shape.Series[i]
+		one := &m.Shape.Series[i]
 		s.row = Row{
-			Time: m.Time, Source: s.sourceText, DeviceName: m.SourceName, Series: s.nameOf(one), Value: value, Unit: one.Unit,
+			Time: m.Time, Source: s.sourceText, DeviceName: m.SourceName, Series: s.nameOf(i, one), Value: value, Unit: one.Unit,
 			Endpoint: m.Endpoint, Type: m.Shape.Type, DeviceTime: deviceTime,
 		}
 		err := visit(&s.row)
@@ -40,17 +42,16 @@ func (s *Splitter) Each(m *api.StoredMeasurement, visit func(*Row) error) error 
 	return nil
 }
 
-func (s *Splitter) nameOf(one series.Series) string {
-	name, isKnown := s.names[one]
-	if isKnown {
-		return name
+// nameOf returns the name of the series that a measurement has in a column. The columns must be asked for in order.
+func (s *Splitter) nameOf(column int, one *series.Series) string {
+	if column == len(s.names) {
+		s.names = append(s.names, namedSeries{*one, SeriesName(*one)})
 	}
-	if s.names == nil || len(s.names) == maxKeptNames {
-		s.names = map[series.Series]string{}
+	known := &s.names[column]
+	if known.series.Fragment != one.Fragment || known.series.Name != one.Name {
+		*known = namedSeries{*one, SeriesName(*one)}
 	}
-	name = SeriesName(one)
-	s.names[one] = name
-	return name
+	return known.name
 }
 
 // SeriesName returns the text that a series has in the column ColumnSeries.

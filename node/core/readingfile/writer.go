@@ -15,7 +15,7 @@ const (
 	// batchRows is the number of rows that are passed to the library at once.
 	batchRows = 4096
 	// A row group stays in memory until it has groupRows rows, or until its dictionaries may hold groupText bytes.
-	groupRows = 128 << 10
+	groupRows = 256 << 10
 	groupText = 8 << 20
 )
 

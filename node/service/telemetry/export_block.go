@@ -25,30 +25,44 @@ type block struct {
 // rowOverhead is the usual number of bytes that block.Rows has for a measurement in addition to its row.
 const rowOverhead = 7
 
-// encodeBlock returns a block without names for sorted measurements, whose rows are in the given buffer.
-func encodeBlock(all []collected, rows []byte) (b block) {
-	for _, m := range all {
-		b.Devices = append(b.Devices, m.key.Device)
+// encodeBlock returns a block without names for the collected measurements, which must be sorted.
+func (c *collectorMemory) encodeBlock() (b block) {
+	isUsed := make([]bool, len(c.visited))
+	for i := range c.items {
+		isUsed[c.items[i].visit] = true
+	}
+	for visit, device := range c.visited {
+		if isUsed[visit] {
+			b.Devices = append(b.Devices, device)
+		}
 	}
 	slices.Sort(b.Devices)
-	b.Devices = slices.Clone(slices.Compact(b.Devices))
-	b.Rows = make([]byte, 0, len(rows)+rowOverhead*len(all))
+	b.Devices = slices.Compact(b.Devices)
+	devices := make([]int, len(c.visited)) // the index in b.Devices for each visit
+	for visit, device := range c.visited {
+		devices[visit], _ = slices.BinarySearch(b.Devices, device)
+	}
+	b.Rows = make([]byte, 0, len(c.rows)+rowOverhead*len(c.items))
 	shapes := map[*kind]int{}
-	previous := int64(0)
-	for _, m := range all {
-		shape, known := shapes[m.kind]
-		if !known {
-			shape = len(b.Shapes)
-			shapes[m.kind] = shape
-			b.Shapes = append(b.Shapes, m.kind.stored)
+	previous := &collected{}
+	shape := 0
+	for i := range c.items {
+		m := &c.items[i]
+		if m.kind != previous.kind {
+			var isKnown bool
+			shape, isKnown = shapes[m.kind]
+			if !isKnown {
+				shape = len(b.Shapes)
+				shapes[m.kind] = shape
+				b.Shapes = append(b.Shapes, m.kind.stored)
+			}
 		}
-		device, _ := slices.BinarySearch(b.Devices, m.key.Device)
-		b.Rows = binary.AppendVarint(b.Rows, m.key.Time-previous)
-		for _, number := range [...]int{device, int(m.key.N), shape, int(m.to - m.from)} {
+		b.Rows = binary.AppendVarint(b.Rows, m.key.Time-previous.key.Time)
+		for _, number := range [...]int{devices[m.visit], int(m.key.N), shape, int(m.to - m.from)} {
 			b.Rows = binary.AppendUvarint(b.Rows, uint64(number))
 		}
-		b.Rows = append(b.Rows, rows[m.from:m.to]...)
-		previous = m.key.Time
+		b.Rows = append(b.Rows, c.rows[m.from:m.to]...)
+		previous = m
 	}
 	return b
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"runtime"
 	"slices"
+	"sync"
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
@@ -35,6 +36,8 @@ func (s *Service) readBlock(ctx context.Context, _ owner.Here, a *blockArgs) (bl
 		return block{}, err
 	}
 	c := collector{finder: s.newFinder(ctx, &a.findArgs, tenant), budget: min(max(a.Bytes, 1), maxBlockBytes), kinds: map[string]*kind{}}
+	c.collectorMemory = collectorMemories.Get().(*collectorMemory)
+	defer c.release()
 	cursor, done := listing.Cursor(s.local(), a.In)
 	defer done()
 	c.all.State = cursor
@@ -55,7 +58,7 @@ func (s *Service) readBlock(ctx context.Context, _ owner.Here, a *blockArgs) (bl
 	}
 	for ; ; c.budget /= 2 {
 		c.cut()
-		b := encodeBlock(c.items, c.rows)
+		b := c.encodeBlock()
 		b.Rest = c.rest(*a, wanted)
 		nameBytes, err := s.addNames(&b, cursor)
 		if err != nil || nameBytes <= maxBlockBytes || len(c.items) == 1 {
@@ -82,8 +85,7 @@ type collector struct {
 	budget  int            // the size of the block
 	scanned history.Window // the times that the scan covers; it is narrowed when measurements are dropped
 
-	items []collected
-	rows  []byte           // the encoded rows of items
+	*collectorMemory
 	kinds map[string]*kind // the distinct shapes of items, by their encoding
 	size  int              // of a block with items
 
@@ -91,6 +93,32 @@ type collector struct {
 	last  series.Key // if isCut, the last measurement that can be in the block
 
 	found, shared *kind // the latest result of finder.kind, and its equal in kinds
+	recent        verdict
+}
+
+// collectorMemory has the slices of a collector, which the next block uses again.
+type collectorMemory struct {
+	items   []collected
+	rows    []byte       // the encoded rows of items
+	visited []ids.Object // the device of each run of measurements that the scan has collected
+	spare   []collected  // for sorting
+}
+
+var collectorMemories = sync.Pool{New: func() any { return new(collectorMemory) }}
+
+func (m *collectorMemory) release() {
+	m.items = m.items[:0]
+	m.rows = m.rows[:0]
+	m.visited = m.visited[:0]
+	collectorMemories.Put(m)
+}
+
+// verdict is what the filter and the retention rules say about the measurements that one device has with one shape.
+type verdict struct {
+	device ids.Object
+	use    shapeUse
+	kind   *kind // nil before the first verdict
+	cutoff int64
 }
 
 // collected is a measurement whose row is collector.rows[from:to].
@@ -98,6 +126,7 @@ type collected struct {
 	key      series.Key
 	kind     *kind
 	from, to uint32
+	visit    uint32 // the index of the device in collector.visited
 }
 
 // scanOne collects the measurements of the requested device, which are stored in order.
@@ -169,21 +198,45 @@ func (c *collector) collect(device ids.Object, p *series.Point) error {
 	if c.isKnown(position{Key: key}) || c.isCut && compareKeys(key, c.last, c.args.Revert) > 0 {
 		return nil
 	}
-	k, err := c.kind(device, p)
-	if err != nil || !k.fits || p.Time < c.kept.measurementCutoff(device, k.shape, p.Other) {
+	k, cutoff, err := c.judgePoint(device, p)
+	if err != nil || !k.fits || p.Time < cutoff {
 		return err
+	}
+	if len(c.visited) == 0 || c.visited[len(c.visited)-1] != device {
+		c.visited = append(c.visited, device)
 	}
 	row := p.Row
 	row.Shape = 1 // the shape is sent separately
 	row.Inline = nil
 	from := len(c.rows)
 	c.rows = row.Append(c.rows)
-	c.keep(key, k, from)
+	c.keep(key, k, from, uint32(len(c.visited)-1))
 	return nil
 }
 
+// judgePoint returns the kind of a measurement and, if that fits the filter, the time before which it has expired.
+// Consecutive measurements mostly have the same results.
+func (c *collector) judgePoint(device ids.Object, p *series.Point) (k *kind, cutoff int64, err error) {
+	use := shapeUse{p.Shape, len(p.Values)}
+	isOrdinary := p.Shape != 0 && p.Other == nil
+	if isOrdinary && c.recent.kind != nil && c.recent.device == device && c.recent.use == use {
+		return c.recent.kind, c.recent.cutoff, nil
+	}
+	k, err = c.kind(device, p)
+	if err != nil {
+		return nil, 0, err
+	}
+	if k.fits {
+		cutoff = c.kept.measurementCutoff(device, k.shape, p.Other)
+	}
+	if isOrdinary {
+		c.recent = verdict{device, use, k, cutoff}
+	}
+	return k, cutoff, nil
+}
+
 // keep adds the measurement whose row is at the end of c.rows, beginning at the offset from.
-func (c *collector) keep(key series.Key, k *kind, from int) {
+func (c *collector) keep(key series.Key, k *kind, from int, visit uint32) {
 	if k != c.found {
 		c.found = k
 		c.shared = c.kinds[string(k.stored)]
@@ -193,14 +246,15 @@ func (c *collector) keep(key series.Key, k *kind, from int) {
 		c.kinds[string(k.stored)] = k
 		c.size += len(k.stored)
 	}
-	c.items = append(c.items, collected{key, c.shared, uint32(from), uint32(len(c.rows))})
+	c.items = append(c.items, collected{key, c.shared, uint32(from), uint32(len(c.rows)), visit})
 	c.size += len(c.rows) - from + rowOverhead
 }
 
 // cut sorts the measurements, and drops those that exceed the budget. It also removes duplicates, because a measurement
 // that is being packed is stored twice.
 func (c *collector) cut() {
-	sortCollected(c.items, c.args.Revert)
+	c.spare = slices.Grow(c.spare[:0], len(c.items))
+	sortCollected(c.items, c.spare[:len(c.items)], c.args.Revert)
 	c.items = slices.CompactFunc(c.items, func(a, b collected) bool { return a.key == b.key })
 	if c.size <= c.budget {
 		return
@@ -219,7 +273,7 @@ func (c *collector) cut() {
 		}
 		from := len(c.rows)
 		c.rows = append(c.rows, rows[m.from:m.to]...)
-		c.keep(m.key, m.kind, from)
+		c.keep(m.key, m.kind, from, m.visit)
 	}
 }
 

@@ -3,13 +3,14 @@ package telemetry
 import "slices"
 
 // sortCollected sorts measurements in list order. A scan yields them by device, so ordering them by time without
-// comparisons, and without changing the order of equal times, does nearly all the work.
-func sortCollected(all []collected, revert bool) {
+// comparisons, and without changing the order of equal times, does nearly all the work. It overwrites spare, which must
+// be as long as all.
+func sortCollected(all, spare []collected, revert bool) {
 	inOrder := func(a, b collected) int { return compareKeys(a.key, b.key, revert) }
 	if slices.IsSortedFunc(all, inOrder) {
 		return
 	}
-	sortByTime(all)
+	sortByTime(all, spare)
 	if revert {
 		slices.Reverse(all)
 	}
@@ -24,7 +25,7 @@ func sortCollected(all []collected, revert bool) {
 }
 
 // sortByTime is a stable radix sort by ascending time. The slice must not be empty.
-func sortByTime(all []collected) {
+func sortByTime(all, spare []collected) {
 	const digitBits = 10 // three digits cover a time bucket
 	const digitMask = 1<<digitBits - 1
 	first, last := all[0].key.Time, all[0].key.Time
@@ -32,7 +33,7 @@ func sortByTime(all []collected) {
 		first = min(first, all[i].key.Time)
 		last = max(last, all[i].key.Time)
 	}
-	from, to := all, make([]collected, len(all))
+	from, to := all, spare
 	for shift := 0; (last-first)>>shift > 0; shift += digitBits {
 		var places [digitMask + 1]int
 		for i := range from {
