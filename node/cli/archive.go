@@ -28,11 +28,15 @@ credentials for S3 as dormouse backup does. DuckDB and pandas read the files dir
 Each run writes only the days that have changed. Readings stay in the archive when they expire or are deleted, unless they
 are erased or the deletion asks for that. You can interrupt a run at any time, and the next run completes it.
 
+An archive accepts only the cluster that wrote it last, and a cluster that was restored from a backup counts as another one.
+After a restore, add --take-over to the first run. The archive keeps the readings that the backup lacked, and from then on
+refuses the original cluster. Do not take over an archive from a test copy while the original cluster is still in use.
+
 The archive covers all tenants and is not encrypted. You need the permissions platform:admin and data:read.`,
 		Run: func() error { return inv.archiveReadings(inv.arguments[0], takesOver, startsOver) },
 		Flags: inv.withLoginFlags(func(f *flagSet) {
-			f.BoolVar(&takesOver, "take-over", false, "continue the archive of the cluster from which this one was restored, or that of "+
-				"another copy; the other cluster can then no longer write to it")
+			f.BoolVar(&takesOver, "take-over", false, "make this cluster the archive's only writer; use it once after you have "+
+				"restored the cluster from a backup")
 			f.BoolVar(&startsOver, "start-over", false, "create a new archive at a destination that no longer holds the one that was written to it")
 			inv.storageFlags(f)
 		}),

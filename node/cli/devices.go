@@ -53,7 +53,9 @@ To read a certificate or key from a file, write @FILE as the value, for example 
 			{Use: "move DEVICE TENANT", Short: "move a device to another tenant", Run: p.moveDevice,
 				Long: "The device's measurements, events and alarms move with it. Its queued operations fail, and it is removed from " +
 					"its groups. If the device is a gateway, its end devices are moved too. The retention rules of the new tenant " +
-					"then apply to its history. If they let some of it expire, the move needs a confirmation."},
+					"then apply to its history. If they let some of it expire, the move needs a confirmation.\n\n" +
+					"If the new tenant has erased the history of this endpoint name up to a later time, the move erases the device's " +
+					"data before that time. The command then asks first. In a script, add --confirm erase-data."},
 			{Use: "suspend DEVICE", Short: "block a device from connecting, but keep its data", Run: func() error { return p.suspendDevice(true) }},
 			{Use: "resume DEVICE", Short: "allow a suspended device to connect again", Run: func() error { return p.suspendDevice(false) }},
 			{Use: "remove DEVICE", Short: "delete a device with its keys, measurements, events, alarms and operations",

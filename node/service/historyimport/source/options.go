@@ -91,7 +91,8 @@ var Fields = []Field{
 	{Name: "unitColumn", Flag: "unit-column", Label: "Column of the unit",
 		Help: "the `COLUMN` with the unit of each row", text: func(o *Options) *string { return &o.UnitColumn }},
 	{Name: "type", Flag: "type", Label: "Type of the measurements",
-		Help: "the `TYPE` of measurements for which the file has none; the default is the fragment of the series",
+		Help: "the measurement `TYPE`, a label by which queries and retention rules select readings, for rows that have none; " +
+			"the default is the part of the series' name before the dot, such as water for water.volume",
 		text: func(o *Options) *string { return &o.Type }},
 	{Name: "typeColumn", Flag: "type-column", Label: "Column of the type",
 		Help: "the `COLUMN` with the type of each measurement", text: func(o *Options) *string { return &o.TypeColumn }},
