@@ -117,14 +117,20 @@ func TestTheEraseCommandExplainsItself(t *testing.T) {
 	}
 }
 
-func TestTheErasePageAsksForTheOffsetOfARepeatedHour(t *testing.T) {
+func TestThePagesAskForTheOffsetOfARepeatedHour(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	n := start(t, settings(t.TempDir()), app.Options{})
-	page := "/ui/devices/" + caller{t, n.api}.addMeterNamed("meter") + "/erase"
+	device := "/ui/devices/" + caller{t, n.api}.addMeterNamed("meter")
+	page := device + "/erase"
 	f := newFormFiller(t, n, "admin", apptest.AdminPassword)
 	f.client.Jar.SetCookies(must[*url.URL](t)(url.Parse(f.base+"/ui")), []*http.Cookie{{Name: "dormouse-ui", Value: "zone=Europe/Berlin", Path: "/ui"}})
 	f.open(page, `type="datetime-local"`, "Europe/Berlin")
 	f.post(page, "until=2020-10-25T02:30&do=erase", "occurs twice", "as in 2020-10-25T02:30:00+02:00", `type="text"`)
 	f.post(page, "until=2020-10-25T02:30:00%2B02:00&do=erase", "before 2020-10-25T02:30:00+02:00 (Europe/Berlin)")
+
+	page = device + "/replace"
+	f.open(page, `type="datetime-local"`)
+	f.post(page, "device=next&at=2020-10-25T02:30&do=replace", "occurs twice", `value="2020-10-25T02:30"`)
+	f.post(page, "device=next&at=2020-03-29T02:30&do=replace", "does not exist, because the clocks go forward")
 }

@@ -103,10 +103,6 @@ func (c *eraseCommand) parseUntil() (zone *time.Location, err error) {
 	if err != nil {
 		return nil, err
 	}
-	err = api.CheckLocalTime(c.until, zone)
-	if err != nil {
-		return nil, wrong("--until %v", err)
-	}
 	c.request.Until = until.In(zone)
 	return zone, nil
 }

@@ -73,11 +73,16 @@ func parseZoneFlag(name string) (*time.Location, error) {
 	return zone, nil
 }
 
-// parseTimeFlag parses the value of a flag as a time. The zone applies unless the value has an offset.
+// parseTimeFlag parses the value of a flag as a time. The zone applies unless the value has an offset, which a time needs
+// if it occurs twice or never in that zone.
 func parseTimeFlag(flag, value string, zone *time.Location) (time.Time, error) {
 	at, err := platform.ParseTimeIn(strings.Replace(value, " ", "T", 1), zone)
 	if err != nil || at.IsZero() {
 		return at, wrong("--%s %q is not valid: specify a time such as 2026-10-14T10:30 or 2026-10-14T08:30:00Z", flag, value)
+	}
+	err = api.CheckLocalTime(value, zone)
+	if err != nil {
+		return at, wrong("--%s %v", flag, err)
 	}
 	return at, nil
 }

@@ -28,12 +28,8 @@ func showErase(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	inputType := "datetime-local"
-	if v.FormText("until") != "" { // the time was refused, and may need an offset, which a date picker does not accept
-		inputType = "text"
-	}
 	form := web.NewChangeForm(v, "erase", "Erase the history…", "danger", web.Input{
-		Name: "until", Label: "Erase everything before", Type: inputType, Required: true,
+		Name: "until", Label: "Erase everything before", Type: timeFieldType(v, "until"), Required: true,
 		Hint: "In the time zone " + web.ZoneOf(v.Clock).String() + ". The next page shows what will be erased, and asks you to confirm.",
 	})
 	p := erasePage{Device: d, Back: web.DeviceURL(d.ID, ""), Erasure: deviceview.LoadErasure(v, d), Form: form}
@@ -41,19 +37,13 @@ func showErase(v *web.Visit) (web.View, error) {
 }
 
 func eraseDevice(v *web.Visit) (web.APIChange, error) {
-	zone := web.ZoneOf(v.Clock)
-	text := v.FormText("until")
-	until, err := platform.ParseTimeIn(text, zone)
-	if err != nil || until.IsZero() {
-		return web.APIChange{}, web.InvalidField("until", "%.40q is not a valid time. Enter a time such as 2026-10-14T10:30.", text)
-	}
-	err = api.CheckLocalTime(text, zone)
+	until, err := parseTimeField(v, "until")
 	if err != nil {
-		return web.APIChange{}, web.InvalidField("until", "%v.", err)
+		return web.APIChange{}, err
 	}
 	id := v.PathValue("id")
 	return web.APIChange{
 		Method: http.MethodPost, Path: platform.DeviceAddress(id, api.ErasureResource),
-		Body: api.ErasureRequest{Until: until.In(zone), Zone: zone.String()}, Next: web.DeviceURL(id, ""),
+		Body: api.ErasureRequest{Until: until, Zone: until.Location().String()}, Next: web.DeviceURL(id, ""),
 	}, nil
 }

@@ -63,7 +63,7 @@ func showReplace(v *web.Visit) (web.View, error) {
 func newReplaceForm(v *web.Visit) *web.ChangeForm {
 	return web.NewChangeForm(v, "replace", "Replace the device", "main",
 		web.Input{Name: "device", Label: "New device", Required: true, Hint: "The endpoint name of a device that you have already added."},
-		web.Input{Name: "at", Label: "Time of the exchange", Type: "datetime-local",
+		web.Input{Name: "at", Label: "Time of the exchange", Type: timeFieldType(v, "at"),
 			Hint: "In the time zone " + web.ZoneOf(v.Clock).String() + ". The default is the current time. " +
 				"In consumption, the old device counts up to this time, and the new device from then on."},
 		web.Input{Name: "oldReading", Label: "Final reading of the old meter",
@@ -77,12 +77,12 @@ func replaceDevice(v *web.Visit) (web.APIChange, error) {
 		Device: v.FormText("device"), Series: v.FormText("series"),
 		OldReading: json.Number(v.FormText("oldReading")), NewReading: json.Number(v.FormText("newReading")),
 	}
-	if text := v.FormText("at"); text != "" {
-		at, err := platform.ParseTimeIn(text, web.ZoneOf(v.Clock))
+	if v.FormText("at") != "" {
+		at, err := parseTimeField(v, "at")
 		if err != nil {
-			return web.APIChange{}, web.InvalidField("at", "%.40q is not a valid time. Enter a time such as 2026-10-14T10:30.", text)
+			return web.APIChange{}, err
 		}
-		body.At = at.In(web.ZoneOf(v.Clock))
+		body.At = at
 	}
 	err := body.NormalizeReadings()
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/series"
+	"dormouse/node/api"
 	"dormouse/node/core/table"
 )
 
@@ -180,19 +181,18 @@ func (r *Reader) place(s *stamp, wall int64, text string) (at instant, cause str
 		return instant{start, start}, ""
 	}
 	before, after := r.offsets.around(wall, zone)
-	at = instant{wall - before, wall - after}
 	if before == after {
-		return at, ""
+		return instant{wall - before, wall - before}, ""
 	}
-	isBefore := offsetAt(at.first, zone) == before
-	isAfter := offsetAt(at.second, zone) == after
+	first, second, count := api.ResolveLocalTime(time.UnixMilli(wall).UTC(), zone)
+	at = instant{first.UnixMilli(), second.UnixMilli()}
 	switch {
-	case !isBefore && !isAfter:
+	case count == 0:
 		return at, fmt.Sprintf("%s does not exist in %s, because the clocks skipped it: if the file ignores summer time, "+
 			"give the option timeZone a fixed offset such as +01:00", quote(text), zone)
-	case !isAfter || isBefore && r.layout.RepeatedHour == "first":
+	case count == 1 || r.layout.RepeatedHour == "first":
 		return instant{at.first, at.first}, ""
-	case !isBefore || r.layout.RepeatedHour == "second":
+	case r.layout.RepeatedHour == "second":
 		return instant{at.second, at.second}, ""
 	case r.layout.RepeatedHour == "":
 		return at, fmt.Sprintf("%s occurs twice in %s, because the clocks went back: specify the option repeatedHour", quote(text), zone)
