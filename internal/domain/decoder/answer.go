@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
+	"dormouse/internal/util/jsonobject"
 )
 
 // ErrAnswer is wrapped by the errors that ParseAnswer returns for a decoder response that cannot be
@@ -137,11 +138,8 @@ func ParseAnswer(body []byte, device ids.Object, at time.Time) (a Answer, err er
 // are returned unchanged.
 func simplifyJSONError(err error) error {
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		names := strings.Split(wrong.Field, ".")
-		for i, name := range names {
-			names[i] = strings.ToLower(name[:min(1, len(name))]) + name[min(1, len(name)):]
-		}
-		return fmt.Errorf("%s has the wrong type: it must not be a JSON %s", strings.Join(names, "."), wrong.Value)
+		path := jsonobject.Path(strings.Split(wrong.Field, "."))
+		return fmt.Errorf("%s has the wrong type: it must not be a JSON %s", path, wrong.Value)
 	}
 	return err
 }

@@ -109,6 +109,7 @@ func TestAnswerFaults(t *testing.T) {
 		`{"measurements":[{}]}`:     "measurements[0]: the field \"type\" is missing",
 		`{"alarms":[{"type":"t"}]}`: "alarms[0]",
 		`{"events":[[]]}`:           "events[0]",
+		`{"measurements":[{},5]}`:   "measurements[1] has the wrong type: it must not be a JSON number",
 		`{"success":"yes"}`:         "success has the wrong type: it must not be a JSON string",
 		`{"dataFragments":[{}]}`:    "dataFragments[0]: the field \"value\" is missing",
 		`{"dataFragments":[{"key":"/1/2","value":1}]}`:                                                       "not the path of a resource",

@@ -4,16 +4,18 @@ import (
 	"bytes"
 	"cmp"
 	"encoding"
+	"encoding/base64"
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
-	"dormouse/codec/platform"
 	"dormouse/internal/util/msgcode"
 	"dormouse/internal/util/usertext"
 )
@@ -24,14 +26,14 @@ func Decode(text []byte, into any) error {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	err := decoder.Decode(into)
-	if err != nil && strings.HasPrefix(err.Error(), "json: unknown field") {
-		return cmp.Or(findUnknown(text, reflect.TypeOf(into), ""), explain(err))
-	}
-	return explain(err)
+	return explain(err, text, into, jsonv2.RejectUnknownMembers(true))
 }
 
 // DecodeKnown is like [Decode], but ignores unknown fields.
-func DecodeKnown(text []byte, into any) error { return explain(json.Unmarshal(text, into)) }
+func DecodeKnown(text []byte, into any) error {
+	err := json.Unmarshal(text, into)
+	return explain(err, text, into, jsonv2.RejectUnknownMembers(false))
+}
 
 // Unknown returns a [Fault] for an unknown field of the object at path, which is empty or ends with a dot.
 func Unknown(path, name string, known []string) error {
@@ -44,83 +46,105 @@ func Unknown(path, name string, known []string) error {
 	return msgcode.RejectUnknownField(path+name, ". The valid fields are "+strings.Join(known, ", ")+".")
 }
 
-// findUnknown returns a Fault for the first field of raw that the type t lacks, or nil. It is needed because
-// encoding/json reports neither the field's path nor the valid names.
-func findUnknown(raw []byte, t reflect.Type, path string) (err error) {
-	if reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]()) {
-		return nil
-	}
-	switch t.Kind() {
-	case reflect.Pointer:
-		return findUnknown(raw, t.Elem(), path)
-	case reflect.Slice:
-		var items []json.RawMessage
-		_ = json.Unmarshal(raw, &items) // any other value has no items
-		for i, item := range items {
-			err = cmp.Or(err, findUnknown(item, t.Elem(), fmt.Sprintf("%s[%d].", strings.TrimSuffix(path, "."), i)))
-		}
-	case reflect.Struct:
-		names, types := fieldsOf(t)
-		members, _ := platform.ParseFragments(raw) // any other value has no fields
-		for _, m := range members {
-			at := slices.IndexFunc(names, func(name string) bool { return strings.EqualFold(name, m.Name) })
-			if at < 0 {
-				return cmp.Or(err, Unknown(path, m.Name, names))
-			}
-			err = cmp.Or(err, findUnknown(m.Raw, types[at], path+m.Name+"."))
-		}
-	}
-	return err
-}
-
-// fieldsOf returns the JSON names and the types of a struct's fields, including those of embedded structs.
-func fieldsOf(t reflect.Type) (names []string, types []reflect.Type) {
+// fieldNames returns the JSON names of a struct's fields, including those of embedded structs.
+func fieldNames(t reflect.Type) (names []string) {
 	for _, f := range reflect.VisibleFields(t) {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		isEmbedded := f.Anonymous && name == ""
 		name = cmp.Or(name, strings.ToLower(f.Name))
 		if f.IsExported() && !isEmbedded && name != "-" && !slices.Contains(names, name) {
 			names = append(names, name)
-			types = append(types, f.Type)
 		}
 	}
-	return names, types
+	return names
 }
 
-// explain turns an error of encoding/json into a Fault, whose message contains no names of Go types or fields.
-func explain(err error) error {
-	if err == nil {
+// explain turns the error of decoding text into a Fault, whose message contains no names of Go types or fields.
+func explain(err error, text []byte, into any, unknownFields jsonv2.Options) error {
+	_, isSyntax := errors.AsType[*json.SyntaxError](err)
+	switch {
+	case err == nil:
 		return nil
+	case errors.Is(err, io.EOF):
+		return faultAt("", "it is empty")
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		return faultAt("", "it is incomplete")
+	case isSyntax:
+		return faultAt("", err.Error())
 	}
-	reason := fmt.Sprintf("%.200s", strings.TrimPrefix(err.Error(), "json: "))
+	place := locate(text, into, unknownFields)
+	names := slices.Collect(place.JSONPointer.Tokens())
+	if inner, ok := errors.AsType[*json.UnmarshalTypeError](place.Err); ok && inner.Field != "" {
+		names = append(names, strings.Split(inner.Field, ".")...) // from a method UnmarshalJSON, which sees only its value
+	}
 	wrong, isType := errors.AsType[*json.UnmarshalTypeError](err)
 	_, isTime := errors.AsType[*time.ParseError](err)
 	switch {
-	case isType:
-		reason = fmt.Sprintf("expected %s, found %.40s", expected(wrong.Type), cmp.Or(valueNames[wrong.Value], "the "+wrong.Value))
-		if wrong.Field != "" {
-			return newFault(memberPath(wrong.Field), reason)
+	case errors.Is(place.Err, jsonv2.ErrUnknownName):
+		parent := Path(names[:len(names)-1])
+		if parent != "" {
+			parent += "."
 		}
-	case errors.Is(err, io.EOF):
-		reason = "it is empty"
-	case errors.Is(err, io.ErrUnexpectedEOF):
-		reason = "it is incomplete"
-	case isTime || strings.HasPrefix(reason, "Time.UnmarshalJSON"):
-		reason = `a time must have the form "2026-01-31T12:00:00Z"`
-	case strings.HasPrefix(reason, "invalid use of ,string"):
-		reason = `an ID must be a string of digits, such as "42"`
+		return Unknown(parent, place.JSONPointer.LastToken(), fieldNames(place.GoType))
+	case isTime, isType && wrong.Type == reflect.TypeFor[time.Time]():
+		return faultAt(Path(names), `a time must have the form "2026-01-31T12:00:00Z"`)
+	case isType:
+		return faultAt(Path(names), describeMismatch(wrong))
 	}
-	return &Fault{Text: "The JSON is not valid: " + reason + "."}
+	return faultAt("", strings.TrimPrefix(err.Error(), "json: "))
 }
 
-// memberPath converts a field path from an encoding/json error into the path of the JSON field, by
-// removing the names of embedded Go structs.
-func memberPath(field string) string {
-	names := strings.Split(field, ".")
-	last := names[len(names)-1]
-	parents := slices.DeleteFunc(names[:len(names)-1], func(name string) bool { return name == "" || 'A' <= name[0] && name[0] <= 'Z' })
-	return strings.Join(append(parents, last), ".")
+// locate decodes a rejected text again with the errors of encoding/json/v2, which give the place of every fault and
+// the struct that lacks an unknown field. The first attempt cannot ask for these errors, because that option also
+// rejects some input and some Go types that encoding/json accepts.
+func locate(text []byte, into any, unknownFields jsonv2.Options) *jsonv2.SemanticError {
+	err := jsonv2.Unmarshal(text, into, json.DefaultOptionsV1(), unknownFields, json.ReportErrorsWithLegacySemantics(false))
+	place, _ := errors.AsType[*jsonv2.SemanticError](err)
+	return cmp.Or(place, new(jsonv2.SemanticError))
 }
+
+// faultAt returns a Fault for the field at path, or for the whole text if path is empty.
+func faultAt(path, reason string) error {
+	reason = fmt.Sprintf("%.200s", reason)
+	if path == "" {
+		return &Fault{Text: "The JSON is not valid: " + reason + "."}
+	}
+	return newFault(path, reason)
+}
+
+// Path joins the field names and list indexes that lead to a JSON value, as in "targets[1].port". It shortens long names.
+func Path(names []string) string {
+	var path strings.Builder
+	for _, name := range names {
+		if strings.Trim(name, "0123456789") == "" {
+			fmt.Fprintf(&path, "[%.60s]", name)
+		} else {
+			fmt.Fprintf(&path, ".%.60s", name)
+		}
+	}
+	return strings.TrimPrefix(path.String(), ".")
+}
+
+// describeMismatch says why a value does not fit its field. It quotes numbers, but no strings.
+func describeMismatch(wrong *json.UnmarshalTypeError) string {
+	want := expected(wrong.Type)
+	kind, literal, _ := strings.Cut(wrong.Value, " ")
+	_, isBase64 := errors.AsType[base64.CorruptInputError](wrong.Err)
+	switch {
+	case isBase64:
+		return wrong.Err.Error()
+	case kind == "number" && want == wholeNumber && !numberText.MatchString(literal):
+		// The field has the option "string". The value is a number without quotes, or a string that is no number.
+		return `an ID must be a string of digits, such as "42"`
+	case kind == "number" && numberText.MatchString(literal):
+		return fmt.Sprintf("expected %s, found the number %.30s", want, literal)
+	}
+	return fmt.Sprintf("expected %s, found %s", want, cmp.Or(valueNames[kind], kind))
+}
+
+const wholeNumber = "a whole number"
+
+var numberText = regexp.MustCompile(`^-?\d+(\.\d+)?([eE][-+]?\d+)?$`)
 
 var valueNames = map[string]string{"string": "a string", "number": "a number", "bool": "true or false", "array": "a list", "object": "an object"}
 
@@ -143,5 +167,5 @@ func expected(t reflect.Type) string {
 	case kind == reflect.Float32, kind == reflect.Float64:
 		return "a number"
 	}
-	return "a whole number"
+	return wholeNumber
 }
