@@ -31,6 +31,7 @@ func Leshan(file []byte, rules Rules) (*SecurityStore, error) {
 
 // leshanJSON is a sequence of objects, or an array of them.
 type leshanJSON struct {
+	file    []byte
 	decoder *json.Decoder
 	array   bool
 	number  int
@@ -38,7 +39,7 @@ type leshanJSON struct {
 
 func openJSON(file []byte) (*leshanJSON, error) {
 	file = bytes.TrimLeft(file, " \t\r\n")
-	f := &leshanJSON{decoder: json.NewDecoder(bytes.NewReader(file))}
+	f := &leshanJSON{file: file, decoder: json.NewDecoder(bytes.NewReader(file))}
 	switch {
 	case len(file) == 0:
 		return f, malformed("is empty")
@@ -73,7 +74,8 @@ type identity struct {
 }
 
 func (f *leshanJSON) next() (entry, error) {
-	if f.array && !f.decoder.More() {
+	isAtEnd := len(bytes.TrimSpace(f.file[f.decoder.InputOffset():])) == 0 // where More reports true if the list is open
+	if f.array && (isAtEnd || !f.decoder.More()) {
 		if _, err := f.decoder.Token(); err != nil {
 			return entry{}, malformed("ends in the middle of a list")
 		}

@@ -59,7 +59,7 @@ func TestLeshan(t *testing.T) {
 		`[]`:                                    "",
 		`[{"endpoint":7},{"endpoint":"a"},{}]`:  "1 has a field of the wrong type: endpoint; endpoint id is missing; securityMode is missing\n2 a NO_SEC \"\" \n3 endpoint id is missing\n",
 		`[{"endpoint":"a"}`:                     "1 a NO_SEC \"\" \nsecuritystore: the file ends in the middle of a list\n",
-		`[{"endpoint":"a"},{"endpoint":"secret`: "1 a NO_SEC \"\" \nsecuritystore: the file contains invalid JSON after byte 18, in device 2\n",
+		`[{"endpoint":"a"},{"endpoint":"secret`: "1 a NO_SEC \"\" \nsecuritystore: the file contains invalid JSON after byte 17, in device 2\n",
 		"":                                      "securitystore: the file is empty\n",
 		`[{"endpoint":"caf` + "\xe9" + `"}]`: "provision: the file cannot be read, because line 1 is not valid UTF-8: save the file as UTF-8, " +
 			"or name its encoding, such as windows-1252 (Western Europe) or windows-1250 (Central Europe)\n",
