@@ -214,7 +214,7 @@ func TestAppendValue(t *testing.T) {
 		v    lwm2m.Value
 		want string
 	}{
-		{lwm2m.String("a\"<b>\n\xff"), `"a\"<b>\n\ufffd"`},
+		{lwm2m.String("a\"<b>\n\xff"), `"a\"<b>\n` + "\ufffd" + `"`},
 		{lwm2m.Integer(math.MinInt64), "-9223372036854775808"},
 		{lwm2m.Unsigned(math.MaxUint64), "18446744073709551615"},
 		{lwm2m.Float(0.1), "0.1"},
