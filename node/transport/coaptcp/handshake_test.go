@@ -1,8 +1,10 @@
 package coaptcp
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
+	"net"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -36,10 +38,12 @@ func (s *serverRig) serveTLS(decide func() error) {
 	}
 }
 
+func newTLSClient(socket net.Conn, version uint16, certificate tls.Certificate) *tls.Conn {
+	return tls.Client(socket, &tls.Config{MaxVersion: version, Certificates: []tls.Certificate{certificate}, InsecureSkipVerify: true})
+}
+
 func (s *serverRig) connectTLS(version uint16, certificate tls.Certificate) (*tls.Conn, error) {
-	client := tls.Client(s.connect(wire.SecureListener), &tls.Config{
-		MaxVersion: version, Certificates: []tls.Certificate{certificate}, InsecureSkipVerify: true,
-	})
+	client := newTLSClient(s.connect(wire.SecureListener), version, certificate)
 	return client, client.Handshake()
 }
 
@@ -77,6 +81,16 @@ func TestHowATLSClientLearnsOfItsRejection(t *testing.T) {
 	}
 }
 
+// sendBuffer lets Write return before the server has read everything, as a TCP socket does. Without it, a client
+// cannot read an alert that the server sends in the middle of the client's flight.
+type sendBuffer struct{ net.Conn }
+
+func (s sendBuffer) Write(b []byte) (int, error) {
+	flight := bytes.Clone(b)
+	go func() { _, _ = s.Conn.Write(flight) }() // a TLS client waits for a response between its flights
+	return len(b), nil
+}
+
 func TestAClientWithoutTheKeyOfItsCertificateIsNotAuthenticated(t *testing.T) {
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 		withServer(t, 1, func(t *testing.T, s *serverRig) {
@@ -86,8 +100,9 @@ func TestAClientWithoutTheKeyOfItsCertificateIsNotAuthenticated(t *testing.T) {
 			})
 			copied := tlsCertificate(pkitest.NewCA("meter", nil))
 			copied.PrivateKey = pkitest.NewCA("other", nil).Key
-			client, err := s.connectTLS(version, copied)
+			client := newTLSClient(sendBuffer{s.connect(wire.SecureListener)}, version, copied)
 			defer client.NetConn().Close()
+			err := client.Handshake()
 			if err == nil {
 				_, err = client.Read(make([]byte, 1))
 			}
