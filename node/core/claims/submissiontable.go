@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// The limits of a submissionTable (docs/bounds.md).
+// The limits of a submissionTable.
 const (
 	// ResponseLife is how long the response to a submission is kept.
 	ResponseLife = time.Minute

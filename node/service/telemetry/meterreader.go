@@ -18,7 +18,7 @@ import (
 	"dormouse/node/service/consumption"
 )
 
-// These limits apply to the readings of one device that are in memory at a time (docs/bounds.md).
+// These limits apply to the readings of one device that are in memory at a time.
 const (
 	maxReadingsAround    = 60_000  // before the range, and again after it
 	maxReadingsAtOnce    = 500_000 // beyond this, the periods are computed in several parts
