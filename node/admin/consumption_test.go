@@ -16,6 +16,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
 	"dormouse/node/api"
+	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
 	"dormouse/node/service/consumption"
 	"dormouse/node/service/telemetry/fleetseries"
@@ -40,6 +41,7 @@ type meters struct {
 func (m *meters) routes() admin.RouteSet {
 	service := &consumption.Service{
 		Finder: m, Reader: m, Shards: 1, Exports: new(consumption.Exports),
+		Pacer: &owner.Pacer{Pressure: func() owner.Pressure { return owner.PressureCalm }},
 	}
 	return admin.ConsumptionRoutes(func(string) *consumption.Service { return service })
 }

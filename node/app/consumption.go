@@ -10,6 +10,6 @@ func (a *App) consumption(tenant string) *consumption.Service {
 	stored := access.Stored(tenant)
 	return &consumption.Service{
 		Tenant: tenant, Finder: a.fleet.In(stored), Reader: a.telemetry.In(stored),
-		Shards: a.env.Shards, Exports: &a.consumptionExports,
+		Shards: a.env.Shards, Exports: &a.consumptionExports, Pacer: &a.door.Pacer, TempDir: a.config.Data,
 	}
 }

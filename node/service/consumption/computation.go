@@ -14,6 +14,7 @@ import (
 	"dormouse/internal/domain/metering"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
+	"dormouse/node/core/owner"
 	"dormouse/node/service/telemetry/fleetseries"
 )
 
@@ -34,7 +35,7 @@ type computation struct {
 	rowNames    []string // the field "period" of the rows of one device or group
 	expected    []int    // the field "expected" of the rows of one device
 
-	selection *selection
+	selection selection
 	groups    Groups
 	rowGroups []ids.Object // the groups that get rows
 	sums      *groupSums   // set by groupRows
@@ -44,7 +45,8 @@ type computation struct {
 	whole   metering.Tally
 }
 
-// prepare checks a query against the limits, and selects its devices and groups. It reads no measurements.
+// prepare checks a query against the limits, and selects its devices and groups. It reads no measurements. Unless
+// it fails, the caller must close the selection.
 func (s *Service) prepare(ctx context.Context, q Query, l *limits) (*computation, error) {
 	periods, err := q.periods()
 	if err != nil {
@@ -52,7 +54,7 @@ func (s *Service) prepare(ctx context.Context, q Query, l *limits) (*computation
 	}
 	c := &computation{
 		Service: s, query: q, limits: l, plan: metering.NewPlan(q.Rules, periods, time.Now()),
-		tallies: make([]metering.Tally, len(periods)),
+		tallies: make([]metering.Tally, len(periods)), selection: selection{dir: s.TempDir, omitsNames: q.ByGroup},
 	}
 	allExpected := 0
 	for i, period := range periods {
@@ -76,9 +78,12 @@ func (s *Service) prepare(ctx context.Context, q Query, l *limits) (*computation
 		parsed.Words = append(slices.Clone(parsed.Words), search.InGroup(q.Parent).Words...)
 	}
 	if q.Source != 0 {
-		c.selection, err = s.selectDevice(ctx, parsed, q.Source)
+		err = s.selectDevice(ctx, parsed, q.Source, &c.selection)
 	} else {
-		c.selection, err = s.selectDevices(ctx, parsed, c.checkDeviceCount)
+		err = c.selectDevices(ctx, parsed)
+	}
+	if err != nil {
+		c.selection.close()
 	}
 	return c, err
 }
@@ -117,21 +122,19 @@ func (c *computation) rowCount() int {
 	if c.query.ByGroup {
 		return len(c.rowGroups) * len(c.rowNames)
 	}
-	return len(c.selection.devices) * len(c.rowNames)
+	return c.selection.count * len(c.rowNames)
 }
 
 // deviceRows passes the rows of all devices to emit, each with the attributes of its device.
 func (c *computation) deviceRows(ctx context.Context, emit func(DeviceRow, attributeList) error) error {
-	c.selection.sortByName()
 	return c.eachDevice(ctx, func(d *device, results *DeviceResults) error {
 		id := d.id.String()
-		name, attributes := c.selection.textsOf(*d)
 		for i, r := range results.Periods {
 			if r.OutOfService {
 				continue
 			}
 			row := DeviceRow{
-				ID: id, Name: name, Endpoint: results.Endpoint, Period: c.rowNames[i],
+				ID: id, Name: d.name, Endpoint: results.Endpoint, Period: c.rowNames[i],
 				Unallocated: r.Unallocated, Readings: r.Readings, Flags: r.Flags.Names(),
 			}
 			if r.HasValue() {
@@ -143,7 +146,7 @@ func (c *computation) deviceRows(ctx context.Context, emit func(DeviceRow, attri
 			if r.Dials != nil {
 				row.setDials(r.Dials, c.query.From.Location())
 			}
-			if err := emit(row, attributes); err != nil {
+			if err := emit(row, d.attributes); err != nil {
 				return err
 			}
 		}
@@ -153,7 +156,6 @@ func (c *computation) deviceRows(ctx context.Context, emit func(DeviceRow, attri
 
 // groupRows passes the rows of all groups to emit, after it has read all devices.
 func (c *computation) groupRows(ctx context.Context, emit func(GroupRow, attributeList) error) error {
-	c.selection.sortByID()
 	c.sums = newGroupSums(c.groups, c.rowGroups, len(c.rowNames))
 	err := c.eachDevice(ctx, func(_ *device, results *DeviceResults) error {
 		c.sums.add(results.Groups, results.Periods)
@@ -208,34 +210,45 @@ func (c *computation) totals() (list []Total) {
 // eachDevice reads the selected devices, adds them to the totals, and calls visit for each of them in order. The
 // results that visit gets have one entry for each of c.rowNames.
 func (c *computation) eachDevice(ctx context.Context, visit func(*device, *DeviceResults) error) error {
-	for block := range slices.Chunk(c.selection.devices, min(maxDevicesPerBlock, maxResultsPerBlock/len(c.tallies))) {
-		all, err := c.readBlock(ctx, block, &c.plan, &c.read)
-		if err != nil {
-			return err
+	size := min(maxDevicesPerBlock, maxResultsPerBlock/len(c.tallies))
+	var block []device
+	err := c.selection.each(func(d device) error {
+		block = append(block, d)
+		if len(block) < size {
+			return nil
 		}
-		for i := range all {
-			if c.query.mayWait && all[i].Periods[len(c.tallies)-1].Awaited {
-				return ErrAwaited
-			}
-			for period := range all[i].Periods {
-				c.tallies[period].Add(&all[i].Periods[period])
-			}
+		err := c.visitBlock(ctx, block, visit)
+		block = block[:0]
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return c.visitBlock(ctx, block, visit)
+}
+
+// visitBlock is eachDevice for some devices.
+func (c *computation) visitBlock(ctx context.Context, block []device, visit func(*device, *DeviceResults) error) error {
+	all, err := c.readBlock(ctx, block, &c.plan, &c.read)
+	if err != nil {
+		return err
+	}
+	for i := range all {
+		if c.query.mayWait && all[i].Periods[len(c.tallies)-1].Awaited {
+			return ErrAwaited
 		}
-		if c.query.SumPeriods {
-			err = c.sumPeriods(ctx, block, all)
-		}
-		if err != nil {
-			return err
-		}
-		for i := range block {
-			c.addToWhole(all[i].Periods)
-			err = visit(&block[i], &all[i])
-			if err != nil {
-				return err
-			}
+		for period := range all[i].Periods {
+			c.tallies[period].Add(&all[i].Periods[period])
 		}
 	}
-	return nil
+	if c.query.SumPeriods {
+		err = c.sumPeriods(ctx, block, all)
+	}
+	for i := 0; i < len(block) && err == nil; i++ {
+		c.addToWhole(all[i].Periods)
+		err = visit(&block[i], &all[i])
+	}
+	return err
 }
 
 // addToWhole adds the rows of one device to the total of the whole range.
@@ -289,10 +302,10 @@ func (c *computation) readBlock(ctx context.Context, block []device, plan *meter
 		for i := range d.IDs {
 			results[index[d.IDs[i]]] = part.Devices[i]
 		}
-		return nil
+		return owner.Pause(ctx) // only an export has a pass, and it makes one call at a time
 	})
-	for i := range results {
-		c.flagUnpaired(&results[i])
+	for i := 0; i < len(results) && err == nil; i++ {
+		err = c.flagUnpaired(&results[i])
 	}
 	return results, err
 }

@@ -38,7 +38,7 @@ const (
 	MaxExportDevices = 1_000_000
 	// MaxGroupRows limits the rows of an export by group, which it keeps in memory. Rows of devices are streamed.
 	MaxGroupRows = 1_000_000
-	// MaxExportTextBytes limits the names and attributes of all devices, which an export keeps in memory.
+	// MaxExportTextBytes limits the names and attributes of all devices, which an export keeps in a temporary file.
 	MaxExportTextBytes = 128 << 20
 	// MaxAttributeColumns limits the number of different attribute names among the devices. An attributeList has one byte
 	// for the index of a name.

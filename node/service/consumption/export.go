@@ -14,6 +14,7 @@ import (
 	"dormouse/internal/domain/attributes"
 	"dormouse/internal/domain/metering"
 	"dormouse/node/api"
+	"dormouse/node/core/owner"
 	"dormouse/node/core/table"
 )
 
@@ -55,11 +56,21 @@ func (s *Service) export(ctx context.Context, w io.Writer, q Query, format strin
 		return whole, ErrExportRunning
 	}
 	defer s.Exports.running.Delete(s.Tenant)
+	err = s.Pacer.Run(ctx, owner.ExportWork, func(ctx context.Context) (err error) {
+		whole, err = s.writeFile(ctx, w, q, format)
+		return err
+	})
+	return whole, err
+}
+
+// writeFile runs an export that has been admitted.
+func (s *Service) writeFile(ctx context.Context, w io.Writer, q Query, format string) (whole metering.Tally, err error) {
 	q.Search.WithAttributes = !q.ByGroup
 	c, err := s.prepare(ctx, q, exportLimits(&q, format))
 	if err != nil {
 		return whole, err
 	}
+	defer c.selection.close()
 	f := &exportFile{out: bufio.NewWriterSize(w, 64<<10), format: format, unit: q.Unit, withReadings: q.WithReadings, redactsURLs: q.RedactsURLs}
 	if f.unit == NoUnit {
 		f.unit = ""

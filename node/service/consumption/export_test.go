@@ -10,10 +10,12 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/api"
+	"dormouse/node/core/owner"
 	"dormouse/node/service/consumption"
 )
 
@@ -106,6 +108,32 @@ func TestFailedExportIsNoValidFile(t *testing.T) {
 			t.Errorf("the incomplete %s file can be read", format)
 		}
 	}
+}
+
+func TestAnExportRestsWhileDevicesWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const step = 10 * time.Millisecond
+		f := newFixture(t)
+		for i := range 20 {
+			f.addDevice("meter-"+strconv.Itoa(i), nil)
+		}
+		f.Pacer = &owner.Pacer{Pressure: func() owner.Pressure { return owner.PressureBusy }}
+		var worked time.Duration
+		f.Reader = interceptor{f.node, func(*consumption.Request, *consumption.Part) error {
+			worked += step
+			<-time.After(step)
+			return nil
+		}}
+		began := time.Now()
+		var untilWritten time.Duration
+		err := f.Export(t.Context(), writerFunc(func(b []byte) (int, error) {
+			untilWritten = time.Since(began)
+			return len(b), nil
+		}), f.query(longDay), consumption.CSV)
+		if err != nil || worked == 0 || untilWritten != 2*worked {
+			t.Errorf("the export worked for %s of %s, want half of the time: %v", worked, untilWritten, err)
+		}
+	})
 }
 
 // writerFunc is an io.Writer that calls itself.

@@ -39,6 +39,7 @@ func newFixture(t *testing.T) *fixture {
 	}
 	f.Service = &consumption.Service{
 		Finder: f, Reader: f.node, Shards: f.node.Env.Shards, Exports: new(consumption.Exports),
+		Pacer: &f.node.Options.Door.Pacer, TempDir: t.TempDir(),
 	}
 	return f
 }

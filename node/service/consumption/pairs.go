@@ -10,11 +10,15 @@ import (
 
 // flagUnpaired flags the periods in which a meter was exchanged for one that the query does not select, because the total
 // then lacks a part of the period. A query that names its devices asks only about those.
-func (c *computation) flagUnpaired(d *DeviceResults) {
+func (c *computation) flagUnpaired(d *DeviceResults) error {
 	terms := c.query.Search.Words
 	hasOnlyNames := len(terms) > 0 && !slices.ContainsFunc(terms, func(w search.Word) bool { return !w.Key.IsName() || w.Not })
 	if d.Predecessor|d.Successor == 0 || c.query.Source != 0 || hasOnlyNames {
-		return
+		return nil
+	}
+	err := c.selection.loadIDs()
+	if err != nil {
+		return err
 	}
 	for i := range d.Periods {
 		r := &d.Periods[i]
@@ -22,15 +26,24 @@ func (c *computation) flagUnpaired(d *DeviceResults) {
 			r.Flags |= metering.Unpaired
 		}
 	}
+	return nil
+}
+
+// loadIDs prepares for calls of has. It does nothing if it has already run.
+func (s *selection) loadIDs() error {
+	if s.sortedIDs != nil {
+		return nil
+	}
+	s.sortedIDs = make([]ids.Object, 0, s.count)
+	err := s.each(func(d device) error {
+		s.sortedIDs = append(s.sortedIDs, d.id)
+		return nil
+	})
+	slices.Sort(s.sortedIDs)
+	return err
 }
 
 func (s *selection) has(id ids.Object) bool {
-	if s.sortedIDs == nil {
-		for i := range s.devices {
-			s.sortedIDs = append(s.sortedIDs, s.devices[i].id)
-		}
-		slices.Sort(s.sortedIDs)
-	}
 	_, found := slices.BinarySearch(s.sortedIDs, id)
 	return found
 }

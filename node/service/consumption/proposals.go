@@ -112,7 +112,9 @@ func (s *Service) Propose(ctx context.Context, selected Devices) (Proposals, err
 func (s *Service) sampleDevices(ctx context.Context, selected Devices) (sample []ids.Object, total int64, err error) {
 	search := search.Search{Words: selected.Search.Words, Order: search.ByID, NamesOnly: true}
 	if selected.Source != 0 {
-		_, err := s.selectDevice(ctx, search, selected.Source)
+		one := selection{dir: s.TempDir}
+		defer one.close()
+		err := s.selectDevice(ctx, search, selected.Source, &one)
 		return []ids.Object{selected.Source}, 1, err
 	}
 	find := func(p api.Page) (api.Found, error) { return s.Finder.Find(ctx, search, p) }

@@ -9,6 +9,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/node/api"
+	"dormouse/node/core/owner"
 	"dormouse/node/core/scope"
 	"dormouse/node/core/table"
 )
@@ -19,7 +20,9 @@ type Service struct {
 	Finder  Finder
 	Reader  Reader
 	Shards  ids.Shards
-	Exports *Exports // shared by all services of the node
+	Exports *Exports     // shared by all services of the node
+	Pacer   *owner.Pacer // makes exports give way to devices
+	TempDir string       // the directory of the files in which large selections are sorted
 }
 
 // Narrow returns a *Service that sees only the devices and groups in the scope. It implements scope.Narrower.
@@ -91,6 +94,7 @@ func collect[Row any](
 		if err != nil {
 			return err
 		}
+		defer c.selection.close()
 		result.Rows = slices.Grow(result.Rows, c.rowCount())
 		err = rows(c, ctx, func(row Row, _ attributeList) error {
 			result.Rows = append(result.Rows, row)
