@@ -3,11 +3,13 @@ package admin
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"io"
 	"net/http"
 	"time"
 
 	"dormouse/node/api"
+	"dormouse/node/core/owner"
 	"dormouse/node/core/table"
 	"dormouse/node/view"
 )
@@ -30,7 +32,11 @@ func (s *site) alarmTable(
 	}
 	name := "alarms." + q.text("format")
 	if q.text("pageSize") == "" {
-		fill := func(t table.Writer) error { return view.WriteAlarms(r.Context(), t, s.telemetry(r), f, zone) }
+		fill := func(t table.Writer) error {
+			return s.Pacer.Run(r.Context(), owner.ExportWork, func(ctx context.Context) error {
+				return view.WriteAlarms(ctx, t, s.telemetry(r), f, zone)
+			})
+		}
 		return s.streamTable(w, r, wholeTable{area: "alarm", form: form, name: name, open: open, fill: fill}), nil
 	}
 	var body bytes.Buffer

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/node/api"
 	"dormouse/node/core/claims"
+	"dormouse/node/core/owner"
 	"dormouse/node/service/coverage"
 	"dormouse/node/service/groups"
 )
@@ -56,6 +57,8 @@ type Options struct {
 	// Telemetry is what devices reported, as a tenant sees it; nil: events in the lives of
 	// devices are all that there is.
 	Telemetry func(tenant string) api.Telemetry
+	// Pacer makes the export of alarms give way to devices. If it is nil, the export never rests.
+	Pacer *owner.Pacer
 	// Groups returns the device groups of a tenant, which the parameter "group" selects. If it is nil, that parameter gets 404.
 	Groups func(tenant string) groups.TableSource
 	// Refusals are the devices that were refused, as far as a tenant may know; nil: 404.
@@ -125,6 +128,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.Claims == nil {
 		o.Claims = claims.New(nil)
+	}
+	if o.Pacer == nil {
+		o.Pacer = &owner.Pacer{Pressure: func() owner.Pressure { return owner.PressureCalm }}
 	}
 	if o.Bulk == nil {
 		o.Bulk = func(string) api.Bulk { return noBulk{} }

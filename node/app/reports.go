@@ -8,7 +8,9 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
+	"dormouse/node/core/owner"
 	"dormouse/node/core/services"
 	"dormouse/node/service/consumption"
 	"dormouse/node/service/dataout/mail"
@@ -50,7 +52,11 @@ func (a *App) newReports() (*mail.Reports, serviceEntry) {
 				WithSubgroups: func(ctx context.Context, tenant string, group ids.Object) ([]ids.Object, error) {
 					return a.fleet.In(access.Stored(tenant)).GroupWithSubgroups(ctx, group)
 				},
-				WriteTable: view.WriteAlarmReport,
+				WriteTable: func(ctx context.Context, w io.Writer, s mail.AlarmSource, f api.AlarmFilter, e mail.ReportExport) error {
+					return a.door.Pacer.Run(ctx, owner.ExportWork, func(ctx context.Context) error {
+						return view.WriteAlarmReport(ctx, w, s, f, e)
+					})
+				},
 			},
 		},
 	})

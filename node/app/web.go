@@ -61,7 +61,7 @@ func (a *App) apiOptions() admin.Options {
 		Logger: a.logger, Served: a.served, Version: a.version, Upkeep: a.upkeep(), Processes: a.processes, Doctor: examiner{a},
 		Coverage: a.coverage, Claims: a.claims, CancelJob: a.cancelJob, BlockedSchedules: a.schedules.Blocked,
 		Groups:        func(tenant string) groups.TableSource { return a.fleet.In(access.Stored(tenant)) },
-		TenantOptions: settings.NewOptions(a.access.System()), Storage: a.storage,
+		TenantOptions: settings.NewOptions(a.access.System()), Storage: a.storage, Pacer: &a.door.Pacer,
 	}
 }
 

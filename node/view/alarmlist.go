@@ -8,6 +8,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/api"
+	"dormouse/node/core/owner"
 	"dormouse/node/core/table"
 )
 
@@ -23,7 +24,8 @@ type AlarmSource interface {
 }
 
 // WriteAlarms writes a header and a row for each matching alarm, with times in the given zone. It does not close the
-// table. After an error, the caller must discard the table.
+// table. After an error, the caller must discard the table. If ctx carries an owner.Pass, WriteAlarms pauses after each
+// page.
 func WriteAlarms(ctx context.Context, t table.Writer, s AlarmSource, f api.AlarmFilter, zone *time.Location) error {
 	if err := WriteAlarmHeader(t); err != nil {
 		return err
@@ -35,6 +37,9 @@ func WriteAlarms(ctx context.Context, t table.Writer, s AlarmSource, f api.Alarm
 			return err
 		}
 		if err := WriteAlarmRows(t, list.Items, zone); err != nil || list.Cursor == "" {
+			return err
+		}
+		if err := owner.Pause(ctx); err != nil {
 			return err
 		}
 		page.Cursor = list.Cursor

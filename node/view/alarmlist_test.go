@@ -3,15 +3,18 @@ package view
 import (
 	"context"
 	"errors"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/node/api"
+	"dormouse/node/core/owner"
 	"dormouse/node/core/table"
 )
 
@@ -42,6 +45,31 @@ func TestWriteFollowsAllPages(t *testing.T) {
 	if err = errors.Join(err, out.Close()); err != nil || file.String() != want {
 		t.Errorf("%v\n%s\nwant\n%s", err, file.String(), want)
 	}
+}
+
+// slowPages takes 10 ms for each page, and notes when it was asked for it.
+type slowPages struct {
+	pages
+	askedAt []time.Time
+}
+
+func (s *slowPages) Alarms(ctx context.Context, f api.AlarmFilter, page api.Page) (api.List[platform.Alarm], error) {
+	s.askedAt = append(s.askedAt, time.Now())
+	<-time.After(10 * time.Millisecond)
+	return s.pages.Alarms(ctx, f, page)
+}
+
+func TestWriteRestsBetweenPagesWhileDevicesWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source := slowPages{pages: make(pages, 2)}
+		pacer := owner.Pacer{Pressure: func() owner.Pressure { return owner.PressureBusy }}
+		err := pacer.Run(t.Context(), owner.ExportWork, func(ctx context.Context) error {
+			return WriteAlarms(ctx, table.CSV(io.Discard), &source, api.AlarmFilter{}, time.UTC)
+		})
+		if err != nil || source.askedAt[1].Sub(source.askedAt[0]) != 20*time.Millisecond {
+			t.Errorf("the pages were requested at %v, want a rest as long as a page: %v", source.askedAt, err)
+		}
+	})
 }
 
 func TestWriteHasNoLimit(t *testing.T) {
