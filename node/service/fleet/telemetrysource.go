@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -12,6 +13,7 @@ import (
 	"dormouse/internal/domain/filter"
 	"dormouse/node/core/present"
 	"dormouse/node/service/binaries"
+	"dormouse/node/service/searchindex"
 	"dormouse/node/service/telemetry"
 )
 
@@ -37,6 +39,29 @@ func (f *Fleet) Source(tenant string, id ids.Object) (name string, device, found
 func (f *Fleet) SourceNames(tenant string, id ids.Object) (name, endpointName string, err error) {
 	name, endpointName, _, err = f.viewWithoutAlarms(tenant).sourceNamesOf(id)
 	return name, endpointName, err
+}
+
+var _ telemetry.MemoryNamer = (*Fleet)(nil)
+
+// NamesInMemory looks up names in the shard's in-memory device table. It implements telemetry.MemoryNamer.
+func (f *Fleet) NamesInMemory(ctx context.Context, tenant string, shard ids.Shard) func(ids.Object) string {
+	none := func(ids.Object) string { return "" }
+	if f.roster == nil {
+		return none
+	}
+	t, err := f.roster.Table(ctx, shard)
+	if err != nil {
+		return none // a read of the device's record reports the error, if it concerns that device
+	}
+	whose := f.viewWithoutAlarms(tenant).whose
+	cursor := searchindex.Cursor{Table: t}
+	return func(id ids.Object) string {
+		e := cursor.Find(id)
+		if e == nil || !e.Knows("name") || !whose.has(e.Tenant()) {
+			return ""
+		}
+		return strings.Clone(e.Name())
+	}
 }
 
 var _ telemetry.EndpointNamer = (*Fleet)(nil)

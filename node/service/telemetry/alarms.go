@@ -40,7 +40,8 @@ func (s *Service) alarm(r *report) (platform.Alarm, error) {
 	}
 	a, err := present.Alarm(stored)
 	a.Text = devicetype.BlankAlarmText(a.Type, a.Text, s.Env.ModelOf(s.tenant))
-	if err == nil {
+	a.Name = r.Source
+	if err == nil && a.Name == "" {
 		a.Name, _, _, err = s.Sources.Source(s.tenant, key.Device)
 	}
 	return a, err

@@ -58,7 +58,7 @@ type report struct {
 	ID     string `json:"id"`
 	Stored []byte `json:"stored"`
 	Size   int    `json:"size,omitempty"`   // the size of Stored, if Stored is omitted
-	Source string `json:"source,omitempty"` // the name of the source, if the shard had to look it up anyway
+	Source string `json:"source,omitempty"` // the name of the source, if the shard had it at hand
 }
 
 var findReports = owner.New("findReports", owner.Again, (*Service).findReports)
@@ -70,12 +70,16 @@ func (s *Service) findReports(ctx context.Context, at owner.Here, a *reportArgs)
 	if err != nil {
 		return reports{}, err
 	}
-	return onSnapshot(func(s *Service, ctx context.Context, _ owner.Here, a *reportArgs) (reports, error) {
+	found, err := onSnapshot(func(s *Service, ctx context.Context, _ owner.Here, a *reportArgs) (reports, error) {
 		if open != nil && !onlyOpen(a.Statuses) && !open.fitsSnapshot() {
 			open = nil
 		}
 		return s.collectReports(ctx, a, open)
 	})(s, ctx, at, a)
+	if err == nil && a.Alarms {
+		s.addNamesFromMemory(ctx, a.In, found.Items)
+	}
+	return found, err
 }
 
 // collectReports is findReports on a snapshot. If open is nil, it scans the open alarms.

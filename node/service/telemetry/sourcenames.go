@@ -48,6 +48,29 @@ func namesOf(sources Sources, tenant string, id ids.Object) (name, endpoint stri
 	return name, "", err
 }
 
+// MemoryNamer is implemented by Sources that have the names of devices in memory.
+type MemoryNamer interface {
+	// NamesInMemory returns a function that finds the name of a tenant's device in a shard that this node leads. That
+	// function returns "" if the name must be read from the store.
+	NamesInMemory(ctx context.Context, tenant string, shard ids.Shard) func(ids.Object) string
+}
+
+// minNamesFromMemory is the number of a shard's items from which on it is worth loading that shard's names.
+const minNamesFromMemory = 3 * spareReports
+
+// addNamesFromMemory sets the source names of a long list of items, as far as that takes no reads. In a large fleet,
+// these reads would be half of the cost of a list.
+func (s *Service) addNamesFromMemory(ctx context.Context, shard ids.Shard, items []report) {
+	namer, hasNames := s.Sources.(MemoryNamer)
+	if !hasNames || len(items) < minNamesFromMemory {
+		return
+	}
+	nameOf := namer.NamesInMemory(ctx, s.tenant, shard)
+	for i := range items {
+		items[i].Source = nameOf(items[i].position().Device)
+	}
+}
+
 // sourceName holds the results of namesOf.
 type sourceName struct{ name, endpoint string }
 
