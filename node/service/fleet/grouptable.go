@@ -16,7 +16,7 @@ import (
 var _ groups.TableStore = (*Fleet)(nil)
 
 // GroupTable returns one page of the tenant's groups. If the query asks for counts, every node scans its in-memory
-// device tables once, however many groups the page has. GroupTable implements groups.TableSource.
+// device tables at most once, however many groups the page has. GroupTable implements groups.TableSource.
 func (f *Fleet) GroupTable(ctx context.Context, q groups.TableQuery) (groups.Table, error) {
 	loaded, err := f.loadGroupTree(ctx)
 	if err != nil {
@@ -44,7 +44,11 @@ func (f *Fleet) tableWithCounts(ctx context.Context, q groups.TableQuery, loaded
 	if !q.WithCounts || len(loaded) == 0 {
 		return uncounted, nil
 	}
-	all, gaps, err := f.searchCluster(ctx, search.Search{}, searchRequest{ByGroup: true, Tree: loaded.countedIn(&uncounted, tree)})
+	request := searchRequest{ByGroup: true, Tree: loaded.countedIn(&uncounted, tree), Counted: groupsOnPage(&uncounted)}
+	if q.Parent != 0 {
+		request.Counted = append(request.Counted, q.Parent)
+	}
+	all, gaps, err := f.searchCluster(ctx, search.Search{}, request)
 	if err != nil {
 		return groups.Table{}, err
 	}
@@ -52,6 +56,15 @@ func (f *Fleet) tableWithCounts(ctx context.Context, q groups.TableQuery, loaded
 	table.Gaps = gaps
 	table.AsOf = apiTime(all.AsOf)
 	return table, nil
+}
+
+// groupsOnPage returns the IDs of a page's rows.
+func groupsOnPage(page *groups.Table) (list []ids.Object) {
+	for _, row := range page.Groups {
+		id, _ := ids.ParseObject(row.ID) // the tree has formatted the ID
+		list = append(list, id)
+	}
+	return list
 }
 
 // countedIn returns the part of the tree whose members count for a page: its groups and all groups below them.

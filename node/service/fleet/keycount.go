@@ -35,18 +35,27 @@ func (l *searcher) countKeys(ctx context.Context, cursors map[ids.Shard][]search
 	shards := slices.Collect(maps.Keys(l.tables))
 	var mu sync.Mutex // guards the searcher's changing fields
 	return parallel.UntilError(ctx, min(runtime.GOMAXPROCS(0), maxScanners), shards, func(ctx context.Context, shard ids.Shard) error {
-		mu.Lock()
-		l.matched = make([]ids.Object, 0, l.tables[shard].Len())
-		l.scanTable(l.tables[shard], nil, cursors[shard])
-		part := *l
-		mu.Unlock()
+		table := l.tables[shard]
+		scan := sync.OnceValue(func() *searcher {
+			mu.Lock()
+			defer mu.Unlock()
+			l.matched = make([]ids.Object, 0, table.Len())
+			l.scanTable(table, nil, cursors[shard])
+			return new(*l)
+		})
+		digest := func() [sha256.Size]byte { return digestOfIDs(scan().matched) }
 		query := keyCountQuery{
 			tenant: l.whose.tenant, words: l.args.Words, terms: l.args.Keys.Terms, isScoped: l.scope != nil,
-			backupBegan: backupBegan.UnixNano(), matched: digestOfIDs(part.matched),
+			backupBegan: backupBegan.UnixNano(),
+		}
+		if l.matchesOnlyTexts() {
+			query.matched = l.scans.matches.Get(shard, table, scanQuery{tenant: query.tenant, words: query.words}, digest)
+		} else {
+			query.matched = digest()
 		}
 		status, err := l.keyCounts.Get(ctx, shard, query, func() (credentials.RotationStatus, searchindex.Inputs, error) {
 			collector := l.args.Keys.newCollector(backupBegan)
-			err := part.scanKeys(shard, collector)
+			err := scan().scanKeys(shard, collector)
 			return collector.Status, collector.inputs, err
 		})
 		mu.Lock()

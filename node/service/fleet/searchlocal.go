@@ -37,6 +37,8 @@ type searchRequest struct {
 	Summary bool `json:"summary,omitempty"` // also collect an overview; requires Count
 
 	ByGroup bool `json:"byGroup,omitempty"` // also count the devices of each group of Tree
+	// Counted, if set, lists the only groups whose counts are needed. Release 0.6.0 ignores it.
+	Counted []ids.Object `json:"counted,omitempty"`
 
 	View *geo.View `json:"view,omitempty"` // restrict to this map area and fill a grid
 
@@ -120,6 +122,7 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 	l.device.Node = result.Node
 	if a.ByGroup {
 		l.byGroup = groups.NewCounter(a.Tree.arranged())
+		result.ByGroup = groups.Counts{}
 		l.needs = l.needs | 1<<search.Group
 	}
 	columns := searchindex.ColumnsOf(l.needs)
@@ -205,8 +208,11 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 		err = l.fillPage()
 		return result, err
 	}
+	kept := l.keptQuery()
 	for _, shard := range a.Shards {
-		if t := l.tables[shard]; t != nil {
+		if t := l.tables[shard]; t != nil && kept != nil {
+			l.scanOnce(shard, t, *kept)
+		} else if t != nil {
 			l.scanTable(t, l.values[shard], cursors[shard])
 			l.countClasses()
 			if err := l.readMatched(shard); err != nil {
@@ -218,7 +224,7 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 		return result, err
 	}
 	if l.byGroup != nil {
-		result.ByGroup = l.byGroup.Counts()
+		result.ByGroup.Merge(l.byGroup.Take(a.Counted))
 	}
 	if result.Summary != nil {
 		return result, l.finishSummary()
@@ -307,7 +313,9 @@ func (l *searcher) scanTable(t *searchindex.Table, column *searchindex.ValueColu
 	}
 	values := searchindex.ValueCursor{Column: column}
 	members := t.Memberships()
+	visited := int64(0)
 	for e := range l.possibleMatches(t) {
+		visited++
 		if !l.whose.has(e.Tenant()) {
 			continue
 		}
@@ -348,6 +356,7 @@ func (l *searcher) scanTable(t *searchindex.Table, column *searchindex.ValueColu
 			l.more = true
 		}
 	}
+	l.scans.visitedRows.Add(visited)
 }
 
 // possibleMatches returns the devices of a table that may match. If the search, the count or the user is limited to

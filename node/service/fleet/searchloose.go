@@ -49,9 +49,6 @@ func (l *searcher) scanInParallel() {
 	running.Wait()
 	for _, part := range parts {
 		l.result.Total += part.result.Total
-		l.more = l.more || part.more
-		for _, place := range part.candidates {
-			l.more = l.candidates.insert(place, l.args.Limit+spareCandidates, l.ordering) || l.more
-		}
+		l.addCandidates(part.candidates, part.more)
 	}
 }

@@ -22,6 +22,7 @@ func (f *Fleet) Follow(name func(ids.Node) string) *searchindex.Roster {
 	f.objectCounts = searchindex.NewMemo[objectCountQuery, int64](f.roster)
 	f.keyCounts = searchindex.NewMemo[keyCountQuery, credentials.RotationStatus](f.roster)
 	f.groupOutlines = searchindex.NewMemo[whose, []groupOutline](f.roster)
+	f.scans = new(keptScans)
 	f.nodeName = name
 	f.door.Handle(owner.KindLook, f.serveSearch)
 	return f.roster

@@ -28,6 +28,7 @@ type view struct {
 	objectCounts  *searchindex.Memo[objectCountQuery, int64]
 	groupOutlines *searchindex.Memo[whose, []groupOutline]
 	keyCounts     *searchindex.Memo[keyCountQuery, credentials.RotationStatus]
+	scans         *keptScans
 
 	// skipsAlarms: objects are read without their counts of alarms, which take reading them all.
 	skipsAlarms bool

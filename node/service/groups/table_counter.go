@@ -1,6 +1,9 @@
 package groups
 
 import (
+	"maps"
+	"slices"
+
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
 )
@@ -93,11 +96,20 @@ func (c *Counter) chain(group ids.Object) []*tally {
 	return chain
 }
 
-// Counts returns the numbers of the devices that have been added.
-func (c *Counter) Counts() Counts {
-	counts := make(Counts, len(c.tallies))
-	for id, t := range c.tallies {
-		counts[id] = t.Count
+// Take returns the numbers of the devices that have been added since the last call. It omits the groups without devices.
+// If only is not empty, it also omits the groups that are not in that list.
+func (c *Counter) Take(only []ids.Object) Counts {
+	if len(only) == 0 {
+		only = slices.Collect(maps.Keys(c.tallies))
+	}
+	counts := Counts{}
+	for _, id := range only {
+		if t := c.tallies[id]; t != nil && t.Count != (Count{}) {
+			counts[id] = t.Count
+		}
+	}
+	for _, t := range c.tallies {
+		t.Count = Count{}
 	}
 	return counts
 }

@@ -94,8 +94,8 @@ func TestEachDeviceCountsOncePerGroup(t *testing.T) {
 	one.Add([]ids.Object{6, 99}, lost, [4]int{})
 	one.Add(nil, lost, [4]int{5, 0, 0, 0})
 	another.Add([]ids.Object{3}, lost, [4]int{0, 1, 0, 0})
-	counts := one.Counts()
-	counts.Merge(another.Counts())
+	counts := one.Take(nil)
+	counts.Merge(another.Take(nil))
 
 	got := map[string]string{}
 	for _, r := range sample.Table(TableQuery{Depth: AllLevels, Size: 50, WithCounts: true}, counts).Groups {

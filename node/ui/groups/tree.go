@@ -52,7 +52,7 @@ func loadTable(v *web.Visit, parent string) (table groups.Table, err error) {
 	begun := time.Now()
 	err = v.Get(groups.TablePath, query, &table)
 	splitReplaced(v, &table)
-	v.SetRefreshPause(pausePerLoad * time.Since(begun)) // each refresh scans all devices
+	v.SetRefreshPause(pausePerLoad * time.Since(begun)) // a refresh may scan all devices
 	return table, err
 }
 
