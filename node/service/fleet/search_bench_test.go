@@ -150,8 +150,10 @@ func BenchmarkSearch(b *testing.B) {
 				}
 			}
 			for _, typed := range []string{"", "state:late", "linden 77", "fw:<4.2.3 cell:262-01-47* sort:name", "seen:>1h sort:new"} {
-				runWithCPUTime(b, "page-"+typed, find(typed))
+				runWithCPUTime(b, "page-"+typed, func(b *testing.B) { n.scans = new(keptScans); find(typed)(b) })
 			}
+			find("")(b)
+			runWithCPUTime(b, "repeated-page", find(""))
 			runWithCPUTime(b, "overview", func(b *testing.B) {
 				n.overviews.Forget("")
 				if _, err := n.Overview(ctx); err != nil {
@@ -190,7 +192,7 @@ func BenchmarkSortedList(b *testing.B) {
 			runWithCPUTime(b, "new-column", func(b *testing.B) { instance++; findWhole(b, fmt.Sprintf("sort:/3303/%d/5700", instance-1)) })
 			for _, order := range []string{"next", "name", "battery", "-/3303/0/5700", "/3/0/3", "-alarms", "seen", "fw", "serial"} {
 				findWhole(b, "sort:"+order)
-				runWithCPUTime(b, "by-"+order, func(b *testing.B) { findWhole(b, "sort:"+order) })
+				runWithCPUTime(b, "by-"+order, func(b *testing.B) { n.scans = new(keptScans); findWhole(b, "sort:"+order) })
 			}
 		})
 	}
