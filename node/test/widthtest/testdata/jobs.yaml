@@ -148,7 +148,7 @@ jobs:
     <<: *rowForEachDevice
   - run: GET /ui/consumption.xlsx?series=c8y_Temperature.T&unit=C&kind=interval&interval=1h&period=day&dateFrom={{.yesterday}}&dateTo={{.today}}
     <<: *rowForEachDevice
-  - {run: 'GET /measurement/measurements/export?dateFrom={{.yesterday}}&dateTo={{.today}}', export: true, count: c8y_Temperature, want: "{{mul .size .readings}}"}
+  - {run: 'GET /measurement/measurements/export?dateFrom={{.yesterday}}&dateTo={{.today}}', export: true, count: c8y_Temperature.T, want: "{{mul .size .readings}}"}
   - {run: GET /~/deviceRegistration/bulk, <<: *rowForEachDevice}
   - {run: 'GET /ui/devices.csv?columns=attr.address', <<: *rowForEachDevice}
   - {run: GET /ui/people/audit.csv, export: true, count: "\n"}
