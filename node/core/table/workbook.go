@@ -20,9 +20,9 @@ const (
 // book holds what the sheets of a workbook share.
 type book struct {
 	*archive
-	sheets         []sheet // the visible sheets
-	from1904       bool    // dates count from 1904 instead of 1900
-	isUncalculated bool    // the program that wrote the file asks for all formulas to be calculated
+	sheets         []sheet
+	from1904       bool // dates count from 1904 instead of 1900
+	isUncalculated bool // the program that wrote the file asks for all formulas to be calculated
 	// inheritsStyles is true for Gnumeric, which omits the style of a cell if its column has the same. In ECMA-376, such a
 	// cell has style 0.
 	inheritsStyles bool
@@ -32,7 +32,10 @@ type book struct {
 	formats    []*numberFormat // by the index of a cell's style
 }
 
-type sheet struct{ name, part string }
+type sheet struct {
+	name, part string
+	isHidden   bool
+}
 
 // openBook reads everything but the sheets. At most limit bytes are unpacked.
 func openBook(ctx context.Context, file io.ReaderAt, size int64, limit int) (*book, error) {
@@ -88,9 +91,8 @@ func (b *book) readSheetList(part string, related relationships) error {
 		case "calcPr":
 			b.isUncalculated = isTrue(attribute(e, "fullCalcOnLoad"))
 		case "sheet":
-			if state := attribute(e, "state"); state == "" || state == "visible" {
-				b.sheets = append(b.sheets, sheet{attribute(e, "name"), related.byID[attribute(e, "id")]})
-			}
+			state := attribute(e, "state")
+			b.sheets = append(b.sheets, sheet{attribute(e, "name"), related.byID[attribute(e, "id")], state != "" && state != "visible"})
 		}
 		if len(b.sheets) > maxSheets {
 			return tooLarge("sheets", maxSheets, copyValues)

@@ -73,10 +73,13 @@ type list struct {
 	roles     map[int]role // by column, without the ignored columns
 }
 
-// findLists reads the first rows of each sheet, and returns the sheets that have a header.
+// findLists reads the first rows of each visible sheet, and returns the sheets that have a header.
 func (b *book) findLists() (lists []list, _ error) {
 	errEnough := errors.New("workbook: no header can follow")
 	for _, s := range b.sheets {
+		if s.isHidden {
+			continue
+		}
 		l := list{sheet: s}
 		rows := rowReader{book: b, visitMerged: func(_, _, _ int) {}, visitRow: func(r *row) error {
 			if r.number > lastHeaderRow {

@@ -41,7 +41,7 @@ type Value struct {
 	Fault provision.CellFault
 }
 
-// Workbook reads the visible sheets of an .xlsx workbook. Unless the context has ended, its errors are sentences for the
+// Workbook reads the sheets of an .xlsx workbook. Unless the context has ended, its errors are sentences for the
 // user, without a capital letter and a full stop.
 type Workbook struct{ book *book }
 
@@ -57,7 +57,7 @@ func OpenWorkbook(ctx context.Context, file io.ReaderAt, size int64) (*Workbook,
 	return &Workbook{b}, nil
 }
 
-// Sheets returns the names of the visible sheets.
+// Sheets returns the names of all sheets, including the hidden ones.
 func (w *Workbook) Sheets() (names []string) {
 	for _, s := range w.book.sheets {
 		names = append(names, s.name)

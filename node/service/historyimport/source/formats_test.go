@@ -81,6 +81,7 @@ var styles = []string{"", "date", "time", "zeros", "percent"}
 
 // workbookOf returns a workbook with the sheets S1, S2 and so on. In a sheet, line breaks separate the rows and semicolons
 // the cells. A cell is a text, or a number after the name of a style and a number sign, as in date#45658.
+// A sheet that begins with a state and a colon, as in hidden:, has that state.
 func workbookOf(t *testing.T, properties string, sheets ...string) string {
 	parts := map[string]string{
 		"_rels/.rels": `<R><Relationship Id="a" Type="x/officeDocument" Target="book.xml"/></R>`,
@@ -91,7 +92,14 @@ func workbookOf(t *testing.T, properties string, sheets ...string) string {
 	related := `<Relationship Id="s" Type="x/styles" Target="styles.xml"/>`
 	for i, sheet := range sheets {
 		name := fmt.Sprint("S", i+1)
-		list += fmt.Sprintf(`<sheet name=%q id=%[1]q/>`, name)
+		attributes := ""
+		for _, state := range []string{"hidden", "veryHidden"} {
+			if rest, found := strings.CutPrefix(sheet, state+":"); found {
+				sheet = rest
+				attributes = fmt.Sprintf("state=%q", state)
+			}
+		}
+		list += fmt.Sprintf(`<sheet name=%q id=%[1]q %s/>`, name, attributes)
 		related += fmt.Sprintf(`<Relationship Id=%q Type="x/worksheet" Target="%[1]s.xml"/>`, name)
 		data := ""
 		for row := range strings.SplitSeq(sheet, "\n") {
@@ -147,12 +155,22 @@ func TestWorkbooks(t *testing.T) {
 
 	split := "meter;date;time;value\nm;date#44196;time#0.25;#1\nm;date#44196;time#1;#2\nm;date#44196;time#0;#3"
 	expect(t, workbookOf(t, `date1904="1"`, split), query, "2025-01-01T05:00:00", "2025-01-01T23:00:00", "2024-12-31T23:00:00")
+}
 
-	two := workbookOf(t, "", "meter;time;value\na;date#45658;#1", "meter;time;value\nb;date#45658;#2")
-	expect(t, two, query, `The sheets "S1" and "S2" both have readings`)
-	expect(t, two, query+"&sheet=S3", `Its sheets are "S1", "S2"`)
-	d := expect(t, two, query+"&sheet=s2", "endpoint:b")
-	if d.Sheet != "S2" || d.Notes[0] != `These sheets are not imported: "S1".` {
-		t.Errorf("described as %+v", d)
+func TestNoSheetIsDroppedSilently(t *testing.T) {
+	const query = "series=w.v&timeZone=Europe/Berlin"
+	const first = "meter;time;value\na;date#45658;#1"
+	for _, state := range []string{"", "hidden:", "veryHidden:"} {
+		two := workbookOf(t, "", first, state+"meter;time;value\nb;date#45658;#2")
+		expect(t, two, query, `The sheets "S1" and "S2" both have readings`)
+		expect(t, two, query+"&sheet=S3", `Its sheets are "S1", "S2"`)
+		d := expect(t, two, query+"&sheet=s2", "endpoint:b")
+		if d.Sheet != "S2" || d.Notes[0] != `These sheets are not imported: "S1".` {
+			t.Errorf("with the state %q, described as %+v", state, d)
+		}
+		d = expect(t, workbookOf(t, "", first, state+"b;date#45658;#2"), query, "endpoint:a")
+		if d.Notes[0] != `These sheets are not imported: "S2".` {
+			t.Errorf("with the state %q and no header, described as %+v", state, d)
+		}
 	}
 }

@@ -89,7 +89,7 @@ func openWorkbook(ctx context.Context, file io.ReaderAt, size int64, s *settings
 	names := book.Sheets()
 	isChosen := func(name string) bool { return s.Sheet == "" || strings.EqualFold(name, s.Sheet) }
 	if !slices.ContainsFunc(names, isChosen) {
-		return nil, refuse("The workbook has no visible sheet %s. Its sheets are %s.", quote(s.Sheet), listNames(names))
+		return nil, refuse("The workbook has no sheet %s. Its sheets are %s.", quote(s.Sheet), listNames(names))
 	}
 	var best candidate
 	sheet := 0
