@@ -81,12 +81,8 @@ func (s *Service) Import(ctx context.Context, to Tenant, body io.Reader, r Reque
 	if err := format.Require(s.o.Door.Env.FormatLevel(), format.Eighth, "import measurements"); err != nil {
 		return Report{}, err
 	}
-	if !r.DryRun && to.Storage != nil { // a tenant whose quota is used up need not send the file
-		room, err := to.Storage.Reserve(ctx, to.ID, 0)
-		if err != nil {
-			return Report{}, err
-		}
-		room.End(nil)
+	if err := checkQuota(ctx, to, r); err != nil { // a tenant whose quota is used up need not send the file
+		return Report{}, err
 	}
 	file, err := s.newTempFile()
 	if err != nil {
@@ -109,6 +105,23 @@ func (s *Service) Import(ctx context.Context, to Tenant, body io.Reader, r Reque
 		r.Replace = false // nobody has agreed to replace a value that arrives from now on
 	}
 	return s.run(ctx, to, file, r, o)
+}
+
+// checkQuota refuses an import, and also its dry run, if the tenant's storage quota is used up.
+func checkQuota(ctx context.Context, to Tenant, r Request) error {
+	if to.Storage == nil {
+		return nil
+	}
+	room, err := to.Storage.Reserve(ctx, to.ID, 0)
+	if r.DryRun && errors.Is(err, api.ErrLimit) {
+		_, reason := api.Judge(err)
+		return api.Refuse(api.ErrLimit, "The import would be refused. %s", reason)
+	}
+	if err != nil {
+		return err
+	}
+	room.End(nil)
+	return nil
 }
 
 // receive copies an upload to a file.

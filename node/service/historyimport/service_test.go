@@ -295,7 +295,7 @@ func (q *quota) Use(context.Context, string) (api.StorageUse, error) {
 
 func (q *quota) Reserve(_ context.Context, _ string, bytes int64) (api.Reservation, error) {
 	if q.free <= 0 {
-		return nil, api.ErrLimit
+		return nil, api.Refuse(api.ErrLimit, "The quota is used up.")
 	}
 	q.free -= bytes
 	return q, nil
@@ -314,6 +314,11 @@ func TestAnImportStopsAtTheQuota(t *testing.T) {
 	if !errors.Is(err, api.ErrLimit) || report.Added == 0 || report.Added > 1200 {
 		t.Errorf("%+v, %v", report.Totals, err)
 	}
+	_, err = w.try(t.Context(), "management", file, Request{DryRun: true})
+	if _, message := api.Judge(err); !errors.Is(err, api.ErrLimit) || message != "The import would be refused. The quota is used up." {
+		t.Errorf("a dry run without room has the error %v", err)
+	}
+	w.storage = &quota{free: 3000}
 	if rest := w.load(file, Request{DryRun: true}); rest.Present != report.Added {
 		t.Errorf("%d readings were reported as stored, but %d are", report.Added, rest.Present)
 	}
