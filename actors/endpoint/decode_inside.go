@@ -71,7 +71,7 @@ func (ev *DecodedInside) handle(e *Endpoint, now time.Time, fx *Effects) {
 	fx.Fail(e.clearDecodingAlarm(now, ev.At.Due, j.Path, fx))
 	if ev.Keep && discarded == 0 { // otherwise the payload holds erased readings
 		kept := decoder.Kept{
-			Tenant: ev.At.Tenant, Device: j.Device, Payload: ev.Result.Payload, Receipt: receipt, Bytes: j.Value,
+			Tenant: ev.At.Tenant, Device: j.Device, Payload: ev.Result.Payload, Receipt: receipt.Bytes, Bytes: j.Value,
 		}
 		fx.Batch.Put(wire.ClassPayload, kept.Key(), kept.Append(nil))
 	}
@@ -147,7 +147,12 @@ func (ev *DecodedAgain) replace(e *Endpoint, now time.Time, fx *Effects) error {
 		return nil
 	}
 	result, discarded := withoutErasedResults(e, ev.Result, fx)
-	out, receipt := e.historyOf(result, history.EarliestOf(kept.Receipt))
+	replacements, err := r.FindReplacements(kept.Receipt, e.receiptsAround(&kept, true, fx))
+	if err != nil {
+		return err
+	}
+	out, whole := e.historyOf(result, history.EarliestOf(kept.Receipt))
+	receipt := omitReplaced(out, whole, replacements)
 	outdated := history.OutdatedBy(kept.Receipt, receipt, kept.At.UnixMilli(), e.receiptsAround(&kept, true, fx))
 	corrections, err := r.FindCorrections(kept.Receipt, receipt, e.receiptsAround(&kept, false, fx))
 	if err != nil {
@@ -168,6 +173,26 @@ func (ev *DecodedAgain) replace(e *Endpoint, now time.Time, fx *Effects) error {
 	e.recorded()
 	e.recording = nil // the recorder caches records that this batch rewrites
 	return nil
+}
+
+// omitReplaced removes the values that a user has replaced from out. It returns the encoded receipt of out, extended by
+// what is left of each affected measurement. The receipt still lists the whole measurement, because its absence from
+// the history tells the next decoding to look for replacements again.
+func omitReplaced(out *devicetype.MappingResult, receipt history.Receipt, replacements history.Replacements) []byte {
+	all := out.Measurements
+	out.Measurements = all[:0]
+	for _, m := range all {
+		count := len(m.Values)
+		m.Shape.Series, m.Values = replacements.Omit(m.At.UnixMilli(), &m.Shape, m.Values)
+		if len(m.Values) == 0 {
+			continue
+		}
+		if len(m.Values) < count {
+			receipt.AddMeasurement(m.At.UnixMilli(), &m.Shape, m.Values)
+		}
+		out.Measurements = append(out.Measurements, m)
+	}
+	return receipt.Bytes
 }
 
 // These constants limit the number and total size of the payloads that receiptsAround reads in each direction.
@@ -197,10 +222,10 @@ func (e *Endpoint) receiptsAround(k *decoder.Kept, withLater bool, fx *Effects) 
 	}
 }
 
-// historyOf converts a decoder's result into measurements and events that are ready to store. It also returns an
-// encoded list of them, which allows replacing them later. Timestamps older than the retention period become the
+// historyOf converts a decoder's result into measurements and events that are ready to store. It also returns a
+// list of them, which allows replacing them later. Timestamps older than the retention period become the
 // arrival time, unless they are at or after `taken` (Unix milliseconds).
-func (e *Endpoint) historyOf(r *decoder.Result, taken int64) (*devicetype.MappingResult, []byte) {
+func (e *Endpoint) historyOf(r *decoder.Result, taken int64) (*devicetype.MappingResult, history.Receipt) {
 	out := &devicetype.MappingResult{Measurements: slices.Clone(r.Measurements), Events: slices.Clone(r.Events)}
 	// Timestamps at or after taken were recent enough when the payload arrived.
 	e.restampOld(r.Arrival(), taken, out)
@@ -214,7 +239,7 @@ func (e *Endpoint) historyOf(r *decoder.Result, taken int64) (*devicetype.Mappin
 		event := &series.Event{Report: series.Report{Type: x.Type, Text: x.Text}, Cause: eventCause(x)}
 		receipt.AddEvent(x.At.UnixMilli(), event)
 	}
-	return out, receipt.Bytes
+	return out, receipt
 }
 
 // readFields loads the latest values that decoders have extracted from the device's payloads. A damaged record is

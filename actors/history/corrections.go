@@ -33,36 +33,65 @@ type storedValue struct {
 	number float64
 }
 
-// lastValues returns the value that was stored last for each series at each of the given times.
-func (r *Recorder) lastValues(times []int64) (map[seriesAt]storedValue, error) {
+// eachValueAt visits the stored values at the given times, in the order in which they were stored.
+func (r *Recorder) eachValueAt(times []int64, visit func(seriesAt, storedValue)) error {
 	place := r.view()
-	last := map[seriesAt]storedValue{}
 	shapes, err := place.ShapeTable()
 	if err != nil {
-		return last, err
+		return err
 	}
 	slices.Sort(times)
 	for len(times) > 0 {
 		inBucket, _ := slices.BinarySearch(times, series.BucketOf(times[0]).End())
 		for p, err := range place.Points(times[0], times[inBucket-1]+1, false, nil) {
 			if err != nil {
-				return nil, err
+				return err
 			}
 			shape, err := shapes.Of(&p.Row)
 			if err != nil {
-				return nil, err
+				return err
 			}
 			if _, wanted := slices.BinarySearch(times, p.Time); !wanted || shape == nil || len(shape.Series) != len(p.Values) {
 				continue
 			}
 			entry := measurementEntry(p.Time, shape, p.Values)
 			for i, s := range shape.Series {
-				last[seriesAt{p.Time, s.Fragment, s.Name}] = storedValue{positionOf(p.Time, p.N), entry, p.Values[i].Float64()}
+				visit(seriesAt{p.Time, s.Fragment, s.Name}, storedValue{positionOf(p.Time, p.N), entry, p.Values[i].Float64()})
 			}
 		}
 		times = times[inBucket:]
 	}
-	return last, nil
+	return nil
+}
+
+// lastValues returns the value that was stored last for each series at each of the given times.
+func (r *Recorder) lastValues(times []int64) (map[seriesAt]storedValue, error) {
+	last := map[seriesAt]storedValue{}
+	err := r.eachValueAt(times, func(key seriesAt, v storedValue) { last[key] = v })
+	return last, err
+}
+
+// measurementTimesOf returns the times of the measurements in an encoded [Receipt].
+func measurementTimesOf(receipt []byte) (times []int64) {
+	for x := range entriesOf(receipt) {
+		if !x.isEvent {
+			times = append(times, x.ms)
+		}
+	}
+	return times
+}
+
+// deleteListed deletes the entries that the encoded [Receipt] own or one of the others lists.
+func deleteListed[V any](entries map[receipted]V, own []byte, others iter.Seq[[]byte]) {
+	exclude := func(receipt []byte) (someLeft bool) {
+		for x := range entriesOf(receipt) {
+			delete(entries, x)
+		}
+		return len(entries) > 0
+	}
+	if exclude(own) {
+		others(exclude)
+	}
 }
 
 // FindCorrections returns the stored measurement values that decoding a payload again must not override. The caller
@@ -71,28 +100,14 @@ func (r *Recorder) lastValues(times []int64) (map[seriesAt]storedValue, error) {
 // The arguments are encoded [Receipt] values. They list the payload's previous results, its new results, and the
 // results of earlier payloads. The error is ErrPacking if a running compaction would make Uphold fail.
 func (r *Recorder) FindCorrections(old, newer []byte, earlier iter.Seq[[]byte]) (Corrections, error) {
-	var times []int64
-	for x := range entriesOf(newer) {
-		if !x.isEvent {
-			times = append(times, x.ms)
-		}
-	}
-	last, err := r.lastValues(times)
+	last, err := r.lastValues(measurementTimesOf(newer))
 	// Every value in effect at the time of a new result is a correction, unless it came from this payload or an earlier
 	// one.
 	foreign := map[receipted]bool{}
 	for _, v := range last {
 		foreign[v.entry] = true
 	}
-	exclude := func(receipt []byte) (someLeft bool) {
-		for x := range entriesOf(receipt) {
-			delete(foreign, x)
-		}
-		return len(foreign) > 0
-	}
-	if exclude(old) {
-		earlier(exclude)
-	}
+	deleteListed(foreign, old, earlier)
 	maps.DeleteFunc(last, func(_ seriesAt, v storedValue) bool { return !foreign[v.entry] })
 	if len(last) > 0 && r.packer.isStepping() {
 		return nil, ErrPacking
