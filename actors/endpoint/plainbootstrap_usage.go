@@ -79,23 +79,40 @@ func storedGatePlace(s State, shard ids.Shard, key []byte) (gatePlace, error) {
 // MayHaveUsedKey reports whether the device gets secrets by plain bootstrap, and may have used them. p must be the
 // stored configuration of the endpoint id.
 func (p *Provision) MayHaveUsedKey(s State, shard ids.Shard, id ids.Endpoint) (bool, error) {
+	stored, err := p.readPlainBootstrap(s, shard, id)
+	return stored.mayHaveUsedKey(), err
+}
+
+// storedPlainBootstrap is what the records of a device say about its plain bootstrap.
+type storedPlainBootstrap struct {
+	gate            keyring.PlainGate
+	usage           keyring.PlainUsage
+	hasBootstrapped bool
+}
+
+func (b *storedPlainBootstrap) mayHaveUsedKey() bool {
+	return b != nil && b.gate.MayBeUsed(b.usage, b.hasBootstrapped)
+}
+
+// readPlainBootstrap returns nil if the device gets no secrets by plain bootstrap.
+func (p *Provision) readPlainBootstrap(s State, shard ids.Shard, id ids.Endpoint) (*storedPlainBootstrap, error) {
 	if !keyring.ExposesSecrets(&p.Device) {
-		return false, nil
+		return nil, nil
 	}
 	u, err := storedUsage(s, shard, wire.EndpointKey(id))
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	at, err := storedGatePlace(s, shard, wire.EndpointKey(id))
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	gate, err := p.readGate(s, at)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	_, hasBootstrapped, err := s.Get(shard, wire.ClassBootstrap, wire.EndpointKey(id), nil)
-	return gate.MayBeUsed(u, hasBootstrapped), err
+	return &storedPlainBootstrap{gate, u, hasBootstrapped}, err
 }
 
 // RestorePlainBootstrap applies keyring.PlainGate.Restored to a device configuration from a backup, and returns its

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/desired"
 	"dormouse/actors/gateway/gatewaywork"
 	"dormouse/actors/history"
@@ -160,6 +161,7 @@ func (e *Endpoint) takeAlarms(now time.Time, d *Returning, erasure *ErasurePlan,
 		fx.Fail(err)
 		return
 	}
+	r.LogAs(nil) // see announceRecoveredAlarms
 	for _, a := range erasure.alarms {
 		_, err = r.RecoverReport(history.Report{Key: a.First, Alarm: a}, &fx.Batch)
 		fx.Fail(err)
@@ -195,6 +197,22 @@ func (ev *FinishRecovery) handle(e *Endpoint, now time.Time, fx *Effects) {
 		e.reg().learned.isRecovering = false
 		e.saveRegistration = true
 		e.rules().KeepOnly(now, rulesInForce(e, now), fx) // a rule may have been deleted after the backup
+		announceRecoveredAlarms(e, now, fx)
 	}
 	replyError(ev.Reply, nil, fx)
+}
+
+// announceRecoveredAlarms tells subscribers that the device's alarms are open again. That waits for the end of the recovery,
+// because a subscription to a group receives nothing of a device that has not rejoined the group yet.
+func announceRecoveredAlarms(e *Endpoint, now time.Time, fx *Effects) {
+	if !e.wants(changelog.Alarms) || !e.hasAlarms() {
+		return
+	}
+	r, err := e.recorder(now, fx)
+	if err != nil {
+		fx.Fail(err)
+		return
+	}
+	fx.Fail(r.AnnounceOpenAlarms(&fx.Batch))
+	e.recorded()
 }

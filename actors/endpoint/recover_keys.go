@@ -66,6 +66,17 @@ func (d *Returning) PlanKeys(s State, shard ids.Shard, choice UnverifiedKeys) (p
 	return p, nil
 }
 
+// ClosesPlainBootstrap reports whether the plain bootstrap of the device is open in the backup, but returns closed. That is
+// necessary unless the record of the deletion shows that the key cannot be in use.
+func (d *Returning) ClosesPlainBootstrap(now time.Time, p *KeyPlan) bool {
+	if !d.wasBootstrapOpen || d.configuration == nil {
+		return false
+	}
+	gate := d.configuration.Gate
+	gate.Recovered(now, &p.Judgement, p.IsSuspended)
+	return !gate.IsOpen(now, keyring.PlainUsage{})
+}
+
 func (d *Returning) keyPrinter() keyPrinter { return keyPrinter{unsealed{}, wire.EndpointKey(d.id)} }
 
 // readDeletions returns the records of all tenants for an endpoint name.

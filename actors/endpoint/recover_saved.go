@@ -33,6 +33,8 @@ type SavedDevice struct {
 	OpenAlarms    [][]byte `json:"openAlarms,omitempty"`
 	Cutoff        []byte   `json:"cutoff,omitempty"`
 	Lifecycle     [][]byte `json:"lifecycle,omitempty"` // the events of its registrations
+
+	WasBootstrapOpen bool `json:"bootstrapOpen,omitempty"` // the device could fetch its secrets by plain bootstrap
 }
 
 // unsealed is the Sealer of a SavedDevice, which leaves each text as it is.
@@ -42,8 +44,9 @@ func (unsealed) Seal(dst, text, _ []byte) []byte            { return append(dst,
 func (unsealed) Open(dst, sealed, _ []byte) ([]byte, error) { return append(dst, sealed...), nil }
 func (unsealed) Current([]byte) bool                        { return true }
 
-// ReadSavedDevice reads a device from the records of a backup, and decrypts its keys with seal.
-func ReadSavedDevice(backup State, shard ids.Shard, id ids.Endpoint, seal Sealer) (s SavedDevice, err error) {
+// ReadSavedDevice reads a device from the records of a backup that was made at the given time, and decrypts its keys
+// with seal.
+func ReadSavedDevice(backup State, shard ids.Shard, id ids.Endpoint, seal Sealer, made time.Time) (s SavedDevice, err error) {
 	key := wire.EndpointKey(id)
 	for class, record := range map[wire.Class]*[]byte{
 		wire.ClassRegistration: &s.Registration, wire.ClassContact: &s.Contact, wire.ClassProvision: &s.Configuration,
@@ -72,11 +75,12 @@ func ReadSavedDevice(backup State, shard ids.Shard, id ids.Endpoint, seal Sealer
 		s.Credentials = d.credentials.Append(nil)
 	}
 	if d.configuration != nil {
-		isUsed, err := d.configuration.MayHaveUsedKey(backup, shard, id)
+		stored, err := d.configuration.readPlainBootstrap(backup, shard, id)
 		if err != nil {
 			return s, err
 		}
-		if isUsed {
+		s.WasBootstrapOpen = stored != nil && stored.gate.IsOpen(made, stored.usage)
+		if stored.mayHaveUsedKey() {
 			d.configuration.Gate.ImportUsed()
 		}
 		s.Configuration = d.configuration.Append(nil)
@@ -136,6 +140,8 @@ type Returning struct {
 	alarms        []*series.Alarm
 	cutoff        history.Cutoff // as the backup has it
 	lifecycle     [][]byte
+
+	wasBootstrapOpen bool
 }
 
 // ErrForeignDevice is returned for a SavedDevice whose records do not belong to the ID under which it is presented.
@@ -160,7 +166,7 @@ func (s *SavedDevice) Decode(env *Env, id ids.Endpoint, tenant string) (*Returni
 }
 
 func (s *SavedDevice) parse(id ids.Endpoint, seal Sealer) (d *Returning, err error) {
-	d = &Returning{id: id, ruleState: s.RuleState, lifecycle: s.Lifecycle}
+	d = &Returning{id: id, ruleState: s.RuleState, lifecycle: s.Lifecycle, wasBootstrapOpen: s.WasBootstrapOpen}
 	d.registration, err = ParseRegistration(s.Registration)
 	if err == nil {
 		err = d.contact.Parse(s.Contact)

@@ -2,14 +2,17 @@ package history
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
+	"dormouse/actors/changelog"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/timing"
 )
 
-// This file writes events and alarms from a backup under their former IDs. Nothing is written to the log of changes, because
-// its readers have been told of them before.
+// This file writes events and alarms from a backup under their former IDs. The readers of the change log have been told of
+// them before, so only the open alarms are logged, which the deletion has reported as ended.
 
 // RecoverReport writes an event or an alarm, and reports whether it was missing. It leaves a record with the same ID as it is,
 // and likewise an open alarm of the same type. It returns ErrErased for an item from before the device's cut-off, except for an
@@ -52,8 +55,31 @@ func (r *Recorder) recoverOpenAlarm(saved *series.Alarm, b *wire.Batch) (isNew b
 	a := new(*saved)
 	r.alarms[a.Type] = a
 	r.reserveID(a)
+	r.announce(a, b)
 	r.putOpenAlarm(a, b)
 	return true, nil
+}
+
+// AnnounceOpenAlarms logs each open alarm as created. It is for alarms that were recovered without a change log.
+func (r *Recorder) AnnounceOpenAlarms(b *wire.Batch) error {
+	_, err := r.Alarm("") // loads the open alarms
+	if err != nil {
+		return err
+	}
+	for _, kind := range slices.Sorted(maps.Keys(r.alarms)) {
+		r.announce(r.alarms[kind], b)
+		r.putOpenAlarm(r.alarms[kind], b)
+	}
+	return nil
+}
+
+// announce logs a recovered open alarm as created. The caller must store the alarm afterwards.
+func (r *Recorder) announce(a *series.Alarm, b *wire.Batch) {
+	if r.log.Wants(changelog.Alarms) {
+		a.Updated = timing.Max(a.Updated, r.log.Time) // a subscriber must not take it for older than its deletion
+		r.log.LogAlarm(b, changelog.Created, a)
+		r.log.RememberParents(a)
+	}
 }
 
 // hasReport reports whether the key of an event or a cleared alarm is taken, or whether the alarm is stored in another state.

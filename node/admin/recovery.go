@@ -41,7 +41,7 @@ var (
 		"devices.links.relation": "0 to 2 stand for childDevices, childAssets and childAdditions, and 3 to 5 for the corresponding parents.",
 		"groups.object":          "The stored record of the group.",
 		"groups.selected":        "The group returns even if none of the devices was in it.",
-		"members":                "Members that a selected group has in the backup. Those that still exist rejoin the group if the recovery creates it again.",
+		"members":                "Members that a selected group has in the backup. Those that still exist rejoin the group if the recovery creates it again, unless they have joined another group or were erased since the backup.",
 		"findPartners":           "The devices whose present predecessors and successors the result lists.",
 		"dryRun":                 "Only report what the request would do.",
 		"withoutUnverifiedKeys":  "Devices return without the keys that may have been replaced after the backup.",
@@ -50,7 +50,7 @@ var (
 		"devices":     "The status of each device is returns, unfinished, exists, otherTenant or blocked.",
 		"groups":      "The groups that are created again, or that an interrupted recovery has left unfinished.",
 		"members":     "The number of existing devices and subgroups that rejoin a group.",
-		"losses":      "The data that expires when the members rejoin, unless the request has confirmed that.",
+		"losses":      "The data that expires when the members rejoin. Only a dry run lists a loss that the request has confirmed.",
 		"otherTenant": "The tenant in the backup was removed, and the present tenant only has the same ID.",
 	})
 	recoveredHistorySchema = schemaOf[recovery.HistoryResult]("RecoveredHistory", notes{

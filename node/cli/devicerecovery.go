@@ -168,6 +168,7 @@ func (c *recoverCommand) printPreview(m *archive.Manifest, r *recovery.Report) {
 		countLine{"  with a replaced key, which does not return", r.EndedKeys},
 		countLine{"  with an unverified key", r.UnverifiedKeys},
 		countLine{"  suspended", r.Suspended},
+		countLine{"  with a plain bootstrap that is open in the backup and returns closed", r.ClosedBootstraps},
 		countLine{"Groups to create again", int64(len(r.Groups))},
 		countLine{"  existing devices and subgroups that rejoin them", r.Members},
 		countLine{"Open alarms that do not return, because they may have been cleared and erased", r.WithheldAlarms},
@@ -178,6 +179,9 @@ func (c *recoverCommand) printPreview(m *archive.Manifest, r *recovery.Report) {
 	)
 	for _, o := range r.Remarkable {
 		c.printOutcome(o)
+	}
+	for _, remark := range r.Remarks(c.isDryRun) {
+		fmt.Fprintln(c.Out, printable(remark))
 	}
 	if r.UnverifiedKeys > 0 && !c.job.WithoutUnverifiedKeys {
 		fmt.Fprintln(c.Out, "To recover the devices without their unverified keys, add --without-unverified-keys.")
@@ -195,6 +199,7 @@ func (c *recoverCommand) printOutcome(o recovery.Outcome) {
 		{o.HasUnverifiedKey, "A key may have been replaced after the backup."},
 		{o.LacksKey, "It returns suspended and without that key."},
 		{o.IsSuspended && !o.LacksKey, "It returns suspended."},
+		{o.ClosesBootstrap, "Its plain bootstrap returns closed."},
 	} {
 		if remark.applies {
 			sentences = append(sentences, remark.text)

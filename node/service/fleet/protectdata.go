@@ -25,7 +25,15 @@ func (f *Fleet) ProtectData(r Retention) { f.retention = r }
 
 // unconfirmedLoss returns the first loss of data that changes of groups would cause, unless the request has confirmed it.
 func (f *Fleet) unconfirmedLoss(ctx context.Context, links ...api.ConfigLink) (loss api.ConfigEffect, err error) {
-	if f.retention == nil || api.IsConfirmed(ctx, api.ExpireData) {
+	if api.IsConfirmed(ctx, api.ExpireData) {
+		return loss, nil
+	}
+	return f.firstLoss(ctx, links...)
+}
+
+// firstLoss returns the first loss of data that changes of groups would cause.
+func (f *Fleet) firstLoss(ctx context.Context, links ...api.ConfigLink) (loss api.ConfigEffect, err error) {
+	if f.retention == nil {
 		return loss, nil
 	}
 	effects, err := f.retention.Review(ctx, access.Named(f.whose.tenant), api.ConfigPlan{Links: links})

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
@@ -52,7 +53,7 @@ type recoverer struct {
 	devices []*returningDevice
 	byID    map[ids.Object]*returningDevice
 
-	rejoining []ids.Object // the objects in request.Members that must join their group
+	rejoining map[ids.Object]string // the names of the objects in request.Members that must join their group
 }
 
 // Recover brings devices back from a backup, with their groups, relations and external IDs. They stay unfinished until
@@ -213,6 +214,7 @@ func (r *recoverer) planDevice(v view, d *returningDevice, choice endpoint.Unver
 		d.HasUnverifiedKey = keys.HasUnverified()
 		d.LacksKey = keys.WithholdsKey()
 		d.IsSuspended = d.replacements.isSuspended
+		d.ClosesBootstrap = !v.env.Settings().PlainBootstrapAlways && d.records.ClosesPlainBootstrap(time.Now(), &keys)
 		var erasure endpoint.ErasurePlan
 		erasure, err = d.records.PlanErasure(v.state, v.env.Shards.OfObject(d.id))
 		d.WithheldAlarms = erasure.WithheldAlarms

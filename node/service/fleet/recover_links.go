@@ -43,28 +43,28 @@ func (r *recoverer) connect(ctx context.Context, d *returningDevice, present map
 		if present[l.Other] != 0 {
 			link.Other = present[l.Other]
 		}
-		err := d.note("A relation did not return.", unlessGone(r.ensureLink(ctx, link)))
+		err := addRefusal(&d.Notes, "A relation did not return.", unlessGone(r.ensureLink(ctx, link)))
 		if err != nil {
 			return err
 		}
 	}
 	for _, name := range d.ExternalIDs {
 		err := r.ensureExternalID(ctx, platform.ExternalID{Type: name.Type, ID: name.ID, Object: d.id})
-		err = d.note(fmt.Sprintf("The external ID %q did not return.", name.ID), err)
+		err = addRefusal(&d.Notes, fmt.Sprintf("The external ID %q did not return.", name.ID), err)
 		if err != nil {
 			return err
 		}
 	}
-	return d.note("A replacement does not agree with the other device.", r.alignReplacements(ctx, d))
+	return addRefusal(&d.Notes, "A replacement does not agree with the other device.", r.alignReplacements(ctx, d))
 }
 
-// note adds a refusal to the notes of the device, and returns any other error.
-func (d *returningDevice) note(what string, err error) error {
+// addRefusal adds a refusal to notes, and returns any other error.
+func addRefusal(notes *[]string, what string, err error) error {
 	if !api.IsClientError(err) {
 		return err
 	}
 	_, reason := api.Describe(err)
-	d.Notes = append(d.Notes, what+" "+reason)
+	*notes = append(*notes, what+" "+reason)
 	return nil
 }
 
@@ -109,6 +109,7 @@ type groupRecoverer struct {
 	saved    map[ids.Object]*recovery.Group
 	present  map[ids.Object]ids.Object // by the ID in the backup; 0 while the group's parents are being handled
 	pending  map[ids.Object]bool       // by the ID in the backup; the groups that are missing or unfinished
+	names    map[ids.Object]string     // by the ID in the backup
 	links    []api.ConfigLink          // of the pending groups to their parents
 }
 
@@ -118,6 +119,7 @@ func (r *recoverer) recoverGroups(ctx context.Context, isDryRun bool) (*groupRec
 	g := &groupRecoverer{
 		recoverer: r, isDryRun: isDryRun,
 		saved: map[ids.Object]*recovery.Group{}, present: map[ids.Object]ids.Object{}, pending: map[ids.Object]bool{},
+		names: map[ids.Object]string{},
 	}
 	var wanted []ids.Object
 	for i, group := range r.request.Groups {
@@ -153,6 +155,7 @@ func (g *groupRecoverer) ensure(ctx context.Context, id ids.Object) (ids.Object,
 	if err != nil {
 		return 0, err
 	}
+	g.names[id] = saved.Name
 	isSettled, err := g.isSettled(&saved)
 	if err != nil || isSettled {
 		g.present[id] = id

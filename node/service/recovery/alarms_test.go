@@ -1,15 +1,18 @@
 package recovery_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/endpoint"
-	"dormouse/actors/history"
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/node/api"
 )
 
 func TestAnOpenAlarmReturnsOnlyIfItCannotHaveBeenErased(t *testing.T) {
@@ -27,11 +30,6 @@ func TestAnOpenAlarmReturnsOnlyIfItCannotHaveBeenErased(t *testing.T) {
 		t.Run(steps, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				id := w.add(withoutSecurity("m"))
-				erase := func(until time.Time) {
-					w.step(w.Do(w.Env.Shards.OfObject(id), func(now time.Time, s *endpoint.Shard, fx *endpoint.Effects) {
-						fx.Fail(s.Data().PutCutoff("", id, &history.Cutoff{Until: until, Erased: now}, &fx.Batch))
-					}, nil))
-				}
 				alarm := platform.Alarm{Source: id, Type: "leak", Text: "Leak", Severity: series.Major, Status: series.Active, Time: time.Now()}
 				for step := range strings.FieldsSeq(steps) {
 					switch step {
@@ -40,9 +38,9 @@ func TestAnOpenAlarmReturnsOnlyIfItCannotHaveBeenErased(t *testing.T) {
 					case "clear":
 						must(w.data.UpdateAlarm(w.t.Context(), alarm.ID, platform.AlarmChange{Status: series.Cleared}))
 					case "erase":
-						erase(alarm.Time.Add(time.Millisecond))
+						w.eraseUntil(id, alarm.Time.Add(time.Millisecond))
 					case "erase-earlier":
-						erase(alarm.Time)
+						w.eraseUntil(id, alarm.Time)
 					case "recover":
 						w.run(w.job(), all)
 					default:
@@ -51,6 +49,52 @@ func TestAnOpenAlarmReturnsOnlyIfItCannotHaveBeenErased(t *testing.T) {
 				}
 				w.equal("the alarms that are left out", w.run(w.job(), all).WithheldAlarms, withheld)
 				w.equal("the open alarms", w.Store.Count(wire.ClassAlarm), 1-withheld)
+			})
+		})
+	}
+}
+
+// subscribe starts to log the alarms and events in a device's shard, and returns a function that reads the log.
+func (w *world) subscribe(device ids.Object) (read func() []changelog.Entry) {
+	const kinds = changelog.Alarms | changelog.Events
+	log := changelog.Log{State: w.Store, Shard: w.Env.Shards.OfObject(device)}
+	query := changelog.Query{Kinds: kinds, Entries: 100, Bytes: 1 << 20}
+	w.step(w.Do(log.Shard, func(now time.Time, s *endpoint.Shard, fx *endpoint.Effects) {
+		query.After = must(s.Log.Admit(&fx.Batch, now, log, nil, kinds))
+	}, nil))
+	return func() []changelog.Entry { return must(log.Read(query)).Entries }
+}
+
+func TestSubscribersLearnThatAnAlarmIsOpenAgain(t *testing.T) {
+	for name, add := range map[string]func(w *world) ids.Object{
+		"an LwM2M device": func(w *world) ids.Object { return w.add(meter("m")) },
+		"another device": func(w *world) ids.Object {
+			return must(w.Fleet.CreateObject(w.t.Context(), change(`{"name":"pump","c8y_IsDevice":{}}`), api.IdempotencyKey{})).ID
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				id := add(w)
+				group := w.group("South")
+				w.step(w.Fleet.AddChild(w.t.Context(), group, platform.ChildAssets, id))
+				w.addHistory(id)
+				w.backUp()
+				w.remove(id)
+				read := w.subscribe(id)
+				began := time.Now()
+
+				w.run(w.job(), all)
+				j := w.job()
+				j.FillsExisting = true
+				w.run(j, all)
+				var messages []string
+				for _, entry := range read() {
+					_, alarm, err := changelog.ParseAlarm(&entry.Change)
+					w.step(err)
+					messages = append(messages, fmt.Sprint(entry.Change.Action, alarm.Type, alarm.Status, entry.Change.Parents))
+					w.equal("the alarm is newer than its deletion", alarm.Updated.After(began), true)
+				}
+				w.equal("the messages", messages, []string{fmt.Sprint(changelog.Created, "leak", series.Active, []ids.Object{group})})
 			})
 		})
 	}

@@ -80,10 +80,12 @@ type Group struct {
 	Object     []byte     `json:"object"`
 	Parents    []Link     `json:"parents,omitempty"`
 	IsSelected bool       `json:"selected,omitempty"` // it returns even if no device needs it
+
+	ExternalIDs []ExternalID `json:"externalIds,omitempty"` // they return with the group's last Members
 }
 
 // Members has some of the members that a selected group has in the backup. If the recovery has created the group again,
-// those that still exist rejoin it.
+// those that still exist rejoin it, unless they may have been handed over to somebody else since the backup.
 type Members struct {
 	Group   ids.Object `json:"group,string"`
 	Objects []Member   `json:"objects,omitempty"`
@@ -95,6 +97,14 @@ type Member struct {
 	ID          ids.Object `json:"id,string"`
 	Group       []byte     `json:"group,omitempty"`     // the record of a subgroup
 	IsInherited bool       `json:"inherited,omitempty"` // the device is a member only because it has replaced one
+	Parents     []Parent   `json:"parents,omitempty"`   // all groups that it has in the backup
+	Erased      time.Time  `json:"erased,omitzero"`     // when its last erasure before the backup began
+}
+
+// Parent is a group, or another object, that has a Member as a child asset in the backup.
+type Parent struct {
+	ID   ids.Object `json:"id,string"`
+	Name string     `json:"name,omitempty"`
 }
 
 // Link is a relation to another managed object.
@@ -103,7 +113,7 @@ type Link struct {
 	Other    ids.Object        `json:"other,string"`
 }
 
-// ExternalID is a name of a device besides its endpoint name.
+// ExternalID is a name that another system has for a device or a group.
 type ExternalID struct {
 	Type string `json:"type"`
 	ID   string `json:"externalId"`
@@ -136,7 +146,8 @@ type Outcome struct {
 	HasUnverifiedKey bool `json:"unverifiedKey,omitempty"`
 	LacksKey         bool `json:"withoutKey,omitempty"`
 	IsSuspended      bool `json:"suspended,omitempty"`
-	WithheldAlarms   int  `json:"withheldAlarms,omitempty"` // see endpoint.ErasurePlan
+	WithheldAlarms   int  `json:"withheldAlarms,omitempty"`  // see endpoint.ErasurePlan
+	ClosesBootstrap  bool `json:"closesBootstrap,omitempty"` // see endpoint.Returning.ClosesPlainBootstrap
 }
 
 // ReturnedGroup is a group that a request creates again, or that an interrupted recovery has left unfinished.
@@ -150,8 +161,8 @@ type Result struct {
 	Devices  []Outcome         `json:"devices"`
 	Groups   []ReturnedGroup   `json:"groups,omitempty"`  // each after its parents
 	Members  int64             `json:"members,omitempty"` // the existing objects that rejoin a group
-	Notes    []string          `json:"notes,omitempty"`   // about the members that could not rejoin
-	Losses   []platform.Effect `json:"losses,omitempty"`  // the unconfirmed expiry of the members' data
+	Notes    []string          `json:"notes,omitempty"`   // about the members and external IDs that a group does not get back
+	Losses   []platform.Effect `json:"losses,omitempty"`  // the expiry of the members' data
 	Partners []Partner         `json:"partners,omitempty"`
 	// IsOtherTenant says that the tenant in the backup was removed, and that the present one only has the same ID.
 	IsOtherTenant bool `json:"otherTenant,omitempty"`
@@ -185,9 +196,9 @@ type Summary struct {
 	Members int64
 	Losses  []platform.Effect
 
-	EndedKeys, UnverifiedKeys, WithoutKey, Suspended int64 // these count devices
-	WithheldAlarms                                   int64
-	IsOtherTenant                                    bool
+	EndedKeys, UnverifiedKeys, WithoutKey, Suspended, ClosedBootstraps int64 // these count devices
+	WithheldAlarms                                                     int64
+	IsOtherTenant                                                      bool
 }
 
 // Include adds the result of one request.
@@ -207,6 +218,7 @@ func (s *Summary) Include(r *Result) {
 		count(&s.UnverifiedKeys, o.HasUnverifiedKey)
 		count(&s.WithoutKey, o.LacksKey)
 		count(&s.Suspended, o.IsSuspended)
+		count(&s.ClosedBootstraps, o.ClosesBootstrap)
 		s.WithheldAlarms += int64(o.WithheldAlarms)
 	}
 	for _, g := range r.Groups {

@@ -62,10 +62,27 @@ func (r *Report) include(result *Result) {
 	r.Include(result)
 	r.Notes = append(r.Notes, result.Notes...)
 	for _, o := range result.Devices {
-		if len(o.Notes) > 0 || o.Status == OtherTenant || o.LacksKey || o.HasUnverifiedKey || o.IsSuspended {
+		if len(o.Notes) > 0 || o.Status == OtherTenant || o.LacksKey || o.HasUnverifiedKey || o.IsSuspended || o.ClosesBootstrap {
 			r.Remarkable = append(r.Remarkable, o)
 		}
 	}
+}
+
+// Remarks returns the sentences that complete the counts of a preview. A dry run asks for no confirmation, so its remarks also
+// say which data would expire.
+func (r *Report) Remarks(isDryRun bool) []string {
+	remarks := slices.Clone(r.Notes)
+	for _, loss := range r.Losses {
+		remark := "Returning the existing members to their groups needs the confirmation " + loss.Code + ". " + loss.Message
+		if isDryRun && !slices.Contains(remarks, remark) {
+			remarks = append(remarks, remark)
+		}
+	}
+	if r.ClosedBootstraps > 0 {
+		remarks = append(remarks, "If a device whose plain bootstrap returns closed still has to fetch its key, "+
+			"run this after the recovery: dormouse credentials allow-bootstrap DEVICE")
+	}
+	return remarks
 }
 
 // Preview finds the selected devices in the backup, and asks the cluster what it would do with them. It changes nothing.
@@ -75,7 +92,7 @@ func (j *Job) Preview(ctx context.Context, selection Selection) (*Report, error)
 		return nil, err
 	}
 	if len(x.devices)+len(x.groups) == 0 {
-		return nil, errors.New("the backup has no devices in this tenant")
+		return nil, j.Source.errMissing("devices")
 	}
 	j.batches = x.batches()
 	j.groups = slices.Sorted(maps.Keys(x.groups))

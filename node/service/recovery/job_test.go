@@ -294,6 +294,9 @@ func TestASelectionMustExistInTheBackup(t *testing.T) {
 			_, err := w.job().Preview(w.t.Context(), selection)
 			w.equal(fmt.Sprint(selection, " is refused"), err != nil, true)
 		}
+		_, err := w.job().Preview(w.t.Context(), recovery.Selection{Devices: []string{"n"}})
+		w.equal("the error", err, "the backup of "+w.backup.Time.UTC().Format(time.RFC3339)+` has no device "n" in the tenant management. `+
+			"If the deletion was before that time, name an older backup: in a directory, each backup has its own .json file")
 		for _, selection := range []recovery.Selection{all, {Devices: []string{w.id("m").String()}}, {Groups: []string{"North/Hill"}}} {
 			w.equal(fmt.Sprint(selection), w.run(w.job(), selection).Devices, map[recovery.Status]int64{recovery.Exists: 1})
 		}

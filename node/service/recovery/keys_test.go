@@ -3,8 +3,12 @@ package recovery_test
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
+	"time"
 
+	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
 	"dormouse/codec/format"
 	"dormouse/codec/platform"
@@ -136,6 +140,54 @@ func TestKeysAndSuspension(t *testing.T) {
 				j.WithoutUnverifiedKeys = true
 				w.run(j, all)
 				w.equal("the device without its unverified keys", w.describe("m"), c.withheld)
+			})
+		})
+	}
+}
+
+// fetchKey records a plain bootstrap. If mayStayUnseen is true, the key is for a server that may not be this cluster.
+func (w *world) fetchKey(mayStayUnseen bool) {
+	id := w.id("m").Endpoint()
+	w.step(w.Do(w.Env.Shards.Of(id), func(now time.Time, s *endpoint.Shard, fx *endpoint.Effects) {
+		e := must(endpoint.LoadFrom(s, id))
+		e.Transact(endpoint.Tick{}, fx, func() { e.OfferSecrets(now, mayStayUnseen, fx) })
+	}, nil))
+	if mayStayUnseen {
+		w.step(w.Do(w.Env.Shards.Of(id), func(now time.Time, s *endpoint.Shard, fx *endpoint.Effects) {
+			e := must(endpoint.LoadFrom(s, id))
+			e.Transact(endpoint.Tick{}, fx, func() { e.NoteUnseenDelivery(now, fx) })
+		}, nil))
+	}
+	w.Restart()
+}
+
+func TestThePreviewCountsThePlainBootstrapsThatClose(t *testing.T) {
+	for steps, c := range map[string]struct{ isOpen, isCounted bool }{
+		"backup":                   {isOpen: true},
+		"fetch backup":             {isOpen: true},
+		"backup fetch":             {isOpen: true},
+		"fetch-unseen backup":      {isCounted: true},
+		"backup fetch-unseen":      {isCounted: true},
+		"backup use":               {isCounted: true},
+		"use backup":               {},
+		"fetch-unseen wait backup": {},
+	} {
+		t.Run(steps, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				w.add(meter("m"))
+				for step := range strings.FieldsSeq(steps) {
+					map[string]func(){
+						"backup": w.backUp, "use": w.useKey, "wait": func() { w.advance(keyring.UnseenUseTime) },
+						"fetch": func() { w.fetchKey(false) }, "fetch-unseen": func() { w.fetchKey(true) },
+					}[step]()
+				}
+				w.deleteDevice()
+				report := w.run(w.job(), all)
+				w.equal("the bootstrap is open", w.isBootstrapOpen("m"), c.isOpen)
+				w.equal("the device is counted and listed", report.ClosedBootstraps == 1 && len(report.Remarkable) == 1, c.isCounted)
+				w.equal("the command is named", strings.Contains(fmt.Sprint(report.Remarks(false)), "credentials allow-bootstrap DEVICE"), c.isCounted)
+				w.permit(keyring.PlainOnce)
+				w.equal("the command opens the bootstrap", w.isBootstrapOpen("m"), true)
 			})
 		})
 	}

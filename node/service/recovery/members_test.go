@@ -5,9 +5,13 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
+	"dormouse/actors/endpoint"
+	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
@@ -125,6 +129,7 @@ func TestAMemberThatCannotRejoinIsReported(t *testing.T) {
 		must(j.Preview(w.t.Context(), recovery.Selection{Groups: []string{"D"}}))
 		report := must(j.Run(w.confirming()))
 		w.equal("the members and the notes", fmt.Sprint(report.Members, len(report.Notes)), "1 1")
+		w.equal("the note has names", strings.HasPrefix(report.Notes[0], `The member "Sub" did not rejoin the group "D". `), true)
 		w.equal("the paths", w.paths(id), "[Sub/Top/D]")
 	})
 }
@@ -151,10 +156,87 @@ func TestRejoiningNeedsAConfirmationIfDataWouldExpire(t *testing.T) {
 		j := w.job()
 		effects := must(j.Preview(w.t.Context(), selection)).Effects(false, false)
 		w.equal("the last effect in the preview", effects[len(effects)-1].Code, api.ExpireData)
+		for _, ctx := range []context.Context{w.t.Context(), w.confirming(api.ExpireData)} {
+			remarks := fmt.Sprint(must(j.Preview(ctx, selection)).Remarks(true))
+			w.equal("a dry run names the loss", strings.Contains(remarks, "expire-data. Data would be lost, because readings expire."), true)
+		}
 		_, err := j.Run(w.confirming())
 		w.equal("the missing confirmation", platform.ConfirmationOf(api.UnconfirmedEffects(err)), api.ExpireData)
 		w.equal("the groups", len(must(w.Fleet.GroupTree(w.t.Context()))), 0)
 		must(j.Run(w.confirming(api.ExpireData)))
 		w.equal("the paths", w.paths(id), "[D]")
+	})
+}
+
+// eraseUntil records an erasure of a device's data.
+func (w *world) eraseUntil(id ids.Object, until time.Time) {
+	w.t.Helper()
+	w.step(w.Do(w.Env.Shards.OfObject(id), func(now time.Time, s *endpoint.Shard, fx *endpoint.Effects) {
+		fx.Fail(s.Data().PutCutoff("", id, &history.Cutoff{Until: until, Erased: now}, &fx.Batch))
+	}, nil))
+}
+
+func TestAMemberThatMayHaveBeenHandedOverStaysOut(t *testing.T) {
+	inWorld(t, func(w *world) {
+		ctx := w.t.Context()
+		deleted := w.add(meter("deleted"), "Alder/Site")
+		passedOn := w.add(meter("passed-on"), "Alder/Site")
+		erased := w.add(meter("erased"), "Alder/Site")
+		reused := w.add(meter("reused"), "Alder/Site", "Old")
+		stays := w.add(meter("stays"), "Alder/Site", "Billing", "Zone")
+		site, sub, billing := w.group("Alder/Site"), w.group("Alder/Site/Sub"), w.group("Billing")
+		w.eraseUntil(stays, time.Now())
+		w.backUp()
+		w.remove(deleted)
+		w.dissolve(site)
+		w.dissolve(w.group("Zone"))
+		w.dissolve(w.group("Old"))
+		unrelated := w.group("Old")
+		must(w.Fleet.UpdateObject(ctx, unrelated, change(`{"name":"Cedar"}`)))
+		must(w.Fleet.UpdateObject(ctx, billing, change(`{"name":"Invoices"}`)))
+		w.step(w.Fleet.AddChild(ctx, unrelated, platform.ChildAssets, reused))
+		w.step(w.Fleet.AddChild(ctx, w.group("Birch/Site"), platform.ChildAssets, passedOn))
+		w.step(w.Fleet.AddChild(ctx, w.group("Birch"), platform.ChildAssets, sub))
+		w.eraseUntil(erased, time.Now())
+		w.run(w.job(), recovery.Selection{Groups: []string{"Zone"}})
+
+		selection := recovery.Selection{Devices: []string{"deleted"}}
+		remarks := must(w.job().Preview(ctx, selection)).Remarks(false)
+		report := w.run(w.job(), selection)
+		w.equal("the paths", fmt.Sprint(w.paths(deleted), w.paths(passedOn), w.paths(erased), w.paths(reused), w.paths(sub), w.paths(stays)),
+			"[Alder/Site] [Birch/Site] [] [Cedar] [Birch] [Alder/Site Invoices Zone]")
+		w.equal("the members that rejoin", report.Members, 1)
+		w.equal("the remarks of the preview", remarks, report.Notes)
+		note := func(member, reason string) string {
+			return fmt.Sprintf(`The member %q does not rejoin the group "Site", because %s since the backup. `+
+				"If it still belongs there, add it yourself.", member, reason)
+		}
+		w.equal("the notes", slices.Sorted(slices.Values(report.Notes)), []string{
+			note("Sub", `it has joined the group "Birch"`), note("erased", "its data has been erased"),
+			note("passed-on", `it has joined the group "Site"`), note("reused", `it has joined the group "Cedar"`),
+		})
+	})
+}
+
+func TestAGroupReturnsWithItsExternalIDs(t *testing.T) {
+	inWorld(t, func(w *world) {
+		ctx := w.t.Context()
+		w.add(meter("m"), "Top/D")
+		names := []platform.ExternalID{
+			{Type: "sap", ID: "T", Object: w.group("Top")}, {Type: "sap", ID: "D", Object: w.group("Top/D")}, {Type: "gis", ID: "taken", Object: w.group("Top")},
+		}
+		for _, name := range names {
+			w.step(w.Fleet.AddExternalID(ctx, name))
+		}
+		w.backUp()
+		w.remove(w.group("Top"))
+		names[2].Object = w.group("Other")
+		w.step(w.Fleet.AddExternalID(ctx, names[2]))
+
+		notes := w.run(w.job(), all).Notes
+		for _, name := range names {
+			w.equal("the external ID", must(w.Fleet.ExternalID(ctx, name.Type, name.ID)), name)
+		}
+		w.equal("the taken ID is reported", len(notes) == 1 && strings.HasPrefix(notes[0], `The external ID "taken" of the group "Top" did not return.`), true)
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/gateway"
@@ -73,7 +74,13 @@ func (x *selected) addNamed(name string) error {
 			return err
 		}
 	}
-	return fmt.Errorf("the backup has no device %q in the tenant %s", name, access.Named(x.Tenant))
+	return x.errMissing(fmt.Sprintf("device %q", name))
+}
+
+// errMissing returns the error for something that the backup lacks, which has usually been deleted before the backup was made.
+func (s *Source) errMissing(what string) error {
+	return fmt.Errorf("the backup of %s has no %s in the tenant %s. If the deletion was before that time, name an older backup: "+
+		"in a directory, each backup has its own .json file", s.Time.UTC().Format(time.RFC3339), what, access.Named(s.Tenant))
 }
 
 // addDevice does nothing unless the object is one of the tenant's devices.
@@ -123,7 +130,7 @@ func (x *selected) addGroups(names []string) error {
 	for _, name := range names {
 		found := tree.Match(&search.Value{Text: name})
 		if len(found) == 0 {
-			return fmt.Errorf("the backup has no group %q in the tenant %s", name, access.Named(x.Tenant))
+			return x.errMissing(fmt.Sprintf("group %q", name))
 		}
 		if len(found) > 1 {
 			return fmt.Errorf("the backup has several groups %q: specify a path, or one of the IDs %v", name, found)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/sealedrecord"
@@ -122,7 +123,11 @@ func (s *Source) request(devices, selectedGroups []ids.Object) (r *Request, err 
 		if err != nil {
 			return nil, err
 		}
-		r.Groups = append(r.Groups, Group{ID: id, Object: record, Parents: parents, IsSelected: i < len(selectedGroups)})
+		externalIDs, err := s.externalIDs(id)
+		if err != nil {
+			return nil, err
+		}
+		r.Groups = append(r.Groups, Group{ID: id, Object: record, Parents: parents, IsSelected: i < len(selectedGroups), ExternalIDs: externalIDs})
 		above = appendParents(above, parents)
 	}
 	return r, nil
@@ -130,8 +135,18 @@ func (s *Source) request(devices, selectedGroups []ids.Object) (r *Request, err 
 
 // members reads what the server must know of the given members of a group.
 func (s *Source) members(group ids.Object, links []Link) (list []Member, err error) {
+	names := map[ids.Object]string{}
 	for _, l := range links {
 		member := Member{ID: l.Other}
+		member.Parents, err = s.parents(l.Other, names)
+		if err != nil {
+			return nil, err
+		}
+		cutoff, err := history.ReadCutoff(s.Records, s.Shards.OfObject(l.Other), s.Tenant, l.Other)
+		if err != nil {
+			return nil, err
+		}
+		member.Erased = cutoff.Erased
 		r, err := s.registration(l.Other)
 		if err != nil {
 			return nil, err
@@ -147,6 +162,26 @@ func (s *Source) members(group ids.Object, links []Link) (list []Member, err err
 			member.Group = record
 		}
 		list = append(list, member)
+	}
+	return list, nil
+}
+
+// parents returns the groups of a member. It keeps their names in the given map, so that each group is read only once.
+func (s *Source) parents(member ids.Object, names map[ids.Object]string) (list []Parent, err error) {
+	parents, err := s.graph().Related(member, platform.AssetParents)
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range parents {
+		_, isKnown := names[id]
+		if !isKnown {
+			m, _, err := s.object(id)
+			if err != nil {
+				return nil, err
+			}
+			names[id] = m.Name
+		}
+		list = append(list, Parent{id, names[id]})
 	}
 	return list, nil
 }
@@ -167,25 +202,28 @@ var (
 
 func (s *Source) device(id ids.Object) (d Device, err error) {
 	d.ID = id
-	shard := s.Shards.OfObject(id)
 	_, d.Object, err = s.object(id)
 	if err == nil && d.Object == nil {
 		d.Records = new(endpoint.SavedDevice)
-		*d.Records, err = endpoint.ReadSavedDevice(s.Records, shard, id.Endpoint(), s.Seal)
+		*d.Records, err = endpoint.ReadSavedDevice(s.Records, s.Shards.OfObject(id), id.Endpoint(), s.Seal, s.Time)
 	}
 	if err == nil {
 		d.Links, err = s.links(id, allRelations...)
 	}
-	if err != nil {
-		return d, err
+	if err == nil {
+		d.ExternalIDs, err = s.externalIDs(id)
 	}
+	return d, err
+}
+
+func (s *Source) externalIDs(id ids.Object) (list []ExternalID, err error) {
 	key := wire.ObjectKey(id)
-	err = wire.Walk(s.Records, shard, wire.ClassExternal, key, wire.PrefixEnd(key), false, func(_, record []byte) (bool, error) {
+	err = wire.Walk(s.Records, s.Shards.OfObject(id), wire.ClassExternal, key, wire.PrefixEnd(key), false, func(_, record []byte) (bool, error) {
 		e, err := s.ParseExternalID(record)
-		d.ExternalIDs = append(d.ExternalIDs, ExternalID{e.Type, e.ID})
+		list = append(list, ExternalID{e.Type, e.ID})
 		return true, err
 	})
-	return d, err
+	return list, err
 }
 
 // links returns an object's relations of the given kinds. A relation exists only if the child has its end.

@@ -44,7 +44,7 @@ func (a recoverArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfOb
 var recoverReports = owner.New("recoverReports", owner.Again, (*Service).recoverReports)
 
 // RecoverReports stores the missing ones of a source's events and alarms under their former IDs, in one commit. No event may
-// have a file. Nothing goes to subscriptions.
+// have a file. Only open alarms go to subscriptions.
 func (s *Service) RecoverReports(ctx context.Context, source ids.Object, reports []SavedReport) (RecoveredReports, error) {
 	return s.sendReports(ctx, recoverArgs{Device: source, Reports: reports})
 }
