@@ -77,9 +77,7 @@ func (s *site) noteBackup(r *http.Request) bool {
 }
 
 func (s *site) auditBackup(r *http.Request, activity string, outcome any) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.Timeout)
-	defer cancel()
-	if err := s.Access.Record(ctx, callerOf(r), access.Record{Activity: activity, What: r.URL.Path, After: outcome}); err != nil {
+	if err := s.Access.Record(r.Context(), callerOf(r), access.Record{Activity: activity, What: r.URL.Path, After: outcome}); err != nil {
 		s.Logger.Error("could not write the audit record for a backup", "who", callerOf(r).Actor(), "did", activity, "error", err)
 	}
 }

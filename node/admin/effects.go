@@ -144,9 +144,11 @@ func linkPlan(parent ids.Object, relation platform.Relation, removes bool, child
 
 // moveAndWarn moves a device to another tenant, and warns about the items that lose it.
 func (s *site) moveAndWarn(w http.ResponseWriter, r *http.Request, id ids.Object, to string) error {
-	move := func() error { return s.in(r).MoveDevice(r.Context(), id, to) }
+	move := func(erasures []api.ErasureEntry) error {
+		return s.erasureAuditor(r)(r.Context(), erasures, func(ctx context.Context) error { return s.in(r).MoveDevice(ctx, id, to) })
+	}
 	if s.Coverage == nil {
-		return move()
+		return move(nil)
 	}
 	warnings, err := s.Coverage.Move(r.Context(), id, to, move)
 	addWarningHeaders(w, warnings)

@@ -15,11 +15,11 @@ import (
 
 // Eraser erases the data of devices. Package node/service/erasure implements and documents the methods.
 type Eraser interface {
-	Erase(ctx context.Context, device ids.Object, request api.ErasureRequest) (api.ErasureResult, error)
-	EraseName(ctx context.Context, name string, request api.ErasureRequest) (api.ErasureResult, error)
+	Erase(ctx context.Context, device ids.Object, request api.ErasureRequest, audit api.ErasureAuditor) (api.ErasureResult, error)
+	EraseName(ctx context.Context, name string, request api.ErasureRequest, audit api.ErasureAuditor) (api.ErasureResult, error)
 	Erasure(device ids.Object) (api.DeviceErasure, error)
 	List(ctx context.Context, after string) (api.ErasureList, error)
-	Repeat(ctx context.Context, erasures []api.Erasure, creation erasure.TenantCreation) (api.RepeatedErasures, error)
+	Repeat(ctx context.Context, erasures []api.Erasure, creation erasure.TenantCreation, audit api.ErasureAuditor) (api.RepeatedErasures, error)
 }
 
 // ErasureRoutes returns the API routes that erase the data of devices. Its argument looks up the service of a tenant.
@@ -46,7 +46,7 @@ func (x erasureRoutes) routes() []route {
 			summary: "Show up to which time the data of a device has been erased", answer: deviceErasureSchema},
 		{id: "eraseDevice", method: "POST", path: path, scope: denied, serve: need(access.DeviceAdmin, withJSON(x.erase)),
 			summary: "Erase what a device has reported and done before a time", quotaFree: true,
-			body: erasureRequestSchema, example: eraseExample, answer: erasureResultSchema, audit: "device.erased"},
+			body: erasureRequestSchema, example: eraseExample, answer: erasureResultSchema},
 		{id: "listErasures", method: "GET", path: api.ErasuresPath, area: "cluster", scope: denied, serve: need(access.Backup, x.list),
 			summary: "List up to which time the data of devices has been erased, in all tenants", answer: erasureListSchema,
 			parameters: []parameter{{name: "after", schema: tree{"type": "string"}, description: "The field after of the previous page."}}},
@@ -96,10 +96,10 @@ func (x erasureRoutes) erase(_ http.ResponseWriter, r *http.Request, wanted api.
 	var result api.ErasureResult
 	id, err := x.deviceNamed(r)
 	if err == nil {
-		result, err = eraser.Erase(r.Context(), id, wanted)
+		result, err = eraser.Erase(r.Context(), id, wanted, x.erasureAuditor(r))
 	}
 	if wanted.Deleted && errors.Is(err, api.ErrNotFound) {
-		result, err = eraser.EraseName(r.Context(), r.PathValue("id"), wanted)
+		result, err = eraser.EraseName(r.Context(), r.PathValue("id"), wanted, x.erasureAuditor(r))
 	}
 	return jsonAnswer("", result, err)
 }
@@ -122,6 +122,36 @@ func (x erasureRoutes) repeat(_ http.ResponseWriter, r *http.Request, list api.E
 		}
 		return tenant.Created, err == nil, err
 	}
-	done, err := x.of(callerOf(r).Tenant).Repeat(r.Context(), list.Erasures, creation)
+	done, err := x.of(callerOf(r).Tenant).Repeat(r.Context(), list.Erasures, creation, x.erasureAuditor(r))
 	return jsonAnswer("", done, err)
+}
+
+// erasureAuditor returns the auditor for the erasures of a request. If an erasure fails, a second entry says so.
+func (s *site) erasureAuditor(r *http.Request) api.ErasureAuditor {
+	return func(ctx context.Context, entries []api.ErasureEntry, erase func(context.Context) error) error {
+		if len(entries) == 0 {
+			return erase(ctx)
+		}
+		var records []access.Record
+		for _, e := range entries {
+			records = append(records, access.Record{Activity: "device.erased", What: platform.DeviceAddress(e.Device.String(), api.ErasureResource), After: e})
+		}
+		// A client that disconnects must not separate the entries from their erasure.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.Timeout)
+		defer cancel()
+		err := s.Access.RecordFirst(ctx, callerOf(r), records)
+		if err == nil {
+			err = erase(ctx)
+		} else if !errors.Is(err, api.ErrFull) {
+			s.Logger.Error("an erasure was refused, because its audit record could not be written", "who", callerOf(r).Actor(), "error", err)
+			err = api.Refuse(api.ErrBusy, "The erasure has not begun, because its audit entry could not be written. Try again later.")
+		}
+		if err != nil { // even entries whose commit has failed may reach the log
+			for _, record := range records {
+				record.Activity = "device.erasureFailed"
+				s.audit(r, record)
+			}
+		}
+		return err
+	}
 }

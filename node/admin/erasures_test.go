@@ -16,17 +16,17 @@ func (nothingErased) List(context.Context, string) (api.ErasureList, error) {
 	return api.ErasureList{Erasures: []api.Erasure{}}, nil
 }
 
-func (nothingErased) Erase(_ context.Context, _ ids.Object, r api.ErasureRequest) (api.ErasureResult, error) {
+func (nothingErased) Erase(_ context.Context, _ ids.Object, r api.ErasureRequest, _ api.ErasureAuditor) (api.ErasureResult, error) {
 	return api.ErasureResult{DeviceErasure: api.DeviceErasure{Until: r.Until}}, nil
 }
 
-func (e nothingErased) EraseName(ctx context.Context, _ string, r api.ErasureRequest) (api.ErasureResult, error) {
-	return e.Erase(ctx, 0, r)
+func (e nothingErased) EraseName(ctx context.Context, _ string, r api.ErasureRequest, audit api.ErasureAuditor) (api.ErasureResult, error) {
+	return e.Erase(ctx, 0, r, audit)
 }
 
 func (nothingErased) Erasure(ids.Object) (api.DeviceErasure, error) { return api.DeviceErasure{}, nil }
 
-func (nothingErased) Repeat(_ context.Context, all []api.Erasure, _ erasure.TenantCreation) (api.RepeatedErasures, error) {
+func (nothingErased) Repeat(_ context.Context, all []api.Erasure, _ erasure.TenantCreation, _ api.ErasureAuditor) (api.RepeatedErasures, error) {
 	return api.RepeatedErasures{Repeated: all}, nil
 }
 

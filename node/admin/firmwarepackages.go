@@ -114,9 +114,7 @@ func (s *site) deleteAndAudit(r *http.Request, id ids.Object, c api.Cascade) err
 	var deleted services.Deletions
 	err = s.in(r).DeleteObject(services.WithDeletions(r.Context(), &deleted), id, c)
 	if deleted.Count > 0 { // also if the request has failed or timed out after deleting some
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.Timeout)
-		defer cancel()
-		s.audit(r.WithContext(ctx), access.Record{Activity: "devices.deletedByCascade", What: r.URL.Path, Before: deleted})
+		s.audit(r, access.Record{Activity: "devices.deletedByCascade", What: r.URL.Path, Before: deleted})
 	}
 	return err
 }

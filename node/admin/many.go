@@ -15,10 +15,15 @@ const manyTimeout = time.Hour
 
 // withTimeout returns the context that limits the duration of a request to Options.Timeout. For a request that changes
 // many items, that limit applies to each batch of items instead. A streamed table has no such limit.
+// An audited change of one item continues if its client disconnects, because it could otherwise be committed after its
+// handler has failed, and would have no audit entry.
 func (s *site) withTimeout(res resource, w http.ResponseWriter, r *http.Request) (limited context.Context, cancel func()) {
 	m := res.methods[r.Method]
 	if m != nil && m.streamsTable(r) {
 		return context.WithCancel(r.Context())
+	}
+	if m != nil && m.audit != "" && !m.changesMany {
+		return context.WithTimeout(context.WithoutCancel(r.Context()), s.Timeout)
 	}
 	if m == nil || !m.changesMany {
 		return context.WithTimeout(r.Context(), s.Timeout)

@@ -2,7 +2,6 @@ package admin
 
 import (
 	"bufio"
-	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -122,7 +121,7 @@ func (s *site) importMeasurements(w http.ResponseWriter, r *http.Request, servic
 	// The start has an entry of its own, so that the log also shows an import during which the node was killed.
 	audit := func(activity string, totals historyimport.Totals, isIncomplete bool) {
 		entry := access.Record{Activity: activity, What: historyimport.Path, After: importAudit{totals, request.Replace, request.Notify, isIncomplete}}
-		s.audit(r.WithContext(context.WithoutCancel(r.Context())), entry)
+		s.audit(r, entry)
 	}
 	hasStarted := false
 	observer := historyimport.Observer{Event: events.send, Storing: func(totals historyimport.Totals) {

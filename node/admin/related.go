@@ -195,10 +195,8 @@ func (s *site) removeChildren(relation platform.Relation) handler {
 		return answer{signed: true}, s.changeOnce(r, body, func(watched *http.Request) error {
 			remove := func() error {
 				removed, err := s.in(r).RemoveChildren(watched.Context(), id, relation, children)
-				ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.Timeout)
-				defer cancel()
 				for _, child := range removed { // also if the request has failed after removing some
-					s.audit(r.WithContext(ctx), access.Record{Activity: childRemoved, What: r.URL.Path + "/" + child.String()})
+					s.audit(r, access.Record{Activity: childRemoved, What: r.URL.Path + "/" + child.String()})
 				}
 				return err
 			}

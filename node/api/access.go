@@ -25,8 +25,10 @@ type Access interface {
 	// EachChange calls visit for the entries about changes within a span of time that contain one of the texts, newest
 	// first, until visit returns false. trimmed is the time before which entries have been deleted, or zero if none have.
 	EachChange(by *access.Principal, within Span, texts []string, visit func(*access.Entry) bool) (trimmed time.Time, err error)
-	// Record has the entry written of a change that was made, of a device say.
+	// Record has the entry written of a change that was made, of a device say. It does so even if ctx is done.
 	Record(ctx context.Context, by *access.Principal, r access.Record) error
+	// RecordFirst returns once the entries are committed. It is for a change that must not be made without them.
+	RecordFirst(ctx context.Context, by *access.Principal, records []access.Record) error
 }
 
 // Users manages the user accounts of the tenant in which the caller acts. A method with a revision argument

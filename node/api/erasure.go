@@ -1,9 +1,11 @@
 package api
 
 import (
+	"context"
 	"fmt"
 	"time"
 
+	"dormouse/codec/ids"
 	"dormouse/internal/util/human"
 )
 
@@ -70,6 +72,18 @@ type ErasureResult struct {
 	Erased   ErasureCounts `json:"erased"`
 	NoDevice bool          `json:"noDevice,omitempty"` // the tenant has no device with the endpoint name
 }
+
+// ErasureEntry is what the audit log says about the erasure of one device.
+type ErasureEntry struct {
+	Device   ids.Object    `json:"-"`
+	Tenant   string        `json:"tenant"`
+	Endpoint string        `json:"endpointId"`
+	Until    time.Time     `json:"until"`
+	Erased   ErasureCounts `json:"erased"`
+}
+
+// ErasureAuditor commits the entries to the audit log, and calls erase only if that has succeeded.
+type ErasureAuditor func(ctx context.Context, entries []ErasureEntry, erase func(context.Context) error) error
 
 // ErasureCounts are the numbers of the items that an erasure removes.
 type ErasureCounts struct {

@@ -27,6 +27,17 @@ func (c caller) addMeterNamed(name string) string {
 	return c.post(platform.RegistrationsPath, `{"endpointId":%q,"securityMode":"NO_SEC"}`, name)
 }
 
+// expectErasureEntry fails unless the audit log already has an entry for an erasure of a device's measurements.
+func (c caller) expectErasureEntry(device string, measurements int) {
+	c.t.Helper()
+	log := string(c.do("GET", platform.AuditPath+"?activity=device.erased&source="+device, ""))
+	for _, want := range []string{`"user":"management/admin"`, `"until"`, fmt.Sprintf(`"measurements":%d,`, measurements)} {
+		if !strings.Contains(log, want) {
+			c.t.Errorf("the audit log lacks %s: %s", want, log)
+		}
+	}
+}
+
 func TestConsumptionBeginsAtTheCutoff(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
@@ -72,6 +83,7 @@ func TestNeitherAMoveNorAnErasureRemovesMoreThanWasConfirmed(t *testing.T) {
 		t.Fatalf("the refused move has left %v", got)
 	}
 	admin.do("POST", move, toWater, confirmErasure...)
+	admin.expectErasureEntry(id, 2)
 	water.awaitErased(id)
 	if got := water.temperatures(""); !slices.Equal(got, []float64{0}) {
 		t.Errorf("the move has left %v", got)
@@ -131,6 +143,6 @@ func TestThePagesAskForTheOffsetOfARepeatedHour(t *testing.T) {
 
 	page = device + "/replace"
 	f.open(page, `type="datetime-local"`)
-	f.post(page, "device=next&at=2020-10-25T02:30&do=replace", "occurs twice", `value="2020-10-25T02:30"`)
+	f.post(page, "device=next&at=2020-10-25T02:30&do=replace", "occurs twice", `value="2020-10-25T02:30" type="text"`)
 	f.post(page, "device=next&at=2020-03-29T02:30&do=replace", "does not exist, because the clocks go forward")
 }

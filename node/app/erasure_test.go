@@ -242,6 +242,7 @@ func TestAnErasureIsCheckedAndConfirmed(t *testing.T) {
 		t.Fatalf("a refused request has left %v", got)
 	}
 	n.runCommand(t, "devices", "erase", "meter", "--until", stampOf(until), "--confirm", api.EffectEraseData)
+	admin.expectErasureEntry(id, 1)
 	admin.do("POST", erasurePath(id), inKathmandu) // a repetition is harmless
 	if result := admin.erase(id, until.Add(-time.Hour)); !result.Until.Equal(until) {
 		t.Errorf("the cut-off has moved back to %s", result.Until)
@@ -336,6 +337,7 @@ func TestAnInterruptedErasureFinishesAndLaterOnesAreRepeated(t *testing.T) {
 	if out := n.runCommand(t, "erasures", "repeat", file, "--confirm", api.EffectEraseData); !strings.Contains(out, "201 erasures repeated") {
 		t.Error(out)
 	}
+	admin.expectErasureEntry(id, 1)
 	admin.awaitErased(id)
 	if out := n.runCommand(t, "erasures", "repeat", file); !strings.HasPrefix(out, "0 erasures repeated") {
 		t.Error(out)

@@ -23,19 +23,19 @@ func (s *Service) Confirm(ctx context.Context, by *access.Principal, plan api.Co
 	return api.ConfirmConfigEffects(ctx, effects...)
 }
 
-// confirmMove is like Confirm for the move of devices to another tenant.
-func (s *Service) confirmMove(ctx context.Context, from, to string, devices []ids.Object) error {
+// confirmMove is like Confirm for the move of devices to another tenant. It returns the erasures that the move causes.
+func (s *Service) confirmMove(ctx context.Context, from, to string, devices []ids.Object) ([]api.ErasureEntry, error) {
 	if from == to {
-		return nil
+		return nil, nil
 	}
 	loss, lossErr := s.Retention.ReviewMove(ctx, from, to, devices)
-	erased, erasedErr := s.Erasures.ReviewMove(ctx, from, to, devices)
+	erased, erasures, erasedErr := s.Erasures.ReviewMove(ctx, from, to, devices)
 	undecoded, err := s.Fleet(from).CountUndecoded(devices)
 	err = cmp.Or(lossErr, erasedErr, err)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return api.RequireConfirmation(ctx, slices.Concat(api.Expiring(loss), api.Discarding(undecoded, "the device"), erased)...)
+	return erasures, api.RequireConfirmation(ctx, slices.Concat(api.Expiring(loss), api.Discarding(undecoded, "the device"), erased)...)
 }
 
 // reviewData returns what a plan does to retention, and finds the removed groups that have a history of their own, which

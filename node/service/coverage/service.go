@@ -56,7 +56,7 @@ type Retention interface {
 
 // Erasures holds the cut-offs of endpoint names. Package node/service/erasure documents the method.
 type Erasures interface {
-	ReviewMove(ctx context.Context, from, to string, devices []ids.Object) ([]platform.Effect, error)
+	ReviewMove(ctx context.Context, from, to string, devices []ids.Object) ([]platform.Effect, []api.ErasureEntry, error)
 }
 
 // Service serves all tenants. Its functions take the name of a tenant.
@@ -74,7 +74,7 @@ type API interface {
 	Preview(context.Context, *access.Principal, api.ConfigPlan) (api.ConfigEffects, error)
 	Follow(ctx context.Context, by *access.Principal, old, successor ids.Object) (followed, warnings []string, err error)
 	Watch(*access.Principal) *Watch
-	Move(ctx context.Context, id ids.Object, to string, move func() error) (warnings []string, err error)
+	Move(ctx context.Context, id ids.Object, to string, move func([]api.ErasureEntry) error) (warnings []string, err error)
 	Confirm(context.Context, *access.Principal, api.ConfigPlan) error
 }
 

@@ -97,11 +97,11 @@ func (w *Watch) MayLoseBy(plan api.ConfigPlan) bool {
 }
 
 // Move calls move, which gives a device of any tenant to another one, and returns the warnings about that. If data
-// of the device would be lost, the move needs a confirmation.
-func (s *Service) Move(ctx context.Context, id ids.Object, to string, move func() error) (warnings []string, err error) {
+// of the device would be lost, the move needs a confirmation. The argument of move lists the erasures that the move causes.
+func (s *Service) Move(ctx context.Context, id ids.Object, to string, move func([]api.ErasureEntry) error) (warnings []string, err error) {
 	from, err := s.Fleet(to).TenantOfDevice(id)
 	if errors.Is(err, api.ErrNotFound) { // it has no inventory entry, or the move will fail as well
-		return nil, move()
+		return nil, move(nil)
 	}
 	if err != nil {
 		return nil, err
@@ -110,12 +110,12 @@ func (s *Service) Move(ctx context.Context, id ids.Object, to string, move func(
 	if err != nil {
 		return nil, err
 	}
-	err = s.confirmMove(ctx, from, to, append(endDevices, id))
+	erasures, err := s.confirmMove(ctx, from, to, append(endDevices, id))
 	if err != nil {
 		return nil, err
 	}
 	watch := s.Watch(&access.Principal{Tenant: from, Permissions: access.InventoryRead})
-	err = watch.Remove(ctx, id, move)
+	err = watch.Remove(ctx, id, func() error { return move(erasures) })
 	return watch.Warnings(ctx), err
 }
 

@@ -21,20 +21,21 @@ var devicePaths = []string{platform.ObjectsPath, platform.GlobalIDsPath, platfor
 
 // changePhrases describe the activities of the audit log. Other activities are shown by their names.
 var changePhrases = map[string]string{
-	"device.created":      "added the device",
-	"device.changed":      "changed the device's configuration",
-	"device.erased":       "erased the device's older data",
-	"device.invalidated":  "ended the device's registration",
-	"device.removed":      "removed the device",
-	"device.replaced":     "replaced the device",
-	"device.suspension":   "resumed the device",
-	"object.changed":      "changed the device's inventory entry",
-	"credentials.created": "gave the device a key",
-	"credentials.changed": "changed the device's key",
-	"credentials.rotated": "began a rotation of the device's key",
-	"credentials.retired": "retired the device's old key",
-	"credentials.removed": "removed the device's key",
-	"child.added":         "changed the device's parents or children",
+	"device.created":       "added the device",
+	"device.changed":       "changed the device's configuration",
+	"device.erased":        "erased the device's older data",
+	"device.erasureFailed": "got an error while erasing the device's older data",
+	"device.invalidated":   "ended the device's registration",
+	"device.removed":       "removed the device",
+	"device.replaced":      "replaced the device",
+	"device.suspension":    "resumed the device",
+	"object.changed":       "changed the device's inventory entry",
+	"credentials.created":  "gave the device a key",
+	"credentials.changed":  "changed the device's key",
+	"credentials.rotated":  "began a rotation of the device's key",
+	"credentials.retired":  "retired the device's old key",
+	"credentials.removed":  "removed the device's key",
+	"child.added":          "changed the device's parents or children",
 }
 
 // linkSentences describe the activities that concern a parent and a child. Their arguments are the user, the child and the parent.

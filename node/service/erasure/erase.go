@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
+	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
 )
 
@@ -35,11 +36,16 @@ type deviceArgs struct {
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
 func (a deviceArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Device) }
 
+// entry returns what the audit log says about an erasure in a tenant, which is given by its stored name.
+func (a deviceArgs) entry(tenant string, n api.ErasureCounts) api.ErasureEntry {
+	return api.ErasureEntry{Device: a.Device, Tenant: access.Named(tenant), Endpoint: a.Endpoint, Until: a.Until.UTC(), Erased: n}
+}
+
 var beginErasure = owner.NewVoid("beginErasure", owner.Again, (*Service).begin)
 
 // Erase erases what one of the tenant's devices has reported and done before request.Until, after a confirmation.
 // If the result is unfinished, the erasure continues in the background.
-func (s *Service) Erase(ctx context.Context, device ids.Object, request api.ErasureRequest) (api.ErasureResult, error) {
+func (s *Service) Erase(ctx context.Context, device ids.Object, request api.ErasureRequest, audit api.ErasureAuditor) (api.ErasureResult, error) {
 	d, err := s.readDevice(device)
 	if err != nil {
 		return api.ErasureResult{}, err
@@ -47,18 +53,18 @@ func (s *Service) Erase(ctx context.Context, device ids.Object, request api.Eras
 	if d == nil {
 		return api.ErasureResult{}, api.Refuse(api.ErrNotFound, "There is no device with ID %s.", device)
 	}
-	return s.confirmAndErase(ctx, deviceArgs{Device: device, Endpoint: d.name}, request, d.describe)
+	return s.confirmAndErase(ctx, deviceArgs{Device: device, Endpoint: d.name}, request, d.describe, audit)
 }
 
 // EraseName is like Erase for an endpoint name that the tenant may no longer have. It erases each device that can have
 // had that name.
-func (s *Service) EraseName(ctx context.Context, name string, request api.ErasureRequest) (result api.ErasureResult, err error) {
+func (s *Service) EraseName(ctx context.Context, name string, request api.ErasureRequest, audit api.ErasureAuditor) (result api.ErasureResult, err error) {
 	if !isEndpointName(name) {
 		return result, api.Refuse(api.ErrUnprocessable, "%.40q is not a valid endpoint name.", name)
 	}
 	result.NoDevice = true
 	for _, device := range s.possibleIDs(name) {
-		one, err := s.confirmAndErase(ctx, deviceArgs{Device: device, Endpoint: name}, request, describeWithoutDevice)
+		one, err := s.confirmAndErase(ctx, deviceArgs{Device: device, Endpoint: name}, request, describeWithoutDevice, audit)
 		if err != nil {
 			return result, err
 		}
@@ -71,7 +77,9 @@ func (s *Service) EraseName(ctx context.Context, name string, request api.Erasur
 // describer returns the message of a confirmation.
 type describer func(name, until string, n api.ErasureCounts) string
 
-func (s *Service) confirmAndErase(ctx context.Context, args deviceArgs, request api.ErasureRequest, describe describer) (r api.ErasureResult, err error) {
+func (s *Service) confirmAndErase(
+	ctx context.Context, args deviceArgs, request api.ErasureRequest, describe describer, audit api.ErasureAuditor,
+) (r api.ErasureResult, err error) {
 	zone, err := s.checkRequest(request)
 	if err != nil {
 		return r, err
@@ -99,7 +107,8 @@ func (s *Service) confirmAndErase(ctx context.Context, args deviceArgs, request 
 		err = api.RequireConfirmation(ctx, effectOf(describe(args.Endpoint, showTime(args.Until, zone), r.Erased), r.Erased))
 	}
 	if err == nil {
-		err = beginErasure.Do(ctx, s, args)
+		entries := []api.ErasureEntry{args.entry(s.tenant, r.Erased)}
+		err = audit(ctx, entries, func(ctx context.Context) error { return beginErasure.Do(ctx, s, args) })
 	}
 	if err != nil {
 		return r, err
@@ -189,7 +198,7 @@ func (s *Service) begin(ctx context.Context, at owner.Here, a *deviceArgs) error
 }
 
 // await waits a short time for an erasure to finish, and returns its state. It cannot fail, because the erasure has
-// begun and must be audited.
+// begun and continues in any case.
 func (s *Service) await(ctx context.Context, device ids.Object, until time.Time) api.DeviceErasure {
 	ctx, cancel := context.WithTimeout(ctx, finishWait)
 	defer cancel()

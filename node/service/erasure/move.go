@@ -14,21 +14,22 @@ import (
 
 // ReviewMove returns the effect that a user must confirm if the tenant to has erased the name of one of the devices until a
 // later time than the tenant from, because the move then erases the device's older data. Both tenants are given by their IDs.
-func (s *Service) ReviewMove(ctx context.Context, from, to string, devices []ids.Object) ([]platform.Effect, error) {
+// It also returns an audit entry for each device that loses data.
+func (s *Service) ReviewMove(ctx context.Context, from, to string, devices []ids.Object) ([]platform.Effect, []api.ErasureEntry, error) {
 	var total api.ErasureCounts
-	var losers []deviceArgs
+	var losers []api.ErasureEntry
 	for _, device := range devices {
 		args, n, err := s.In(access.Stored(from)).countLossByMove(ctx, access.Stored(to), device)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		if n != (api.ErasureCounts{}) {
-			losers = append(losers, args)
+			losers = append(losers, args.entry(access.Stored(to), n))
 			total = total.Plus(n)
 		}
 	}
 	if len(losers) == 0 {
-		return nil, nil
+		return nil, nil, nil
 	}
 	others := ""
 	if len(losers) > 1 {
@@ -36,7 +37,7 @@ func (s *Service) ReviewMove(ctx context.Context, from, to string, devices []ids
 	}
 	message := fmt.Sprintf("The tenant %q has erased the endpoint name %q until %s%s. The move therefore erases the older data for good: %s.",
 		to, losers[0].Endpoint, showTime(losers[0].Until, time.UTC), others, total)
-	return []platform.Effect{effectOf(message, total)}, nil
+	return []platform.Effect{effectOf(message, total)}, losers, nil
 }
 
 // countLossByMove counts the data of a device that lies before another tenant's cut-off, and would move with the device.

@@ -22,15 +22,18 @@ type TenantCreation func(id string) (created time.Time, found bool, err error)
 type repetition struct {
 	tenant string // the stored name
 	deviceArgs
+	counts api.ErasureCounts
 }
 
 // Repeat begins those of the erasures that the cluster lacks, after a confirmation. They finish in the background.
 // It skips tenants that no longer exist, and later tenants with the same ID.
-func (s *Service) Repeat(ctx context.Context, erasures []api.Erasure, creation TenantCreation) (done api.RepeatedErasures, err error) {
+func (s *Service) Repeat(
+	ctx context.Context, erasures []api.Erasure, creation TenantCreation, audit api.ErasureAuditor,
+) (done api.RepeatedErasures, err error) {
 	if len(erasures) > api.MaxErasures {
 		return done, api.RefuseField(api.ErrUnprocessable, "erasures", "a request can have at most %d erasures.", api.MaxErasures)
 	}
-	var missing []repetition
+	var missing []*repetition
 	for _, e := range erasures {
 		some, err := s.findMissing(e, creation)
 		if err != nil {
@@ -48,14 +51,32 @@ func (s *Service) Repeat(ctx context.Context, erasures []api.Erasure, creation T
 	if err != nil {
 		return done, err
 	}
-	shardOf := func(r repetition) ids.Shard { return r.Shard(s.door.Env) }
-	return done, owner.ChangeAll(ctx, s.door, missing, shardOf, func(r repetition) error {
-		return beginErasure.Do(ctx, s.In(r.tenant), r.deviceArgs)
+	return done, s.beginAll(ctx, missing, audit)
+}
+
+// beginAll counts what the repetitions erase, and begins them once all their audit entries are committed.
+func (s *Service) beginAll(ctx context.Context, all []*repetition, audit api.ErasureAuditor) error {
+	shardOf := func(r *repetition) ids.Shard { return r.Shard(s.door.Env) }
+	err := owner.ChangeAll(ctx, s.door, all, shardOf, func(r *repetition) (err error) {
+		r.counts, err = countErasure.Call(ctx, s.In(r.tenant), r.deviceArgs)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	var entries []api.ErasureEntry
+	for _, r := range all {
+		entries = append(entries, r.entry(r.tenant, r.counts))
+	}
+	return audit(ctx, entries, func(ctx context.Context) error {
+		return owner.ChangeAll(ctx, s.door, all, shardOf, func(r *repetition) error {
+			return beginErasure.Do(ctx, s.In(r.tenant), r.deviceArgs)
+		})
 	})
 }
 
 // findMissing returns what the cluster lacks of an erasure. A restored device may still be in one of its former tenants.
-func (s *Service) findMissing(e api.Erasure, creation TenantCreation) (missing []repetition, err error) {
+func (s *Service) findMissing(e api.Erasure, creation TenantCreation) (missing []*repetition, err error) {
 	if e.Until.IsZero() {
 		return nil, nil
 	}
@@ -74,7 +95,7 @@ func (s *Service) findMissing(e api.Erasure, creation TenantCreation) (missing [
 			return nil, err
 		}
 		if isMissing {
-			missing = append(missing, repetition{place.Tenant, deviceArgs{device, e.Endpoint, place.Until, moves[:i]}})
+			missing = append(missing, &repetition{tenant: place.Tenant, deviceArgs: deviceArgs{device, e.Endpoint, place.Until, moves[:i]}})
 		}
 	}
 	return missing, nil

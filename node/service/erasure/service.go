@@ -1,8 +1,9 @@
 // Package erasure removes what a device has reported and done before a time, and lists these erasures.
 //
-// An erasure first commits its cut-off (history.Cutoff), which from then on rejects older data from every writer. The
-// same commit erases the device's small records (endpoint.Erase). A background job of the shard's leader erases the
-// rest, and then marks the cut-off as finished. An erasure therefore survives the end of its request and of its node.
+// An erasure first commits its audit entry, and then its cut-off (history.Cutoff), which from then on rejects older data
+// from every writer. The cut-off's commit erases the device's small records (endpoint.Erase). A background job of the
+// shard's leader erases the rest, and then marks the cut-off as finished. An erasure therefore survives the end of its
+// request and of its node.
 // docs/formats/erasure.md lists what happens to each class of records.
 package erasure
 

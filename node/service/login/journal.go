@@ -2,6 +2,7 @@ package login
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -14,6 +15,8 @@ const (
 	// maxDeeds bounds the changes that wait for their audit entries at a node; who makes
 	// another one waits.
 	maxDeeds = 4096
+	// queueWithin limits how long a change waits for a place among those.
+	queueWithin = 30 * time.Second
 	// together is how many entries are written in one turn at most.
 	together = 256
 	// writeWithin bounds one try to write them, and lastWords what is written when the
@@ -25,14 +28,33 @@ const (
 // Record has an entry written in the audit of the tenant that he acts in, soon, for a
 // change that others made: the two lie in different shards, and what a crash leaves
 // between them is a change without an entry. Keep writes it.
-func (s *Service) Record(ctx context.Context, by *access.Principal, r access.Record) error {
+//
+// Record ignores its context, because the change has been made even if its request has been cancelled since.
+func (s *Service) Record(_ context.Context, by *access.Principal, r access.Record) error {
 	r.Before, r.After = raw(r.Before), raw(r.After)
 	select {
 	case s.deeds <- access.Deed{By: *by, Record: r}:
 		return nil
-	case <-ctx.Done():
+	case <-time.After(queueWithin):
 		return api.Refuse(api.ErrBusy, "The server is busy: changes are being made faster than the audit log can be written.")
 	}
+}
+
+// RecordFirst implements api.Access.
+func (s *Service) RecordFirst(ctx context.Context, by *access.Principal, records []access.Record) error {
+	for some := range slices.Chunk(records, together) {
+		var list []access.Deed
+		for _, r := range some {
+			r.Before = raw(r.Before)
+			r.After = raw(r.After)
+			list = append(list, access.Deed{By: *by, Record: r})
+		}
+		err := writeAudit.Do(ctx, s, by, shapeOfDeeds(list))
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // raw is what an entry shows of a record, taken now: the record is the caller's.

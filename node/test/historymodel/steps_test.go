@@ -196,9 +196,9 @@ func (w *world) erase() {
 		kind: "erase", details: fmt.Sprint(c, " until ", show(until)), apply: func(m *model) { m.erase(c, until) },
 		send: func(ctx context.Context) error {
 			wanted := api.ErasureRequest{Until: time.UnixMilli(until)}
-			_, err := w.node.eraserOf(c.tenant).Erase(ctx, w.node.id(c.name), wanted)
+			_, err := w.node.eraserOf(c.tenant).Erase(ctx, w.node.id(c.name), wanted, withoutAudit)
 			if !w.model.owns(c) && errors.Is(err, api.ErrNotFound) {
-				_, err = w.node.eraserOf(c.tenant).EraseName(ctx, c.name, wanted)
+				_, err = w.node.eraserOf(c.tenant).EraseName(ctx, c.name, wanted, withoutAudit)
 			}
 			return err
 		},
@@ -396,4 +396,9 @@ func (w *world) runArchive() {
 	w.check(err)
 	w.model.runArchive()
 	w.compareArchive()
+}
+
+// withoutAudit is the api.ErasureAuditor of the model's node, which has no audit log.
+func withoutAudit(ctx context.Context, _ []api.ErasureEntry, erase func(context.Context) error) error {
+	return erase(ctx)
 }

@@ -82,7 +82,7 @@ func TestATenantCannotEraseTheArchiveOfADeviceThatItHasGivenBack(t *testing.T) {
 		w.runArchive()
 		w.check(w.node.fleetOf(c.tenant).MoveDevice(w.node.ctx, w.node.id(c.name), "water"))
 		w.check(w.node.fleetOf("water").MoveDevice(w.node.ctx, w.node.id(c.name), c.tenant))
-		_, err := w.node.eraserOf("water").EraseName(api.WithConfirmed(w.node.ctx, api.EffectEraseData), c.name, api.ErasureRequest{Until: start})
+		_, err := w.node.eraserOf("water").EraseName(api.WithConfirmed(w.node.ctx, api.EffectEraseData), c.name, api.ErasureRequest{Until: start}, withoutAudit)
 		w.check(err)
 		w.model.cutoffs[claim{"water", c.name}] = start.UnixMilli()
 		w.runArchive() // it fails if the row is gone

@@ -36,3 +36,6 @@ func (Everybody) Admit(*access.Principal) error { return nil }
 
 // Record implements api.Access.
 func (Everybody) Record(context.Context, *access.Principal, access.Record) error { return nil }
+
+// RecordFirst implements api.Access.
+func (Everybody) RecordFirst(context.Context, *access.Principal, []access.Record) error { return nil }

@@ -70,6 +70,7 @@ var auditPhrases = map[string]string{
 	"device.created": "added the device", "device.invalidated": "ended the registration of",
 	"device.released": "released the endpoint name of", "device.moved": "changed the tenant of the device",
 	"device.replacementUndone": "undid the replacement of", "device.erased": "erased the older data of",
+	"device.erasureFailed":     "got an error while erasing the older data of",
 	"devices.deletedByCascade": "deleted devices together with their group or gateway.",
 	"devices.migrated":         "migrated device records.",
 	"devices.imported":         "added the devices listed in", "devices.removed": "deleted the devices listed in",
