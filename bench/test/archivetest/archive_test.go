@@ -31,12 +31,14 @@ type site struct {
 	midnight        time.Time // of a day that has ended
 }
 
-func newSite(t *testing.T) *site {
+func newSite(t *testing.T) *site { return newSiteWithoutNode(t).withNode(t.TempDir()) }
+
+func newSiteWithoutNode(t *testing.T) *site {
 	suite.Integration(t)
 	t.Setenv("DORMOUSE_PASSWORD", "a password for this test")
 	s := &site{T: t, duckdb: s3test.Program(t, "duckdb"), program: servertest.Build(t), midnight: time.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, -1)}
 	s.env = []string{"HOME=" + t.TempDir(), "TMPDIR=" + t.TempDir(), "DORMOUSE_PASSWORD=" + os.Getenv("DORMOUSE_PASSWORD")}
-	return s.withNode(t.TempDir())
+	return s
 }
 
 // withNode returns the site with another node.
@@ -44,6 +46,11 @@ func (s site) withNode(data string, flags ...string) *site {
 	node, err := server.Start(s.Context(), server.Options{Program: s.program, Data: data, Flags: append(flags, "--shards", "4")})
 	s.check(err)
 	s.Cleanup(func() { node.Close() })
+	return s.through(node)
+}
+
+// through returns the site whose requests go to a node.
+func (s site) through(node *server.Process) *site {
 	s.node = node
 	return s.with("DORMOUSE_API=" + node.API())
 }

@@ -7,6 +7,7 @@ package archivefeed
 import (
 	"context"
 	"io"
+	"slices"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -25,7 +26,7 @@ import (
 // Options configures a Service.
 type Options struct {
 	Door      *owner.Door
-	State     endpoint.State // reads any shard
+	State     endpoint.State // reads any shard of devices, but not the system group
 	Telemetry *telemetry.Service
 	// Identity returns the fields ID and Restored of api.ArchiveCluster.
 	Identity func() (cluster string, restored int64, err error)
@@ -60,7 +61,7 @@ func (s *Service) checkLevel() error {
 }
 
 // Cluster implements api.ArchiveFeed.
-func (s *Service) Cluster(context.Context) (api.ArchiveCluster, error) {
+func (s *Service) Cluster(ctx context.Context) (api.ArchiveCluster, error) {
 	c := api.ArchiveCluster{Now: time.Now().UnixMilli(), Tenants: []api.ArchiveTenant{{ID: access.Management}}}
 	err := s.checkLevel()
 	if err != nil {
@@ -70,38 +71,56 @@ func (s *Service) Cluster(context.Context) (api.ArchiveCluster, error) {
 	if err != nil {
 		return c, err
 	}
-	err = wire.Walk(s.o.State, ids.System, wire.ClassTenant, nil, nil, false, func(key, value []byte) (bool, error) {
-		t, err := access.ParseTenant(string(key), value)
-		if t.ID != access.Management {
-			c.Tenants = append(c.Tenants, api.ArchiveTenant{ID: t.ID, Created: t.Created.UnixMilli()})
-		}
-		return true, err
-	})
+	others, err := tenantsForArchives.Call(ctx, s, tenantArgs{InShard: owner.In(ids.System)})
+	c.Tenants = append(c.Tenants, others...)
 	return c, err
 }
 
+// tenantArgs are the arguments of a call that asks the leader of the system group for the tenants. The replica of another
+// node could lack a new tenant, whose retractions an archive would then drop.
+type tenantArgs struct {
+	owner.InShard
+	ID string `json:"id,omitempty"` // empty for all tenants
+}
+
+var tenantsForArchives = owner.New("tenantsForArchives", owner.Again, (*Service).listTenants)
+
+// listTenants returns the selected tenants, except for the management tenant.
+func (s *Service) listTenants(ctx context.Context, _ owner.Here, a *tenantArgs) (all []api.ArchiveTenant, err error) {
+	if err := s.o.Door.Barrier(ctx, ids.System); err != nil {
+		return nil, err
+	}
+	var from, to []byte
+	if a.ID != "" {
+		from = access.TenantKey(a.ID)
+		to = append(access.TenantKey(a.ID), 0)
+	}
+	err = wire.Walk(s.o.Door.Env.State, ids.System, wire.ClassTenant, from, to, false, func(key, value []byte) (bool, error) {
+		t, err := access.ParseTenant(string(key), value)
+		if t.ID != access.Management {
+			all = append(all, api.ArchiveTenant{ID: t.ID, Created: t.Created.UnixMilli()})
+		}
+		return true, err
+	})
+	return all, err
+}
+
 // checkTenant returns an error unless the tenant exists, and is not a later one with the same ID.
-func (s *Service) checkTenant(t api.ArchiveTenant) error {
+func (s *Service) checkTenant(ctx context.Context, t api.ArchiveTenant) error {
 	err := s.checkLevel()
 	if err != nil || t == (api.ArchiveTenant{ID: access.Management}) {
 		return err
 	}
-	value, found, err := s.o.State.Get(ids.System, wire.ClassTenant, access.TenantKey(t.ID), nil)
-	if err != nil {
+	found, err := tenantsForArchives.Call(ctx, s, tenantArgs{owner.In(ids.System), t.ID})
+	if err != nil || slices.Contains(found, t) {
 		return err
-	}
-	if found {
-		stored, err := access.ParseTenant(t.ID, value)
-		if err != nil || stored.Created.UnixMilli() == t.Created {
-			return err
-		}
 	}
 	return api.Refuse(api.ErrNotFound, "There is no tenant %.64q that was created at the specified time.", t.ID)
 }
 
 // Periods implements api.ArchiveFeed.
 func (s *Service) Periods(ctx context.Context, t api.ArchiveTenant) (api.ArchivePeriods, error) {
-	if err := s.checkTenant(t); err != nil {
+	if err := s.checkTenant(ctx, t); err != nil {
 		return api.ArchivePeriods{}, err
 	}
 	return s.o.Telemetry.In(access.Stored(t.ID)).Periods(ctx)
@@ -109,7 +128,7 @@ func (s *Service) Periods(ctx context.Context, t api.ArchiveTenant) (api.Archive
 
 // Days implements api.ArchiveFeed.
 func (s *Service) Days(ctx context.Context, t api.ArchiveTenant, period series.Bucket) (api.ArchiveDays, error) {
-	if err := s.checkTenant(t); err != nil {
+	if err := s.checkTenant(ctx, t); err != nil {
 		return api.ArchiveDays{}, err
 	}
 	return s.o.Telemetry.In(access.Stored(t.ID)).Days(ctx, period)
@@ -117,7 +136,7 @@ func (s *Service) Days(ctx context.Context, t api.ArchiveTenant, period series.B
 
 // WriteDay implements api.ArchiveFeed.
 func (s *Service) WriteDay(ctx context.Context, t api.ArchiveTenant, day retraction.Day, to io.Writer) error {
-	if err := s.checkTenant(t); err != nil {
+	if err := s.checkTenant(ctx, t); err != nil {
 		return err
 	}
 	file := readingfile.NewWriter(to)
@@ -127,7 +146,7 @@ func (s *Service) WriteDay(ctx context.Context, t api.ArchiveTenant, day retract
 		return rows.Each(m, file.Write)
 	})
 	if err == nil {
-		err = s.checkTenant(t) // the readings may otherwise be those of a new tenant with this ID
+		err = s.checkTenant(ctx, t) // the readings may otherwise be those of a new tenant with this ID
 	}
 	if err != nil {
 		return err
