@@ -9,24 +9,29 @@ import (
 	"dormouse/internal/domain/retraction"
 )
 
-// takeBack deletes the outdated results of a payload that has been decoded again, and tells archives to remove them too.
-// An archive may also hold results that the server no longer has. Their values are unknown, so they are retracted only
-// where the new results have the same series and time.
+// takeBack deletes the outdated results of a payload that has been decoded again, and tells archives which new readings
+// replace them. An archive may also hold results that the server no longer has. Their values are unknown, so they are
+// replaced only where the new results have the same series and time.
 func takeBack(now time.Time, r *history.Recorder, outdated history.Outdated, newer *devicetype.MappingResult, receipt []byte, b *wire.Batch) error {
-	err := r.TakeBackAndRetract(now, outdated, receipt, b)
+	removed, err := r.TakeBackAndList(outdated, receipt, b)
 	if err != nil {
 		return err
 	}
-	missing := outdated.MeasurementTimes()
-	var marks []retraction.Mark
+	var produced []retraction.Reading
 	for i := range newer.Measurements {
 		m := &newer.Measurements[i]
-		if !missing[m.At.UnixMilli()] {
-			continue
-		}
-		for _, name := range retraction.PrintsOf(&m.Shape) {
-			marks = append(marks, name.MarkAll(m.At.UnixMilli()))
+		produced = retraction.AppendReadings(produced, m.At.UnixMilli(), &m.Shape, m.Values)
+	}
+	replaced, redated := retraction.Correct(removed, produced)
+	missing := outdated.MeasurementTimes()
+	for _, one := range produced {
+		if missing[one.Time] {
+			replaced = append(replaced, one.Series.MarkAll(one.Time))
 		}
 	}
-	return r.Retract(now, marks, b)
+	err = r.Retract(now, retraction.Replaced, replaced, b)
+	if err != nil {
+		return err
+	}
+	return r.Retract(now, retraction.Redated, redated, b)
 }

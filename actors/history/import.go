@@ -60,7 +60,7 @@ type Imported struct {
 	ImportCounts
 	Done     int // the number of leading measurements that were handled
 	Refusals []Refusal
-	Removed  []SeriesTime // the sequences that the mode Replace has removed, oldest first
+	Written  []SeriesTime // in the mode Replace, the sequences that have got a value, oldest first
 }
 
 // stretchCost is the cost of finding a position among the stored measurements, expressed as a number of values read.
@@ -205,6 +205,7 @@ func (im *importer) writeStretch() (err error) {
 		e.N = im.origins[e.index].n
 		if im.origins[e.index].index >= 0 {
 			im.Added += max(1, len(e.Values))
+			im.noteWritten(&im.writes[e.index])
 		}
 		r.mark.Device = max(r.mark.Device, e.Device)
 		r.log.LogMeasurement(im.batch, &im.writes[e.index].Shape, &e.Point)
@@ -224,6 +225,15 @@ func (im *importer) writeStretch() (err error) {
 		r.mark.OwnFrom = max(r.mark.OwnFrom, last.Time+1)
 	}
 	return nil
+}
+
+func (im *importer) noteWritten(m *Measurement) {
+	if im.mode != Replace {
+		return
+	}
+	for _, s := range m.Shape.Series {
+		im.Written = append(im.Written, SeriesTime{s.Fragment, s.Name, m.Time.UnixMilli()})
+	}
 }
 
 // refuseWrite reports the imported values of im.writes[i] as refused.

@@ -111,7 +111,6 @@ func (im *importer) planInstant(ms int64, stored []storedPoint, from, to int) {
 		im.refuseWrite(i, ErrMany)
 	}
 	im.Replaced = before.Replaced
-	im.Removed = before.Removed
 	im.removed = im.removed[:removed]
 	im.writes = im.writes[:first]
 	im.origins = im.origins[:first]
@@ -182,10 +181,6 @@ func (im *importer) planMeasurement(index int, ms int64) {
 			im.Refusals = append(im.Refusals, Refusal{index, column, ErrDiffers, shown})
 		default:
 			columns = append(columns, column)
-		}
-		if im.mode == Replace && c.conflicts() && position == 0 && len(m.Values) > 0 {
-			one := m.Shape.Series[column]
-			im.Removed = append(im.Removed, SeriesTime{one.Fragment, one.Name, ms})
 		}
 	}
 	if len(columns) > 0 {

@@ -44,7 +44,7 @@ type Recorder struct {
 	guard  cutoffGuard
 	keeper *Keeper
 
-	onRemove func(*series.Point, *series.Shape) // set during Retracting
+	onRemove func(*series.Point, *series.Shape) // set during listRemoved
 
 	shapes    []series.Shape // nil until loaded
 	lists     *shapeLists    // of the shard; may be nil

@@ -57,9 +57,9 @@ func (r *Recorder) RetractEverything(now time.Time, b *wire.Batch) error {
 	return r.keeper.Retract(now, e, b)
 }
 
-// Retract tells archives to remove the device's readings that have the marks. It writes nothing in a cluster that has
-// never had an archive, and therefore nothing below format level 8.
-func (r *Recorder) Retract(now time.Time, marks []retraction.Mark, b *wire.Batch) error {
+// Retract adds entries of one kind with marks of the device's readings. It writes nothing in a cluster that has never had
+// an archive, and therefore nothing below format level 8.
+func (r *Recorder) Retract(now time.Time, kind retraction.Kind, marks []retraction.Mark, b *wire.Batch) error {
 	if len(marks) == 0 {
 		return nil
 	}
@@ -68,7 +68,7 @@ func (r *Recorder) Retract(now time.Time, marks []retraction.Mark, b *wire.Batch
 		return err
 	}
 	for part := range slices.Chunk(marks, retraction.MaxMarks) {
-		e := retraction.Entry{Kind: retraction.Readings, Tenant: r.guard.tenant, Source: r.place.Device, Marks: part}
+		e := retraction.Entry{Kind: kind, Tenant: r.guard.tenant, Source: r.place.Device, Marks: part}
 		if err := r.keeper.Retract(now, e, b); err != nil {
 			return err
 		}
@@ -76,39 +76,57 @@ func (r *Recorder) Retract(now time.Time, marks []retraction.Mark, b *wire.Batch
 	return nil
 }
 
-// Retracting calls change, and then [Recorder.Retract] for all measurements that change has deleted through
+// Retracting calls change, and tells archives to remove all measurements that change has deleted through
 // [Recorder.Remove]. An archive takes those of them back that the device still has afterwards.
 func (r *Recorder) Retracting(now time.Time, b *wire.Batch, change func() error) error {
-	return r.retractingExcept(now, nil, b, change)
+	removed, err := r.listRemoved(nil, change)
+	if err != nil {
+		return err
+	}
+	var marks []retraction.Mark
+	for _, old := range removed {
+		marks = append(marks, old.Mark())
+	}
+	return r.Retract(now, retraction.Readings, marks, b)
 }
 
-// TakeBackAndRetract is [Recorder.TakeBack], and also tells archives to remove the deleted measurements. It leaves out
-// those that the encoded [Receipt] newer lists as well, so that archives keep them even if they expire before the next run.
-func (r *Recorder) TakeBackAndRetract(now time.Time, left Outdated, newer []byte, b *wire.Batch) error {
+// RedateAndRetract is [Recorder.Redate], and also tells archives the new time of each reading.
+func (r *Recorder) RedateAndRetract(now time.Time, from, began, to, by int64, b *wire.Batch) (more bool, err error) {
+	removed, err := r.listRemoved(nil, func() (err error) {
+		more, err = r.Redate(from, began, to, by, b)
+		return err
+	})
+	if err != nil {
+		return false, err
+	}
+	var pairs []retraction.Mark
+	for _, old := range removed {
+		pairs = append(pairs, old.Mark(), old.Series.MarkValue(old.Time-by, old.Value))
+	}
+	return more, r.Retract(now, retraction.Redated, pairs, b)
+}
+
+// TakeBackAndList is [Recorder.TakeBack], and also returns the readings of the deleted measurements. It leaves out those
+// that the encoded [Receipt] newer lists as well.
+func (r *Recorder) TakeBackAndList(left Outdated, newer []byte, b *wire.Batch) ([]retraction.Reading, error) {
 	again := Outdated{}
 	for x := range entriesOf(newer) {
 		again[x]++
 	}
 	maps.DeleteFunc(again, func(x receipted, copies int) bool { return copies < left[x] })
-	return r.retractingExcept(now, again, b, func() error { return r.TakeBack(left, b) })
+	return r.listRemoved(again, func() error { return r.TakeBack(left, b) })
 }
 
-func (r *Recorder) retractingExcept(now time.Time, spared Outdated, b *wire.Batch, change func() error) error {
-	var marks []retraction.Mark
+// listRemoved returns the readings that change deletes through [Recorder.Remove], except those of the spared measurements.
+func (r *Recorder) listRemoved(spared Outdated, change func() error) (removed []retraction.Reading, err error) {
 	r.onRemove = func(p *series.Point, shape *series.Shape) {
-		if len(spared) > 0 && spared[measurementEntry(p.Time, shape, p.Values)] > 0 {
-			return
-		}
-		for i, name := range retraction.PrintsOf(shape)[:min(len(shape.Series), len(p.Values))] {
-			marks = append(marks, name.MarkValue(p.Time, p.Values[i]))
+		if len(spared) == 0 || spared[measurementEntry(p.Time, shape, p.Values)] == 0 {
+			removed = retraction.AppendReadings(removed, p.Time, shape, p.Values)
 		}
 	}
-	err := change()
+	err = change()
 	r.onRemove = nil
-	if err != nil {
-		return err
-	}
-	return r.Retract(now, marks, b)
+	return removed, err
 }
 
 // MeasurementTimes returns the times of the measurements in o, in Unix milliseconds.

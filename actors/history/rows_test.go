@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/retraction"
 )
 
 // station is a device that sleeps between its messages.
@@ -121,6 +122,47 @@ func TestUploadsBecomeChunksAndAbsorbTheRowsBetweenThem(t *testing.T) {
 		return r.packer.Finish(step, b)
 	})
 	s.expect(486, 0, 6)
+}
+
+func TestArchivesLearnTheNewTimesOfRedatedMeasurements(t *testing.T) {
+	const ahead = 200 * 24 * time.Hour
+	s := newStation(t)
+	wrong := start.Add(ahead).UnixMilli()
+	s.send(start.Add(ahead), 2, 1, time.Millisecond)
+	s.do(func(r *Recorder, b *wire.Batch) error {
+		return r.keeper.Retract(start, retraction.Entry{Kind: retraction.Start}, b)
+	})
+	var last retraction.Entry
+	var want []retraction.Mark
+	s.do(func(r *Recorder, b *wire.Batch) error {
+		shapes, err := r.view().ShapeTable()
+		if err != nil {
+			return err
+		}
+		for p, err := range r.view().Points(wrong, end, false, nil) {
+			if err != nil {
+				return err
+			}
+			shape, err := shapes.Of(&p.Row)
+			if err != nil {
+				return err
+			}
+			for _, old := range retraction.AppendReadings(nil, p.Time, shape, p.Values) {
+				want = append(want, old.Mark(), old.Series.MarkValue(p.Time-ahead.Milliseconds(), old.Value))
+			}
+		}
+		_, err = r.RedateAndRetract(start, wrong, wrong, end, ahead.Milliseconds(), b)
+		return err
+	})
+	s.do(func(r *Recorder, _ *wire.Batch) error {
+		return wire.Walk(r.keeper.State, r.keeper.Shard, wire.ClassRetraction, nil, nil, true, func(key, value []byte) (_ bool, err error) {
+			last, err = retraction.Parse(key, value)
+			return false, err
+		})
+	})
+	if len(want) < 4 || last.Kind != retraction.Redated || !slices.Equal(last.Marks, want) {
+		t.Errorf("the last entry is %+v, want the marks %v", last, want)
+	}
 }
 
 func TestRedatedMeasurementsMakeNewOnesCheapAgain(t *testing.T) {

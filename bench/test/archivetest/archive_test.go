@@ -173,6 +173,35 @@ func TestTheLifeOfAnArchive(t *testing.T) {
 	s.expect(dir, "", "acme,one,1000.0 management,one,3.0 management,two,101.0")
 }
 
+func TestAnImportReplacesWhatOnlyTheArchiveHas(t *testing.T) {
+	s := newSite(t)
+	dir := filepath.Join(t.TempDir(), "readings")
+	one := s.addDevice("one")
+	s.measure("", one, 5, 2)
+	s.expect(dir, "Created", "management,one,2.0")
+	table := filepath.Join(t.TempDir(), "corrected.csv")
+	deleteAll := func() {
+		s.call("", http.MethodDelete, "/measurement/measurements?source="+one+"&dateFrom="+s.at(9), "")
+	}
+	replace := func(value int, unit string, flags ...string) {
+		deleteAll()
+		s.check(os.WriteFile(table, fmt.Appendf(nil, "endpoint,time,series,value,unit\none,%s,m.a,%d,%s\n", s.at(5), value, unit), 0o600))
+		s.run(0, "1 reading", append([]string{"measurements", "import", table, "--replace", "--other-units"}, flags...)...)
+	}
+	replace(20, "l")
+	s.expect(dir, "added: 1, removed: 0", "management,one,22.0")
+	replace(3, "l", "--confirm", "replace-readings")
+	s.expect(dir, "added: 1, removed: 2", "management,one,3.0")
+	replace(3, "m3", "--confirm", "replace-readings")
+	s.expect(dir, "added: 1, removed: 1", "management,one,3.0")
+	s.query(dir, "SELECT unit FROM readings", "m3")
+
+	// The replacement is gone before the next run.
+	replace(4, "m3", "--confirm", "replace-readings")
+	deleteAll()
+	s.expect(dir, "up to date", "management,one,3.0")
+}
+
 func TestAMissingArchiveIsNotCreatedAgain(t *testing.T) {
 	s := newSite(t)
 	dir := filepath.Join(t.TempDir(), "readings")

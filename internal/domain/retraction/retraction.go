@@ -19,7 +19,7 @@ const (
 	version = 1
 	// Lifetime is how long a shard keeps an entry. An archive that is updated less often misses entries.
 	Lifetime = 400 * 24 * time.Hour
-	// MaxMarks is the largest number of marks in one entry.
+	// MaxMarks is the largest number of marks in one entry. It is even, so that no pair is split.
 	MaxMarks = 4096
 )
 
@@ -29,9 +29,11 @@ type Kind uint8
 // These are the kinds of entries.
 const (
 	Start     Kind = iota // an archive exists, so the shard keeps entries from now on
-	Readings              // the readings with the entry's marks have been replaced or deleted
+	Readings              // the readings with the entry's marks have been deleted
 	Range                 // the readings that match the entry's filter have been deleted
 	TenantEnd             // the tenant has been removed, so later entries with its ID concern another tenant
+	Replaced              // the marks select the old and the new values of a series and time
+	Redated               // the marks are pairs of an old reading and its replacement, which has another time
 )
 
 // Entry is one record of a shard's log of retractions.
@@ -107,7 +109,7 @@ func Parse(key, value []byte) (Entry, error) {
 		ms += f.Varint()
 		e.Marks = append(e.Marks, Mark{ms, uint32(f.Uint16())<<16 | uint32(f.Uint16())})
 	}
-	if f.Err() != nil || e.Kind > TenantEnd {
+	if f.Err() != nil || e.Kind > Redated {
 		return Entry{}, wire.ErrFields
 	}
 	return e, nil

@@ -8,54 +8,60 @@ import (
 	"dormouse/internal/domain/retraction"
 )
 
-// A tenant can replace a reading that was archived before the device moved to it. The new value then takes the place of
-// the old one in the former tenant's partition. A row leaves that partition only in exchange for a new value, so a
-// deletion does not reach it.
+// A correction marks the old and the new values of a series and time. The marked rows of a file leave it only in a merge
+// whose download has a marked value for that series and time. This applies to the partition of the tenant that has made
+// the correction, and to those of the device's former tenants.
 
 // cameFrom reports whether a source has moved to p after it belonged to the other partition.
 func (p *partition) cameFrom(other *partition, source string) bool {
 	return p.Former[source][other.Name] != 0
 }
 
-// correctedDays returns the days on which an entry of p may concern a file of its source's former tenants.
+// mayCorrect reports whether the corrections that the tenant of p makes for a source apply to the files of holder.
+func (p *partition) mayCorrect(holder *partition, source string) bool {
+	return p == holder || p.cameFrom(holder, source)
+}
+
+// correctedDays returns the days on which an entry of p may correct a file of any partition.
 func (s *state) correctedDays(p *partition, e *retraction.Entry) (days []day) {
-	if e.Kind != retraction.Readings {
+	if e.Kind != retraction.Replaced {
 		return nil
 	}
 	source := e.Source.String()
-	for _, former := range s.Partitions {
-		if p.cameFrom(former, source) {
-			days = append(days, former.filesOf(e)...)
+	for _, holder := range s.Partitions {
+		if p.mayCorrect(holder, source) {
+			days = append(days, holder.filesOf(e)...)
 		}
 	}
 	return days
 }
 
-// correctionsOf returns the marks that later tenants have made for the file of holder, and whose new values p may have.
+// correctionsOf returns the marks of the corrections for the file of holder whose new values p may have.
 func (s *state) correctionsOf(holder, p *partition, d day) marks {
 	named := s.partitionsByName()
 	var all marks
-	for _, batch := range p.Days[d].Batches {
-		for _, r := range s.Batches[batch] {
-			source := r.Source.String()
-			maker := named[r.Partition]
-			if maker != nil && maker.cameFrom(holder, source) && p.isOrShares(maker, source) && p.isOrShares(holder, source) {
-				all.add(&r.Entry, d)
-			}
+	for r := range s.pending(p, d, retraction.Replaced) {
+		source := r.Source.String()
+		maker := named[r.Partition]
+		if maker != nil && maker.mayCorrect(holder, source) && p.isOrShares(maker, source) && p.isOrShares(holder, source) {
+			all.add(&r.Entry, d)
 		}
 	}
 	return all
 }
 
-// correctDay puts the new values from a tenant's download into the files that have the old ones. It must precede the merge
-// of the tenant's own file, which would take these values. Repeating it gives the same result.
-func (r *run) correctDay(ctx context.Context, p *partition, d day, download *io.SectionReader) error {
-	for _, holder := range r.withRelatives(p) {
-		corrections := r.correctionsOf(holder, p, d)
-		if download == nil || len(corrections) == 0 || holder.files[d] == 0 {
+// correctRelatives puts the new values from a tenant's download into the files of other tenants that have the old ones. It
+// must precede the merge of the tenant's own file, which would take these values. Repeating it gives the same result.
+func (r *run) correctRelatives(ctx context.Context, p *partition, d day, download *io.SectionReader) error {
+	for _, holder := range r.Partitions {
+		if download == nil || holder.files[d] == 0 || !slices.Contains(r.relatives[p], holder) {
 			continue
 		}
-		err := r.rewrite(ctx, holder, p, d, download, mergeRules{corrections: corrections})
+		corrections := r.correctionsOf(holder, p, d)
+		if len(corrections) == 0 {
+			continue
+		}
+		err := r.rewrite(ctx, holder, p, d, download, mergeRules{corrections: corrections, isForeign: true})
 		if err != nil {
 			return err
 		}
@@ -66,35 +72,31 @@ func (r *run) correctDay(ctx context.Context, p *partition, d day, download *io.
 	return nil
 }
 
-// exchange narrows the rows of one source and time to a correction. It returns the kept rows that stay, and the offered
-// rows of each series that has both a marked row and a value that the archive would lack without the marked rows.
-func (corrections marks) exchange(kept, elsewhere, offered []row) (staying, replacing []row) {
-	isMarked := func(r row) bool { return corrections.selects(&r) }
-	first := slices.IndexFunc(kept, isMarked)
-	if first < 0 {
-		return kept, nil
+// exchange applies the corrections to the rows of one source and time. It returns the kept rows that stay, and the
+// offered rows that the file may take.
+func (rules *mergeRules) exchange(kept, offered []row) (staying, taken []row) {
+	hasReplacement := map[string]bool{}
+	for i := range offered {
+		if r := &offered[i]; rules.corrections.selects(r) && !rules.gate.isUndone(r) {
+			hasReplacement[r.Series] = true
+		}
 	}
-	unmarked := slices.DeleteFunc(slices.Clone(kept), isMarked)
-	fresh := map[string]int{}
-	for _, r := range mergeMoment(unmarked, elsewhere, offered) {
-		fresh[r.Series]++
-	}
-	for _, r := range unmarked {
-		fresh[r.Series]--
-	}
-	isReplaced := map[string]bool{}
+	names := map[string]string{} // the device's name in the replaced rows of each series
 	for _, r := range kept {
-		if isMarked(r) && fresh[r.Series] > 0 {
-			isReplaced[r.Series] = true
+		if hasReplacement[r.Series] && rules.corrections.selects(&r) {
+			names[r.Series] = r.DeviceName
 		} else {
 			staying = append(staying, r)
 		}
 	}
+	if !rules.isForeign {
+		return staying, offered
+	}
 	for _, r := range offered {
-		if isReplaced[r.Series] {
-			r.DeviceName = kept[first].DeviceName // the current name belongs to another tenant
-			replacing = append(replacing, r)
+		if name, isReplaced := names[r.Series]; isReplaced {
+			r.DeviceName = name // the current name belongs to another tenant
+			taken = append(taken, r)
 		}
 	}
-	return staying, replacing
+	return staying, taken
 }

@@ -32,15 +32,13 @@ func (r *run) mergeDay(ctx context.Context, p *partition, d day) error {
 	var spools spools
 	defer spools.close()
 	known := p.Days[d]
-	download, digest, err := r.download(ctx, p, d, &spools)
-	if err == nil && digest != known.Digest && r.isArchivedElsewhere(p, d) {
-		err = r.readCutoffs(ctx) // a device may have brought archived readings since the survey
+	download, digest, err := r.fetch(ctx, p, d, &spools)
+	if err != nil {
+		return err
 	}
+	superseded, err := r.archiveRedated(ctx, p, d, download)
 	if err == nil {
-		err = r.correctDay(ctx, p, d, download)
-	}
-	if err == nil {
-		err = r.rewrite(ctx, p, p, d, download, mergeRules{gate: r.gateOf(p)})
+		err = r.mergeDownload(ctx, p, d, download, mergeRules{superseded: superseded})
 	}
 	if err != nil {
 		return err
@@ -53,6 +51,26 @@ func (r *run) mergeDay(ctx context.Context, p *partition, d day) error {
 		delete(p.Days, d)
 	}
 	return nil
+}
+
+// fetch is download, and also makes sure that the moves of the downloaded devices are known.
+func (r *run) fetch(ctx context.Context, p *partition, d day, spools *spools) (content *io.SectionReader, digest uint64, err error) {
+	content, digest, err = r.download(ctx, p, d, spools)
+	isSurveyed := p.Days[d] != nil && p.Days[d].Digest == digest
+	if err == nil && !isSurveyed && r.isArchivedElsewhere(p, d) {
+		err = r.readCutoffs(ctx) // a device may have brought archived readings since the survey
+	}
+	return content, digest, err
+}
+
+// mergeDownload merges the download of p, which may be nil, into all files of the day that it concerns.
+func (r *run) mergeDownload(ctx context.Context, p *partition, d day, download *io.SectionReader, rules mergeRules) error {
+	if err := r.correctRelatives(ctx, p, d, download); err != nil {
+		return err
+	}
+	rules.gate = r.gateOf(p)
+	rules.corrections = r.correctionsOf(p, p, d)
+	return r.rewrite(ctx, p, p, d, download, rules)
 }
 
 // rewrite merges the download of p, which may be nil, into the file of holder.

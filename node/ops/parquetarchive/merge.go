@@ -31,10 +31,13 @@ type merged struct {
 
 func (m merged) isChanged() bool { return m.added > 0 || m.removed > 0 }
 
-// mergeRules limit which of the server's rows a merge takes. The zero value takes all.
+// mergeRules say which rows a merge replaces, and which of the server's rows it takes. The zero value takes all.
 type mergeRules struct {
 	gate        gate
-	corrections marks // if there are any, only the rows are taken that replace marked ones
+	corrections marks
+	isForeign   bool       // the file belongs to another tenant, and takes only the rows that replace its own
+	superseded  marks      // the rows whose replacement has been archived with another time
+	onArchived  func(*row) // is called for each row of the server that the archive has after the merge; may be nil
 }
 
 // merge writes the new content of an archived day: the rows of own that are not skipped, and the rows of the server that
@@ -69,12 +72,13 @@ func merge(own input, related []input, server input, rules mergeRules, write fun
 		}
 		kept = kept[:0]
 		for i := range before {
-			if own.skips == nil || !own.skips(&before[i]) {
+			isSkipped := own.skips != nil && own.skips(&before[i])
+			if !isSkipped && !rules.superseded.selects(&before[i]) {
 				kept = append(kept, before[i])
 			}
 		}
 		if len(rules.corrections) > 0 {
-			kept, offered = rules.corrections.exchange(kept, elsewhere, offered)
+			kept, offered = rules.exchange(kept, offered)
 		}
 		after := mergeMoment(kept, elsewhere, offered)
 		if first.Time < rules.gate.takenOver && len(after) > len(kept) {
@@ -82,6 +86,7 @@ func merge(own input, related []input, server input, rules mergeRules, write fun
 			m.withheld += int64(len(after) - len(admitted))
 			after = admitted
 		}
+		rules.reportArchived(offered, after, elsewhere)
 		m.rows += int64(len(after))
 		if !slices.Equal(before, after) {
 			m.added += int64(len(after) - len(kept))
@@ -91,6 +96,21 @@ func merge(own input, related []input, server input, rules mergeRules, write fun
 			if err := write(&after[i]); err != nil {
 				return m, err
 			}
+		}
+	}
+}
+
+func (rules *mergeRules) reportArchived(offered, after, elsewhere []row) {
+	if rules.onArchived == nil {
+		return
+	}
+	isArchived := map[reading]bool{}
+	for _, r := range slices.Concat(after, elsewhere) {
+		isArchived[reading{r.Series, r.Value}] = true
+	}
+	for i, r := range offered {
+		if isArchived[reading{r.Series, r.Value}] {
+			rules.onArchived(&offered[i])
 		}
 	}
 }

@@ -21,10 +21,16 @@ type model struct {
 	archived []placed
 	// doubtful are the readings that only a killed run may have archived.
 	doubtful map[row]bool
-	// corrected are the rows of former tenants that have been replaced since the last complete run.
-	corrected map[placed]bool
-	values    int64
-	staysPut  bool // no device moves
+	// corrections are those that have been made since the last complete run.
+	corrections []correction
+	values      int64
+	staysPut    bool // no device moves
+}
+
+// correction selects the old and the new values of a source and time.
+type correction struct {
+	selects     func(placed) bool
+	mayBeUsedUp bool // an abandoned run may have applied it
 }
 
 func (m *model) randomTime() int64 {
@@ -47,32 +53,40 @@ func (m *model) retractIn(tenant string, which func(placed) bool) {
 	}
 }
 
-// correct notes that a tenant has replaced some readings, which former tenants may have archived.
-func (m *model) correct(tenant string, which func(placed) bool) {
-	for _, r := range m.archived {
-		if r.place != tenant && which(r) {
-			m.corrected[r] = true
-		}
-	}
+// correct notes that a tenant has replaced some readings, and logs the marks that select the same rows.
+func (m *model) correct(tenant string, source ids.Object, selects func(placed) bool, marks ...retraction.Mark) {
+	m.corrections = append(m.corrections, correction{selects: selects})
+	m.retract(retraction.Entry{Kind: retraction.Replaced, Tenant: tenant, Source: source, Marks: marks})
 }
 
-// withCorrections returns the archived rows after the corrected ones have been exchanged. The rows of a partition, source
-// and time leave only for the cluster's values that no other row has, and these values take their place.
+func (m *model) isCorrected(r placed) bool {
+	return slices.ContainsFunc(m.corrections, func(c correction) bool { return c.selects(r) })
+}
+
+func isSameMoment(a, b row) bool { return a.Source == b.Source && a.Time == b.Time }
+
+// withCorrections returns the archived rows after the corrected ones have been exchanged. They leave only if the cluster
+// still has a corrected value for their source and time. The cluster's values take their place, first in other tenants.
 func (m *model) withCorrections() []placed {
 	all := slices.Clone(m.archived)
-	for _, old := range m.archived {
-		if !m.corrected[old] {
+	var done []row
+	for _, newer := range m.readings {
+		if !m.isCorrected(newer) || slices.ContainsFunc(done, func(r row) bool { return isSameMoment(r, newer.row) }) {
 			continue
 		}
-		isAt := func(r placed) bool { return r.Source == old.Source && r.Time == old.Time }
-		others := slices.DeleteFunc(slices.Clone(all), func(r placed) bool { return r.place == old.place && isAt(r) && m.corrected[r] })
-		fresh := slices.DeleteFunc(m.lackedBy(others), func(r placed) bool { return !isAt(r) })
-		if len(others) == len(all) || len(fresh) == 0 {
-			continue
-		}
-		all = others
-		for _, r := range fresh {
-			all = append(all, placed{old.place, r.row})
+		done = append(done, newer.row)
+		places := slices.DeleteFunc([]string{"a", "b", "c"}, func(place string) bool { return place == newer.place })
+		for _, place := range append(places, newer.place) {
+			count := len(all)
+			all = slices.DeleteFunc(all, func(r placed) bool { return r.place == place && isSameMoment(r.row, newer.row) && m.isCorrected(r) })
+			if len(all) == count {
+				continue
+			}
+			for _, r := range m.lackedBy(all) {
+				if isSameMoment(r.row, newer.row) {
+					all = append(all, placed{place, r.row})
+				}
+			}
 		}
 	}
 	return all
@@ -100,26 +114,24 @@ func (m *model) change() {
 		m.retractIn(tenant, isBefore)
 		m.retract(retraction.Entry{Kind: retraction.Range, Tenant: tenant, Source: source, To: ms})
 	case 3: // an import that replaces
-		m.retractIn(tenant, isAt)
-		m.correct(tenant, isAt)
+		m.drop(isAt)
 		store(1)
-		m.retract(retraction.Entry{Kind: retraction.Readings, Tenant: tenant, Source: source, Marks: []retraction.Mark{retraction.PrintOf("water.total").MarkAll(ms)}})
+		m.correct(tenant, source, isAt, retraction.PrintOf("water.total").MarkAll(ms))
 	case 4: // decoding again, which takes back one of two equal readings, or produces the same reading again
 		i := slices.IndexFunc(m.readings, isAt)
 		if i < 0 {
 			return
 		}
 		old := m.readings[i]
-		m.archived = slices.DeleteFunc(m.archived, func(r placed) bool { return r == old })
-		m.correct(tenant, func(r placed) bool { return r.row == old.row })
-		if m.staysPut {
-			delete(m.doubtful, old.row)
-		}
+		newer := old.Value
 		if m.random.IntN(2) == 0 {
 			m.readings = slices.Delete(m.readings, i, i+1)
 			store(1)
+			newer = series.Int(m.values)
 		}
-		m.retract(retraction.Entry{Kind: retraction.Readings, Tenant: tenant, Source: source, Marks: []retraction.Mark{retraction.PrintOf(old.Series).MarkValue(ms, old.Value)}})
+		name := retraction.PrintOf(old.Series)
+		selects := func(r placed) bool { return isAt(r) && (r.Value == old.Value || r.Value == newer) }
+		m.correct(tenant, source, selects, name.MarkValue(ms, old.Value), name.MarkValue(ms, newer))
 	case 5:
 		if m.random.IntN(3) == 0 {
 			m.remove(isBefore)
@@ -166,14 +178,25 @@ func (m *model) lackedBy(rows []placed) (lacked []placed) {
 func (m *model) complete() {
 	m.archived = m.withCorrections()
 	m.archived = append(m.archived, m.lackedBy(m.archived)...)
-	clear(m.corrected)
+	m.corrections = slices.DeleteFunc(m.corrections, func(c correction) bool { return c.mayBeUsedUp })
+	maps.DeleteFunc(m.doubtful, func(old row, _ bool) bool {
+		isReplacement := func(r placed) bool { return isSameMoment(r.row, old) && m.isCorrected(r) }
+		return m.staysPut && m.isCorrected(placed{row: old}) && slices.ContainsFunc(m.readings, isReplacement)
+	})
+	m.corrections = nil
 }
 
-// doubtCorrections gives up each row that an abandoned run may have corrected differently from the next run. The argument
-// early is what withCorrections returned when that run began, and has the rows that were marked then.
-func (m *model) doubtCorrections(early []placed, marked map[placed]bool) {
-	then, now := countRows(early), countRows(m.withCorrections())
-	for old := range marked {
+// changeAfterAbandonedRun makes two changes, and gives up each row whose fate depends on how far that run has come.
+func (m *model) changeAfterAbandonedRun() {
+	for i := range m.corrections {
+		m.corrections[i].mayBeUsedUp = true
+	}
+	marked := slices.DeleteFunc(slices.Clone(m.archived), func(r placed) bool { return !m.isCorrected(r) })
+	then := countRows(m.withCorrections())
+	m.change()
+	m.change()
+	now := countRows(m.withCorrections())
+	for _, old := range marked {
 		if then[old.row] != now[old.row] {
 			m.doubtful[old.row] = true
 			m.archived = slices.DeleteFunc(m.archived, func(r placed) bool { return r.row == old.row })
@@ -212,7 +235,6 @@ func TestAgainstAModel(t *testing.T) {
 	}
 	for history := range histories {
 		m := &model{cluster: newCluster("a", "b", "c"), random: random, owners: map[ids.Object]string{9: "a", 10: "a", 11: "b"}, doubtful: map[row]bool{}}
-		m.corrected = map[placed]bool{}
 		abandons := history%2 == 1
 		m.staysPut = history%4 == 3
 		store := newStore()
@@ -226,10 +248,7 @@ func TestAgainstAModel(t *testing.T) {
 				for _, r := range m.readings {
 					m.doubtful[r.row] = true
 				}
-				early, marked := m.withCorrections(), maps.Clone(m.corrected)
-				m.change()
-				m.change()
-				m.doubtCorrections(early, marked)
+				m.changeAfterAbandonedRun()
 			}
 			m.complete()
 			store = m.killAtEachWrite(t, store, !abandons)

@@ -1,6 +1,7 @@
 package parquetarchive
 
 import (
+	"iter"
 	"maps"
 	"slices"
 
@@ -84,8 +85,8 @@ func (p *partition) isOrShares(other *partition, source string) bool {
 
 // adoptRetractions stores the entries as one batch, and gives that batch to each existing file that they may concern.
 // Files that are written later are not affected, so a reading that is stored again after a retraction is safe.
-// An entry removes rows only from the partition of its own tenant. If it may correct a former tenant's file, each tenant
-// that may have the new values gets the batch too.
+// A deletion removes rows only from the partition of its own tenant. If an entry may correct a file, each tenant that may
+// have the new values gets the batch too.
 func (s *state) adoptRetractions(entries []retraction.Entry) {
 	batch := 1
 	for old := range s.Batches {
@@ -102,7 +103,7 @@ func (s *state) adoptRetractions(entries []retraction.Entry) {
 	}
 	for _, e := range entries {
 		p := s.partitionAt(access.Named(e.Tenant), e.At)
-		if p == nil || e.Kind != retraction.Readings && e.Kind != retraction.Range {
+		if p == nil || e.Kind == retraction.Start || e.Kind == retraction.TenantEnd {
 			continue
 		}
 		put(&s.Batches, batch, append(s.Batches[batch], removal{p.Name, e}))
@@ -176,18 +177,28 @@ func (all marks) selects(r *row) bool {
 	return all[sourceMark{r.Source, name.MarkAll(r.Time)}] || all[sourceMark{r.Source, name.MarkValue(r.Time, r.Value)}]
 }
 
+// pending yields the retractions of some kinds that a day still needs, oldest first.
+func (s *state) pending(p *partition, d day, kinds ...retraction.Kind) iter.Seq[*removal] {
+	return func(yield func(*removal) bool) {
+		if p.Days[d] == nil {
+			return
+		}
+		for _, batch := range p.Days[d].Batches {
+			for i := range s.Batches[batch] {
+				if r := &s.Batches[batch][i]; slices.Contains(kinds, r.Kind) && !yield(r) {
+					return
+				}
+			}
+		}
+	}
+}
+
 // sieveOf returns the sieve for the file of a day.
 func (s *state) sieveOf(holder *partition, d day) *sieve {
 	v := &sieve{holder: holder}
-	if holder.Days[d] == nil || len(holder.Days[d].Batches) == 0 {
-		return v
-	}
-	for _, batch := range holder.Days[d].Batches {
-		for i := range s.Batches[batch] {
-			r := &s.Batches[batch][i]
-			if r.Partition == holder.Name {
-				v.add(&r.Entry, d)
-			}
+	for r := range s.pending(holder, d, retraction.Readings, retraction.Range) {
+		if r.Partition == holder.Name {
+			v.add(&r.Entry, d)
 		}
 	}
 	return v
@@ -204,7 +215,7 @@ func (v *sieve) add(e *retraction.Entry, d day) {
 	v.marks.add(e, d)
 }
 
-// removes reports whether a row has been erased or retracted.
+// removes reports whether a row has been erased or deleted.
 func (v *sieve) removes(r *row) bool {
 	if v.holder.isErased(r) || v.marks.selects(r) {
 		return true

@@ -153,32 +153,6 @@ func TestOnlyAnErasureReachesAFormerTenant(t *testing.T) {
 	wantValues(t, store, "")
 }
 
-func TestACorrectionReplacesTheRowWhereItLies(t *testing.T) {
-	ms := firstDay.Start()
-	name := retraction.PrintOf("water.total")
-	for _, mark := range []retraction.Mark{name.MarkAll(ms), name.MarkValue(ms, series.Int(9999))} {
-		for _, owner := range []string{"a", "b", "c"} { // at the time of the run
-			c := newCluster("a", "b", "c")
-			store := newStore()
-			c.add("a", 1, ms, 9999)
-			mustRun(t, c, store)
-			c.move(1, "a", "b")
-			c.readings = nil
-			c.add("b", 1, ms, 10)
-			c.readings[0].DeviceName = "the name in tenant b"
-			c.retract(retraction.Entry{Kind: retraction.Readings, Tenant: "b", Source: 1, Marks: []retraction.Mark{mark}})
-			if owner != "b" {
-				c.move(1, "b", owner)
-			}
-			mustRun(t, c, store)
-			wantValues(t, store, "a:10")
-			if got := store.rows(t)[0].DeviceName; got != "" {
-				t.Errorf("the former tenant's row is named %q", got)
-			}
-		}
-	}
-}
-
 func TestDeletingOneOfTwoValuesLeavesAFormerTenantsRow(t *testing.T) {
 	c := newCluster("a", "b")
 	store := newStore()

@@ -94,8 +94,11 @@ func (g gate) admit(before, kept, elsewhere, offered []row) []row {
 	for _, r := range slices.Concat(kept, elsewhere) {
 		isSettled[r.Series] = removed[r.Series] == 0
 	}
-	return slices.DeleteFunc(slices.Clone(offered), func(r row) bool {
-		selects := func(e *retraction.Entry) bool { return r.Time <= e.At && e.Matches(r.Time, r.Type, r.Series) }
-		return isSettled[r.Series] || slices.ContainsFunc(g.undone[r.Source], selects) || slices.ContainsFunc(g.undone["0"], selects)
-	})
+	return slices.DeleteFunc(slices.Clone(offered), func(r row) bool { return isSettled[r.Series] || g.isUndone(&r) })
+}
+
+// isUndone reports whether an undone deletion keeps a row out.
+func (g gate) isUndone(r *row) bool {
+	selects := func(e *retraction.Entry) bool { return r.Time <= e.At && e.Matches(r.Time, r.Type, r.Series) }
+	return r.Time < g.takenOver && (slices.ContainsFunc(g.undone[r.Source], selects) || slices.ContainsFunc(g.undone["0"], selects))
 }

@@ -29,7 +29,7 @@ func TestARestoreBringsBackNeitherReplacedNorDeletedReadings(t *testing.T) {
 	replace := func(c *cluster, value int64) {
 		c.drop(func(r placed) bool { return r.Source == "1" })
 		c.add("a", 1, ms, value)
-		c.retract(retraction.Entry{Kind: retraction.Readings, Tenant: "a", Source: 1, Marks: []retraction.Mark{retraction.PrintOf("water.total").MarkAll(ms)}})
+		c.retract(retraction.Entry{Kind: retraction.Replaced, Tenant: "a", Source: 1, Marks: []retraction.Mark{retraction.PrintOf("water.total").MarkAll(ms)}})
 	}
 	remove := func(c *cluster, source ids.Object) {
 		c.drop(func(r placed) bool { return r.Source == source.String() })

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/retraction"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 )
@@ -155,7 +156,7 @@ func (s *Service) importHistory(ctx context.Context, at owner.Here, a *importArg
 				if err != nil {
 					return err
 				}
-				return r.Retract(now, marksOf(imported.Removed), b)
+				return r.Retract(now, retraction.Replaced, marksOf(imported.Written), b)
 			})
 		})
 		switch {

@@ -100,11 +100,9 @@ func (s *Service) redateSource(ctx context.Context, at owner.Here, source ids.Ob
 	}
 	for more := isDevice; more; {
 		more = false
-		err = s.rewriteQuietly(ctx, at, source, func(r *history.Recorder, b *wire.Batch) error {
-			return r.Retracting(time.Now(), b, func() (err error) {
-				more, err = r.Redate(a.From, a.Began, a.To, a.By, b)
-				return err
-			})
+		err = s.rewriteQuietly(ctx, at, source, func(r *history.Recorder, b *wire.Batch) (err error) {
+			more, err = r.RedateAndRetract(time.Now(), a.From, a.Began, a.To, a.By, b)
+			return err
 		})
 		if err != nil {
 			return err

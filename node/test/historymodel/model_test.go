@@ -46,7 +46,7 @@ type archived struct {
 	// holders are the tenants that have had the reading or, later, its device. Their erasures can remove the row.
 	holders   []string
 	mayBeGone bool // the manual allows both outcomes
-	// isCorrected says that a later tenant has replaced the values of the row's cell since the last run.
+	// isCorrected says that an import has replaced the values of the row's cell since the last run.
 	isCorrected bool
 }
 
@@ -136,12 +136,12 @@ func (m *model) importCell(c claim, at cell, file []int64, replaces bool, t *tot
 	case replaces:
 		t.replaced += len(stored)
 		t.added += len(file)
-		m.unarchive(c, func(r reading) bool { return r.cell == at && slices.Contains(stored, r.value) })
-		m.doubt(c, func(r reading) bool { return r.cell == at }) // values that only the archive still had
-		m.correct(c, at)
 	default:
 		t.problems += len(file)
 		return
+	}
+	if replaces && !slices.Equal(stored, file) {
+		m.correct(c, at)
 	}
 	cells[at] = content{values: file}
 }
@@ -232,19 +232,24 @@ func (m *model) doubt(c claim, which func(reading) bool) {
 	}
 }
 
-// correct notes that a tenant has replaced the values of a cell, which the device's former tenant may have archived.
+// correct notes that a tenant has replaced the values of a cell, which it or the device's former tenant may have archived.
 func (m *model) correct(c claim, at cell) {
 	for i, row := range m.archive {
-		if row.isIn(c.other()) && row.cell == at && m.moves[c.other()].time != 0 && !row.mayBeGone {
+		isReached := row.isIn(c) || row.isIn(c.other()) && m.moves[c.other()].time != 0 && !row.mayBeGone
+		if isReached && row.cell == at {
 			m.archive[i].isCorrected = true
 		}
 	}
 }
 
-// applyCorrections exchanges the corrected rows of a cell for the device's values that no other row has, if there are any.
+// applyCorrections exchanges the corrected rows of a cell for the device's values that no other row has. The former
+// tenant's rows come first. Rows stay if the device has no value, or is in a tenant that has nothing to do with them.
 func (m *model) applyCorrections() {
 	for {
-		i := slices.IndexFunc(m.archive, func(row archived) bool { return row.isCorrected })
+		i := slices.IndexFunc(m.archive, func(row archived) bool { return row.isCorrected && row.partition != m.devices[row.name].tenant })
+		if i < 0 {
+			i = slices.IndexFunc(m.archive, func(row archived) bool { return row.isCorrected })
+		}
 		if i < 0 {
 			return
 		}
@@ -253,21 +258,23 @@ func (m *model) applyCorrections() {
 			return row.isCorrected && row.isIn(claim{old.partition, old.name}) && row.cell == old.cell
 		}
 		fresh := slices.Clone(m.visible(old.name)[old.cell].values)
-		for _, row := range m.archive {
-			at := slices.Index(fresh, row.value)
-			if at >= 0 && row.name == old.name && row.cell == old.cell && !isOld(row) {
-				fresh = slices.Delete(fresh, at, at+1)
-			}
+		if !m.owns(claim{old.partition, old.name}) && !m.hasMoved(old.name) {
+			fresh = nil
 		}
 		if len(fresh) > 0 {
 			m.archive = slices.DeleteFunc(m.archive, isOld)
 		}
 		for i, row := range m.archive {
 			m.archive[i].isCorrected = row.isCorrected && !isOld(row)
+			at := slices.Index(fresh, row.value)
+			if at >= 0 && row.name == old.name && row.cell == old.cell {
+				fresh = slices.Delete(fresh, at, at+1)
+			}
 		}
 		old.isCorrected = false
 		for _, value := range fresh {
 			old.value = value
+			old.mayBeGone = m.isErasedElsewhere(old.reading) && old.mayBeGone
 			m.archive = append(m.archive, old)
 		}
 	}
