@@ -48,11 +48,10 @@ func (ev *Erase) handle(e *Endpoint, now time.Time, fx *Effects) {
 	c.Endpoint = ev.Endpoint
 	moves := slices.Clone(c.Former)
 	c.Begin(began, ev.Until, created)
-	for i, move := range moves {
-		// The device has moved on to another tenant, which alone decides about the history that it has taken along.
-		if !isOurs && e.known && !e.reg().Created.After(move.Left) {
-			c.Former[i] = move
-		}
+	if !isOurs && e.known {
+		// Another tenant has the name, and alone decides about the former tenants. That also holds if its device is a
+		// new one, which can have readings for any past time. An archive cannot tell them from those of the old device.
+		c.Former = moves
 	}
 	for _, former := range ev.Former {
 		c.AddFormer(former)

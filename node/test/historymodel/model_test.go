@@ -157,12 +157,11 @@ func (m *model) erase(c claim, until int64) {
 		arrival.isUnclear = arrival.isUnclear || m.owns(c.other()) || m.cutoffs[c] > arrival.time
 		m.moves[c.other()] = arrival
 	}
-	hasMovedOn := !m.owns(c) && slices.Contains(m.devices[c.name].left, c.tenant)
 	m.archive = slices.DeleteFunc(m.archive, func(row archived) bool {
 		return row.isHeldBy(c) && row.time < until && (row.partition == c.tenant || m.owns(c) && m.devices[c.name].left != nil)
 	})
 	for i, row := range m.archive { // the manual leaves open how far an erasure reaches into another life of the name
-		if row.name == c.name && row.time < m.cutoffs[c] && !hasMovedOn && m.hasMoved(c.name) {
+		if row.name == c.name && row.time < m.cutoffs[c] && !m.owns(c.other()) && m.hasMoved(c.name) {
 			m.archive[i].mayBeGone = true
 		}
 	}

@@ -69,24 +69,46 @@ func inBubble(t *testing.T, test func(*testing.T)) {
 	synctest.Test(t, test)
 }
 
-func TestATenantCannotEraseTheArchiveOfADeviceThatItHasGivenBack(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		w := newWorld(t, 1, map[string]int{})
-		c := claim{access.Management, "a"}
+func TestATenantCannotEraseTheArchiveOfAnotherTenantsDevice(t *testing.T) {
+	owner := claim{access.Management, "a"}
+	eraser := owner.other()
+	create := func(w *world, c claim) {
 		for !w.model.owns(c) {
 			w.create(c)
 		}
-		w.check(w.post(c.name, "rd", lwm2m.FormatLink, "</3303/0>", coap.Created, "ep=a", "lwm2m=1.1"))
-		w.check(w.post(c.name, "dp", lwm2m.FormatSenMLJSON, fmt.Sprintf(`[{"n":"/3303/0/5700","v":7,"t":%d}]`, start.Add(-day).Unix()), coap.Changed))
-		w.model.upload(c, cell{"heat.now", start.Add(-day).UnixMilli()}, 7)
-		w.runArchive()
-		w.check(w.node.fleetOf(c.tenant).MoveDevice(w.node.ctx, w.node.id(c.name), "water"))
-		w.check(w.node.fleetOf("water").MoveDevice(w.node.ctx, w.node.id(c.name), c.tenant))
-		_, err := w.node.eraserOf("water").EraseName(api.WithConfirmed(w.node.ctx, api.EffectEraseData), c.name, api.ErasureRequest{Until: start}, withoutAudit)
-		w.check(err)
-		w.model.cutoffs[claim{"water", c.name}] = start.UnixMilli()
-		w.runArchive() // it fails if the row is gone
-	})
+	}
+	move := func(w *world, from claim) {
+		w.check(w.node.fleetOf(from.tenant).MoveDevice(w.node.ctx, w.node.id(from.name), from.other().tenant))
+		w.model.move(from, from.other().tenant, time.Now().UnixMilli())
+	}
+	remove := func(w *world) {
+		w.check(w.node.fleetOf(eraser.tenant).DeleteObject(w.node.ctx, w.node.id(eraser.name), api.Cascade{}))
+		w.model.remove(eraser, false)
+		<-time.After(time.Second)
+	}
+	for name, returnToOwner := range map[string]func(*world){
+		"the device is given back":     func(w *world) { move(w, eraser) },
+		"the owner has a new device":   func(w *world) { remove(w); create(w, owner) },
+		"the owner is given a new one": func(w *world) { remove(w); create(w, eraser); move(w, eraser) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(t *testing.T) {
+				w := newWorld(t, 1, map[string]int{})
+				create(w, owner)
+				move(w, owner)
+				returnToOwner(w)
+				w.check(w.post(owner.name, "rd", lwm2m.FormatLink, "</3303/0>", coap.Created, "ep=a", "lwm2m=1.1"))
+				w.check(w.post(owner.name, "dp", lwm2m.FormatSenMLJSON, fmt.Sprintf(`[{"n":"/3303/0/5700","v":7,"t":%d}]`, start.Add(-day).Unix()), coap.Changed))
+				w.model.upload(owner, cell{"heat.now", start.Add(-day).UnixMilli()}, 7)
+				w.runArchive()
+				ctx := api.WithConfirmed(w.node.ctx, api.EffectEraseData)
+				_, err := w.node.eraserOf(eraser.tenant).EraseName(ctx, eraser.name, api.ErasureRequest{Until: start}, withoutAudit)
+				w.check(err)
+				w.model.cutoffs[eraser] = start.UnixMilli()
+				w.runArchive() // it fails if the row is gone
+			})
+		})
+	}
 }
 
 type world struct {
