@@ -17,9 +17,11 @@ func (p *partition) cameFrom(other *partition, source string) bool {
 	return p.Former[source][other.Name] != 0
 }
 
-// mayCorrect reports whether the corrections that the tenant of p makes for a source apply to the files of holder.
-func (p *partition) mayCorrect(holder *partition, source string) bool {
-	return p == holder || p.cameFrom(holder, source)
+// mayCorrect reports whether a correction that the tenant of p has made applies to the files of holder. If it was made
+// before the source first came from there, the holder's rows belong to another device with the same name.
+func (p *partition) mayCorrect(holder *partition, e *retraction.Entry) bool {
+	left := p.Former[e.Source.String()][holder.Name]
+	return p == holder || left != 0 && left <= e.At
 }
 
 // correctedDays returns the days on which an entry of p may correct a file of any partition.
@@ -27,9 +29,8 @@ func (s *state) correctedDays(p *partition, e *retraction.Entry) (days []day) {
 	if e.Kind != retraction.Replaced {
 		return nil
 	}
-	source := e.Source.String()
 	for _, holder := range s.Partitions {
-		if p.mayCorrect(holder, source) {
+		if p.mayCorrect(holder, e) {
 			days = append(days, holder.filesOf(e)...)
 		}
 	}
@@ -43,7 +44,7 @@ func (s *state) correctionsOf(holder, p *partition, d day) marks {
 	for r := range s.pending(p, d, retraction.Replaced) {
 		source := r.Source.String()
 		maker := named[r.Partition]
-		if maker != nil && maker.mayCorrect(holder, source) && p.isOrShares(maker, source) && p.isOrShares(holder, source) {
+		if maker != nil && maker.mayCorrect(holder, &r.Entry) && p.isOrShares(maker, source) && p.isOrShares(holder, source) {
 			all.add(&r.Entry, d)
 		}
 	}

@@ -48,6 +48,26 @@ func TestACorrectionReplacesTheRowWhereItLies(t *testing.T) {
 	}
 }
 
+func TestACorrectionLeavesTheRowOfAnotherTenantsEarlierDevice(t *testing.T) {
+	ms := firstDay.Start()
+	c, store := archivedCluster(t, ms)
+	c.add("b", 1, ms, 10)
+	c.mark(retraction.Replaced, "b", total.MarkAll(ms))
+	c.move(1, "b", "a")
+	c.move(1, "a", "b")
+	mustRun(t, c, store)
+	wantValues(t, store, "a:5 b:10")
+
+	// A correction between two moves out of a tenant applies to its rows.
+	c.readings = nil
+	c.add("b", 1, ms, 11)
+	c.mark(retraction.Replaced, "b", total.MarkAll(ms))
+	c.move(1, "b", "a")
+	c.move(1, "a", "b")
+	mustRun(t, c, store)
+	wantValues(t, store, "a:11")
+}
+
 func TestACorrectionWithoutItsReplacementRemovesNothing(t *testing.T) {
 	ms := firstDay.Start()
 	c, store := archivedCluster(t, ms)

@@ -1,6 +1,7 @@
 package parquetarchive
 
 import (
+	"cmp"
 	"iter"
 	"maps"
 	"slices"
@@ -30,7 +31,8 @@ func (s *state) adoptErasure(p *partition, e *api.Erasure) {
 		former.raiseCutoff(e.Source, c)
 		if former != p {
 			left := p.Former[e.Source]
-			put(&left, former.Name, max(left[former.Name], move.Left.UnixMilli()))
+			at := move.Left.UnixMilli()
+			put(&left, former.Name, min(cmp.Or(left[former.Name], at), at))
 			put(&p.Former, e.Source, left)
 		}
 	}

@@ -54,7 +54,7 @@ type partition struct {
 	Days    map[day]*dayState        `json:"days,omitempty"`    // the days that are due, or that the cluster still has
 
 	Cutoffs map[string]cutoff `json:"cutoffs,omitempty"` // by source
-	// Former has, for each source that came from other tenants, when it last left each of their partitions.
+	// Former has, for each source that came from other tenants, when it first left each of their partitions.
 	Former map[string]map[string]int64 `json:"former,omitempty"`
 	// Deletions has the tenant's retractions of ranges, oldest first.
 	Deletions []deletion `json:"deletions,omitempty"`
