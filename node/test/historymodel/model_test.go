@@ -148,7 +148,10 @@ func (m *model) importCell(c claim, at cell, file []int64, replaces bool, t *tot
 
 // erase applies to the tenant's own device, and to a name that it has no device for.
 func (m *model) erase(c claim, until int64) {
-	m.cutoffs[c] = max(m.cutoffs[c], until)
+	if until < m.cutoffs[c] {
+		return
+	}
+	m.cutoffs[c] = until
 	if m.owns(c) {
 		maps.DeleteFunc(m.devices[c.name].cells, func(at cell, _ content) bool { return at.time < m.cutoffs[c] })
 	}
@@ -157,14 +160,17 @@ func (m *model) erase(c claim, until int64) {
 		arrival.isUnclear = arrival.isUnclear || m.owns(c.other()) || m.cutoffs[c] > arrival.time
 		m.moves[c.other()] = arrival
 	}
-	m.archive = slices.DeleteFunc(m.archive, func(row archived) bool {
-		return row.isHeldBy(c) && row.time < until && (row.partition == c.tenant || m.owns(c) && m.devices[c.name].left != nil)
-	})
+	m.archive = slices.DeleteFunc(m.archive, func(row archived) bool { return m.erases(c, until, row) })
 	for i, row := range m.archive { // the manual leaves open how far an erasure reaches into another life of the name
 		if row.name == c.name && row.time < m.cutoffs[c] && !m.owns(c.other()) && m.hasMoved(c.name) {
 			m.archive[i].mayBeGone = true
 		}
 	}
+}
+
+// erases reports whether an erasure must remove a row from the archive.
+func (m *model) erases(c claim, until int64, row archived) bool {
+	return row.isHeldBy(c) && row.time < until && (row.partition == c.tenant || m.owns(c) && m.devices[c.name].left != nil)
 }
 
 func (m *model) remove(c claim, fromArchive bool) {

@@ -192,6 +192,7 @@ func (w *world) erase() {
 		c = w.pickDevice()
 	}
 	until := min(w.pickTime(), w.pickTime())
+	isRefused := false
 	w.perform(request{
 		kind: "erase", details: fmt.Sprint(c, " until ", show(until)), apply: func(m *model) { m.erase(c, until) },
 		send: func(ctx context.Context) error {
@@ -200,7 +201,19 @@ func (w *world) erase() {
 			if !w.model.owns(c) && errors.Is(err, api.ErrNotFound) {
 				_, err = w.node.eraserOf(c.tenant).EraseName(ctx, c.name, wanted, withoutAudit)
 			}
+			// A time before the cut-off changes nothing, and is refused if a former tenant may still have older data.
+			isRefused = errors.Is(err, api.ErrUnprocessable) && until < w.model.cutoffs[c] && w.model.hasMoved(c.name)
+			if isRefused {
+				w.logf("  %v", err)
+				return nil
+			}
 			return err
+		},
+		verify: func() {
+			remains := func(row archived) bool { return !row.mayBeGone && w.model.erases(c, until, row) }
+			if until < w.model.cutoffs[c] && !isRefused && slices.ContainsFunc(w.model.archive, remains) {
+				w.failf("the erasure has succeeded, although it leaves older rows in the archive")
+			}
 		},
 	})
 }
