@@ -188,6 +188,7 @@ func (m *model) move(from claim, tenant string, now int64) {
 	d := m.devices[from.name]
 	d.cells = m.visible(from.name)
 	d.tenant = tenant
+	d.isRecovering = false
 	d.left = append(slices.Clone(d.left), from.tenant)
 	m.moves[from] = move{now, m.moves[from].erased, m.moves[from].isUnclear}
 	m.devices[from.name] = d
