@@ -46,8 +46,8 @@ type archived struct {
 	// holders are the tenants that have had the reading or, later, its device. Their erasures can remove the row.
 	holders   []string
 	mayBeGone bool // the manual allows both outcomes
-	// isCorrected says that an import has replaced the values of the row's cell since the last run.
-	isCorrected bool
+	// correctors are the tenants whose imports have replaced the values of the row's cell since the last run.
+	correctors []string
 }
 
 // move says when a device left a tenant, and what the receiving tenant has erased since. A recovery into the former
@@ -224,6 +224,8 @@ func (row *archived) isHeldBy(c claim) bool {
 	return row.name == c.name && slices.Contains(row.holders, c.tenant)
 }
 
+func (row *archived) isCorrected() bool { return row.correctors != nil }
+
 func (row *archived) isIn(c claim) bool { return row.name == c.name && row.partition == c.tenant }
 
 // unarchive removes rows from the tenant's own partition. Only an erasure reaches those of former tenants.
@@ -243,41 +245,48 @@ func (m *model) correct(c claim, at cell) {
 	for i, row := range m.archive {
 		isReached := row.isIn(c) || row.isIn(c.other()) && m.moves[c.other()].time != 0 && !row.mayBeGone
 		if isReached && row.cell == at {
-			m.archive[i].isCorrected = true
+			m.archive[i].correctors = append(slices.Clone(row.correctors), c.tenant)
 		}
 	}
 }
 
 // applyCorrections exchanges the corrected rows of a cell for the device's values that no other row has. The former
-// tenant's rows come first. Rows stay if the device has no value, or is in a tenant that has nothing to do with them.
+// tenant's rows come first. Rows stay if the device has no value, or its tenant has neither made the correction nor
+// received the name from the tenant that has.
 func (m *model) applyCorrections() {
 	for {
-		i := slices.IndexFunc(m.archive, func(row archived) bool { return row.isCorrected && row.partition != m.devices[row.name].tenant })
+		i := slices.IndexFunc(m.archive, func(row archived) bool { return row.isCorrected() && row.partition != m.devices[row.name].tenant })
 		if i < 0 {
-			i = slices.IndexFunc(m.archive, func(row archived) bool { return row.isCorrected })
+			i = slices.IndexFunc(m.archive, func(row archived) bool { return row.isCorrected() })
 		}
 		if i < 0 {
 			return
 		}
 		old := m.archive[i]
 		isOld := func(row archived) bool {
-			return row.isCorrected && row.isIn(claim{old.partition, old.name}) && row.cell == old.cell
+			return row.isCorrected() && row.isIn(claim{old.partition, old.name}) && row.cell == old.cell
 		}
 		fresh := slices.Clone(m.visible(old.name)[old.cell].values)
-		if !m.owns(claim{old.partition, old.name}) && !m.hasMoved(old.name) {
+		hasOrPassedOn := func(tenant string) bool {
+			c := claim{tenant, old.name}
+			return m.owns(c) || m.moves[c].time != 0
+		}
+		if !slices.ContainsFunc(old.correctors, hasOrPassedOn) {
 			fresh = nil
 		}
 		if len(fresh) > 0 {
 			m.archive = slices.DeleteFunc(m.archive, isOld)
 		}
 		for i, row := range m.archive {
-			m.archive[i].isCorrected = row.isCorrected && !isOld(row)
+			if isOld(row) {
+				m.archive[i].correctors = nil
+			}
 			at := slices.Index(fresh, row.value)
 			if at >= 0 && row.name == old.name && row.cell == old.cell {
 				fresh = slices.Delete(fresh, at, at+1)
 			}
 		}
-		old.isCorrected = false
+		old.correctors = nil
 		for _, value := range fresh {
 			old.value = value
 			old.mayBeGone = m.isErasedElsewhere(old.reading) && old.mayBeGone
