@@ -31,7 +31,7 @@ func TestMeanings(t *testing.T) {
 		`"c8y_Firmware":{}`: "!expected a url, or the name and the version",
 		`"c8y_SoftwareUpdate":[{"name":"a","action":"install"}],"description":"install"`: "!item 1: expected a name and a version",
 		`"c8y_DeviceProfile":{},"profileId":"5","profileName":"p"`:                       "!expected at least one item to install",
-		`"c8y_UploadConfigFile":{}`: "!c8y_UploadConfigFile is not supported",
+		`"c8y_UploadConfigFile":{}`:                                                      "!c8y_UploadConfigFile is not supported",
 
 		`"c8y_SoftwareUpdate":[{"id":"7","name":"a","version":"1","url":" ","action":"delete"}]`: `swupdate [{"name":"a","version":"1","action":"delete"}]`,
 		`"c8y_SoftwareUpdate":[{"name":"a","softwareType":"component","action":"delete"}]`:       "!expected a software package to delete",

@@ -43,7 +43,7 @@ func TestRejectedDeviceFilters(t *testing.T) {
 		`"customActions":[{"decoder":"a","filter":"hw:"}]`:                                  "filter: ",
 		`"customActions":[{"decoder":"a","filter":"model:A"}]`:                              "filter: ",
 		`"customActions":[{"decoder":"a","filter":"hw:A"},{"decoder":"a","filter":"hw:B"}]`: "hw:A,B",
-		`"groups":{"North":[7]}`: "groups",
+		`"groups":{"North":[7]}`:                                                            "groups",
 	} {
 		if _, err := ParseMapping([]byte("{"+members+"}"), nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", members, err, want)
