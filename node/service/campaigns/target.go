@@ -14,6 +14,7 @@ import (
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/present"
+	"dormouse/node/service/fleet/statusindex"
 )
 
 const targetVersion = 1
@@ -160,12 +161,21 @@ func (p part) compareAndSetStates(ctx context.Context, from State, targets []tar
 					return err
 				}
 				if stored == from || stored.IsOpen() && from.IsOpen() {
-					fx.Batch.Put(wire.ClassBulk, p.key(t.Device), t.record())
+					p.put(&fx.Batch, t)
 				}
 			}
 			return nil
 		})
 	})
+}
+
+// put writes a target to b. It takes a finished operation out of the index by status at once, because lists would
+// otherwise examine every operation of a large job until the next sweep of that index.
+func (p part) put(b *wire.Batch, t target) {
+	b.Put(wire.ClassBulk, p.key(t.Device), t.record())
+	if t.Operation != 0 && (t.State == Successful || t.State == Failed) {
+		statusindex.Narrow(b, t.Operation, operations.Status(t.State))
+	}
 }
 
 // receipt records that a bulk operation has created the operation for one device. It changes the device's

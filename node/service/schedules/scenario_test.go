@@ -14,6 +14,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/campaigns"
+	"dormouse/node/service/fleet/statusindex"
 	"dormouse/node/service/retention"
 	"dormouse/node/service/schedules"
 )
@@ -102,6 +103,27 @@ func TestADeviceThatIsExecutingGetsNoSecondCommand(t *testing.T) {
 		w.runNow()
 		w.expect("1 pending", "1 skipped", "1 skipped", "1 failed")
 	})
+}
+
+func TestFinishedOperationsOfARunLeaveTheIndexByStatus(t *testing.T) {
+	for status, want := range map[operations.Status]int{operations.Executing: 2, operations.Failed: 1, operations.Successful: 0} {
+		scenario(t, func(w *world) {
+			meter := w.addMeter("a")
+			w.create(nightly("*"))
+			w.runNow()
+			op, err := operations.Parse([]byte(w.node.Store.Records(wire.ClassOperation)[0].Value))
+			w.ok(err)
+			var b wire.Batch
+			statusindex.Put(&b, op.ID, op.Status)
+			op.Status = status
+			operations.Save(&b, op)
+			w.node.Store.Apply(w.node.Env.Shards.OfObject(meter), &b)
+			pass(time.Minute)
+			if n := w.node.Store.Count(wire.ClassOperationIndex); n != want {
+				t.Errorf("an operation with the status %s has %d entries, want %d", status, n, want)
+			}
+		})
+	}
 }
 
 func TestOnlyTheOperationsOfTheLastRunsAreKept(t *testing.T) {

@@ -47,6 +47,15 @@ func Delete(b *wire.Batch, id ids.Operation) {
 	}
 }
 
+// Narrow writes to b the deletion of the entries that an operation with the given status no longer needs.
+func Narrow(b *wire.Batch, id ids.Operation, status operations.Status) {
+	for _, g := range groups {
+		if !g.Contains(status) {
+			b.Delete(wire.ClassOperationIndex, g.key(id))
+		}
+	}
+}
+
 // Tasks returns the maintenance tasks that keep the index.
 func Tasks(door *owner.Door) []*owner.Runner {
 	pruner := func(name string, every time.Duration, g Group) *owner.Runner {
@@ -105,10 +114,10 @@ func prune(ctx context.Context, state endpoint.State, at owner.Here, g Group) er
 			if err != nil {
 				return err
 			}
-			if !exists || status == operations.Successful {
+			if !exists {
 				Delete(&b, id)
 			} else if !g.Contains(status) {
-				b.Delete(wire.ClassOperationIndex, entry.Key)
+				Narrow(&b, id, status)
 			}
 		}
 		return at.Commit(ctx, &b)
