@@ -122,16 +122,20 @@ func (s *Store) Refuses(shard ids.Shard, b *wire.Batch) error {
 func (s *Store) write(batches []wire.ShardBatch, how *pebble.WriteOptions) error {
 	b := s.db.NewBatch()
 	defer b.Close()
+	ranges := 0
 	for _, sb := range batches {
-		if err := s.add(b, sb); err != nil {
+		n, err := s.add(b, sb)
+		if err != nil {
 			return fmt.Errorf("cannot apply a batch of shard %d: %w", sb.Shard, err)
 		}
+		ranges += n
 	}
 	if b.Empty() {
 		return nil
 	}
 	s.commits.Add(1)
 	s.writes.Add(int64(b.Count()))
+	s.ranges.add(ranges)
 	if how.Sync && s.stamps.claim() {
 		return s.applyStamped(b)
 	}
@@ -178,19 +182,24 @@ func mayUseReserve(batches []wire.ShardBatch) bool {
 	return true
 }
 
-func (s *Store) add(b *pebble.Batch, sb wire.ShardBatch) error {
+// add appends the writes of sb to b, and returns how many of them are range deletions.
+func (s *Store) add(b *pebble.Batch, sb wire.ShardBatch) (ranges int, err error) {
 	if !s.shards.Has(sb.Shard) {
-		return ErrShard
+		return 0, ErrShard
 	}
 	if sb.Batch == nil {
-		return nil
+		return 0, nil
 	}
-	return eachSorted(sb.Batch, func(w wire.Write) error {
+	err = eachSorted(sb.Batch, func(w wire.Write) error {
 		if !storable(w.Class) {
 			return ErrClass
 		}
+		if w.Kind == wire.DeleteRange {
+			ranges++
+		}
 		return addWrite(b, sb.Shard, w)
 	})
+	return ranges, err
 }
 
 // addWrite lets Pebble make the room and fills it, which saves a copy.

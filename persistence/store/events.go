@@ -61,6 +61,9 @@ func (s *Store) listener() *pebble.EventListener {
 		DataCorruption: func(info pebble.DataCorruptionInfo) {
 			s.findings.suspect(s.options.FS.PathBase(info.Path))
 		},
+		WALCreated: func(pebble.WALCreateInfo) { // each memtable has a log of its own
+			s.ranges.reset()
+		},
 		WriteStallBegin: func(info pebble.WriteStallBeginInfo) {
 			s.stalls.Add(1)
 			s.stalled.Store(true)

@@ -32,6 +32,7 @@ type Store struct {
 	ahead    readAhead
 	stamps   *stamps
 	deferred []deferred // by shard
+	ranges   rangeDeletions
 	shards   ids.Shards
 	key      ids.Key
 	log      *slog.Logger
@@ -76,6 +77,7 @@ func Open(o Options) (*Store, error) {
 	go s.keepStamps()     // likewise
 	go s.watchFiles(o)    // likewise
 	go s.keepCacheSize(o) // likewise
+	go s.watchRangeDeletions()
 	return s, nil
 }
 
