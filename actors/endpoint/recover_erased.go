@@ -25,7 +25,7 @@ type ErasurePlan struct {
 // PlanErasure compares the device with the cut-offs in its shard. An erasure spares open alarms, so an alarm from before the
 // cut-off returns if the backup was made after the last erasure, or if the alarm was still open when the device was deleted.
 func (d *Returning) PlanErasure(s State, shard ids.Shard) (p ErasurePlan, err error) {
-	err = p.readCutoff(s, shard, d.id, d.registration.Tenant)
+	err = p.readCutoff(s, shard, d)
 	if err != nil {
 		return p, err
 	}
@@ -43,16 +43,19 @@ func (d *Returning) PlanErasure(s State, shard ids.Shard) (p ErasurePlan, err er
 }
 
 // readCutoff finds up to when a tenant's data of the device is erased. An erasure in a tenant to which the device moved after
-// the backup counts too.
-func (p *ErasurePlan) readCutoff(s State, shard ids.Shard, id ids.Endpoint, tenant string) (err error) {
-	p.cutoff, err = history.ReadCutoff(s, shard, tenant, id.Object())
+// the backup counts too, and so does one in a tenant that has been removed since. These do not apply to a device that was
+// created only after the name had left the tenant.
+func (p *ErasurePlan) readCutoff(s State, shard ids.Shard, d *Returning) (err error) {
+	tenant := d.registration.Tenant
+	p.cutoff, err = history.ReadCutoff(s, shard, tenant, d.id.Object())
 	if err != nil {
 		return err
 	}
-	return eachTenantsRecord(s, shard, wire.ClassCutoff, id, func(_ string, record []byte) error {
+	return eachTenantsRecord(s, shard, wire.ClassCutoff, d.id, func(_ string, record []byte) error {
 		other, err := history.ParseCutoff(record)
 		for _, former := range other.Former {
-			if former.Tenant == tenant && former.Until.After(p.cutoff.Until) {
+			isOfDevice := former.Tenant == tenant && !d.registration.Created.After(former.Left)
+			if isOfDevice && former.Until.After(p.cutoff.Until) {
 				p.cutoff.Until = former.Until
 				p.cutoff.Erased = timing.Max(p.cutoff.Erased, other.Erased)
 				p.isInherited = true

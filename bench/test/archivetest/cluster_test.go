@@ -2,6 +2,7 @@ package archivetest
 
 import (
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"testing"
@@ -42,4 +43,26 @@ func TestEachNodeOfAClusterMovesHistory(t *testing.T) {
 		s.run(0, "one", "erasures", "list")
 		s.expect(dir, "added: 1,", sums(10))
 	}
+}
+
+func TestErasedReadingsDoNotReturnIntoATenantThatWasCreatedAgain(t *testing.T) {
+	s := newSite(t)
+	s.run(0, "", "tenants", "add", "acme")
+	meter := s.addDevice("meter")
+	s.run(0, "", "devices", "move", "meter", "acme")
+	s.measure("acme", meter, 5, 1)
+	s.measure("acme", meter, 1, 10)
+	key := filepath.Join(t.TempDir(), "seal.key")
+	content, err := os.ReadFile(filepath.Join(s.node.Data(), "seal.key"))
+	s.check(err)
+	s.check(os.WriteFile(key, content, 0o600))
+	backups := t.TempDir()
+	s.run(0, "Saved", "backup", backups, "--seal-key-file", key)
+
+	s.call("acme", http.MethodPost, "/service/lwm2m-agent/devices/"+meter+"/erasure", fmt.Sprintf(`{"until":%q}`, s.at(3)))
+	s.call("acme", http.MethodDelete, "/inventory/managedObjects/"+meter, "")
+	s.run(0, "", "tenants", "remove", "acme")
+	s.run(0, "", "tenants", "add", "acme")
+	s.run(0, "", "devices", "recover", backups, "--tenant", "acme", "--all", "--seal-key-file", key, "--confirm", "recover-devices,other-tenant")
+	s.expect(filepath.Join(t.TempDir(), "readings"), "added: 1,", "acme,meter,10.0")
 }

@@ -52,7 +52,7 @@ var Bounds = map[wire.Class]Bound{
 	wire.ClassToken:       {ByAge, "swept after expiry, and limited per user"},
 	wire.ClassLock:        {ByAge, "swept after expiry, and limited to 65 536 locks"},
 	wire.ClassDeletion:    {ByUser, "one record of at most 128 ended keys per endpoint name that a tenant has deleted"},
-	wire.ClassCutoff:      {ByUser, "one record per endpoint name that a tenant has erased, or has received from another tenant"},
+	wire.ClassCutoff:      {ByUser, "one record per endpoint name that a tenant has erased, or has received from another tenant, and one per name that removed tenants had erased"},
 	wire.ClassRetraction:  {ByAge, "400 days, except for the last entry of each shard"},
 	wire.ClassRealtime:    {ByAge, "swept after expiry, and limited to 256 sessions per user"},
 	wire.ClassWake:        {ByAge, "up to two records per stored operation that wakes its device, and one per device that was called; a daily sweep removes the rest"},

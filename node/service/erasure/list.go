@@ -28,6 +28,9 @@ func (s *Service) List(ctx context.Context, after string) (api.ErasureList, erro
 			return api.ErasureList{}, err
 		}
 		err := history.WalkCutoffs(s.state, shard, from, nil, func(c *history.StoredCutoff) bool {
+			if c.Tenant == ofRemovedTenants {
+				return true
+			}
 			if len(list.Erasures) < api.MaxErasures {
 				list.Erasures = append(list.Erasures, present(c))
 				return true

@@ -9,12 +9,10 @@ package erasure
 
 import (
 	"context"
+	"sync"
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
-	"dormouse/codec/format"
-	"dormouse/codec/ids"
-	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/services"
 	"dormouse/node/service/dataout/feed"
@@ -33,6 +31,7 @@ type shared struct {
 	telemetry *telemetry.Service
 	changes   *feed.Log
 	runner    *owner.Runner
+	removals  sync.Mutex // is held while the records of ofRemovedTenants are read and changed
 }
 
 // New returns the service of the management tenant. state must be able to read all shards.
@@ -62,23 +61,3 @@ func (s *Service) Door() (*owner.Door, string) { return s.door, s.tenant }
 
 // In implements owner.Service. The tenant has its stored name.
 func (s *Service) In(tenant string) *Service { return &Service{s.shared, tenant} }
-
-var dropCutoffs = owner.NewVoid("dropCutoffs", owner.Again, (*Service).dropCutoffs)
-
-// RemoveTenant deletes the cut-offs of a tenant, which is given by its stored name.
-func (s *Service) RemoveTenant(ctx context.Context, tenant string) error {
-	if s.door.Env.FormatLevel() < format.Eighth {
-		return nil
-	}
-	_, err := owner.AskShards(s.door.Env.Shards, func(shard ids.Shard) (owner.Nothing, error) {
-		return dropCutoffs.Call(ctx, s.In(tenant), owner.In(shard))
-	})
-	return err
-}
-
-func (s *Service) dropCutoffs(ctx context.Context, at owner.Here, _ *owner.InShard) error {
-	if err := s.leaveToArchives(ctx, at); err != nil {
-		return err
-	}
-	return at.DeletePrefix(ctx, s.door.Env.State, wire.ClassCutoff, wire.DeletionPrefix(s.tenant))
-}

@@ -259,7 +259,7 @@ func TestErasedAndExpiredHistoryStaysAway(t *testing.T) {
 	for name, cutoff := range map[string]func(until time.Time) (string, history.Cutoff){
 		"in the tenant": func(until time.Time) (string, history.Cutoff) { return "", history.Cutoff{Until: until} },
 		"after a move": func(until time.Time) (string, history.Cutoff) {
-			return "other", history.Cutoff{Until: until, Former: []history.FormerTenant{{Left: until, Until: until}}}
+			return "other", history.Cutoff{Until: until, Former: []history.FormerTenant{{Left: time.Now(), Until: until}}}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -281,6 +281,23 @@ func TestErasedAndExpiredHistoryStaysAway(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestTheErasureOfAnEarlierDeviceWithTheNameKeepsNothingAway(t *testing.T) {
+	inWorld(t, func(w *world) {
+		left := time.Now()
+		w.advance(time.Second)
+		id := w.add(meter("m"))
+		w.measure(id, "volume", 5, 7)
+		w.backUp()
+		w.deleteDevice()
+		c := history.Cutoff{Until: left, Former: []history.FormerTenant{{Left: left, Until: left}}}
+		w.step(w.Do(w.Env.Shards.OfObject(id), func(_ time.Time, s *endpoint.Shard, fx *endpoint.Effects) {
+			fx.Fail(s.Data().PutCutoff("other", id, &c, &fx.Batch))
+		}, nil))
+		w.run(w.job(), all)
+		w.equal("the readings", w.values(id), "7")
+	})
 }
 
 func TestASelectionMustExistInTheBackup(t *testing.T) {

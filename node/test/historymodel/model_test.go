@@ -77,7 +77,16 @@ func (m *model) clone() *model {
 	return c
 }
 
+// create begins another life of a name, to which the erasures of a device that has left the tenant do not apply.
 func (m *model) create(c claim) {
+	if earlier, hasLeft := m.moves[c]; hasLeft {
+		earlier.isUnclear = true
+		m.moves[c] = earlier
+	}
+	m.add(c)
+}
+
+func (m *model) add(c claim) {
 	m.devices[c.name] = device{tenant: c.tenant, cells: map[cell]content{}}
 }
 
@@ -205,7 +214,7 @@ func (m *model) move(from claim, tenant string, now int64) {
 func (m *model) recover(c claim, backup *model, fillsExisting bool) {
 	d, exists := m.devices[c.name]
 	if !exists {
-		m.create(c)
+		m.add(c)
 		m.cutoffs[c] = max(m.cutoffs[c], m.moves[c].erased)
 	} else if !m.owns(c) || !d.isRecovering && !fillsExisting {
 		return
