@@ -75,9 +75,8 @@ func readHeader(s *settings, header []string) *headerReader {
 		return h
 	}
 	for _, name := range header {
-		bare, _ := cutUnit(name, "[]()")
 		h.plain = append(h.plain, provision.PlainName(name))
-		h.bare = append(h.bare, provision.PlainName(bare))
+		h.bare = append(h.bare, bareName(name))
 	}
 	h.isExport = slices.Contains(h.plain, readingfile.ColumnSource) && slices.Contains(h.plain, readingfile.ColumnSeries)
 	if readingfile.IsSummary(func(name string) bool { return slices.Contains(h.plain, name) }) {
@@ -93,6 +92,12 @@ func readHeader(s *settings, header []string) *headerReader {
 		}
 	}
 	return h
+}
+
+// bareName returns the plain name of a column without its unit.
+func bareName(name string) string {
+	bare, _ := cutUnit(name, "[]()")
+	return provision.PlainName(bare)
 }
 
 func (h *headerReader) fail(format string, args ...any) {

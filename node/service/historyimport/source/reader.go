@@ -21,16 +21,20 @@ type Reader struct {
 	layout      *layout
 	description Description
 	isOwnCSV    bool // the file is an export that still has its commas
+	// importedNames has the bare names of the imported columns in the file's header.
+	importedNames map[string]bool
 
 	surveyed    *evidence // nil until a cell needs it
 	conclusions conclusions
 	meanings    meanings
-	repeated    repeatedHours
+	order       *orderSurvey     // nil until a row needs it
+	chosenHours map[uint64]int64 // the time of each series' latest reading in a repeated hour
 	offsets     dayOffsets
 
-	visit   func(*Reading) error
-	report  func(Problem) error
-	reading Reading
+	visit      func(*Reading) error
+	report     func(Problem) error
+	reading    Reading
+	hasProblem bool // the current row has been reported
 
 	deviceCell string // the cell from which the device of reading was made
 }
@@ -41,6 +45,10 @@ func (r *Reader) adopt(header candidate) {
 	r.description.IsExport = header.isExport
 	r.description.HeaderRow = header.row
 	r.description.Columns = header.columns()
+	r.importedNames = map[string]bool{}
+	for i, name := range header.bare {
+		r.importedNames[name] = r.importedNames[name] || header.row > 0 && name != "" && header.uses[i] != ""
+	}
 }
 
 // Describe says how the file is understood. The notes and the examples are complete only after Read.
@@ -55,7 +63,26 @@ func (r *Reader) Describe() Description {
 func (r *Reader) Read(visit func(*Reading) error, report func(Problem) error) error {
 	r.visit = visit
 	r.report = report
-	return r.eachDataRow(r.readRow)
+	return r.eachDataRow(func(number int, cells []table.Value, fault string) error {
+		r.hasProblem = false
+		err := r.readRow(number, cells, fault)
+		if err == nil && r.hasProblem && r.namesColumns(cells) {
+			return refuse("Row %d is a header that differs from the one in row %d, so the rows below it may have other columns or units. "+
+				"Import each table from a file of its own.", number, r.description.HeaderRow)
+		}
+		return err
+	})
+}
+
+// namesColumns reports whether a row has the names of at least two imported columns, in any order and with any units.
+func (r *Reader) namesColumns(cells []table.Value) bool {
+	found := 0
+	for i := range cells {
+		if r.importedNames[bareName(cells[i].Text)] {
+			found++
+		}
+	}
+	return found >= 2
 }
 
 // eachDataRow visits the rows below the header that are neither empty nor a repetition of the header. A row without a fault
@@ -105,6 +132,7 @@ func (r *Reader) mayBeSplit(cells []table.Value) bool {
 }
 
 func (r *Reader) problem(column int, cause string) error {
+	r.hasProblem = true
 	p := Problem{Row: r.reading.Row, Cause: cause}
 	if column != absent {
 		p.Column = r.layout.columnName(column)
@@ -196,7 +224,7 @@ func (r *Reader) readValue(column *valueColumn, cells []table.Value, at instant)
 	r.reading.Time = at.first
 	var timeCause, cause string
 	if at.first != at.second {
-		r.reading.Time, timeCause = r.repeated.choose(&r.reading, at)
+		r.reading.Time, timeCause = r.chooseHour(at)
 	}
 	if timeCause != "" {
 		return r.problem(l.time, timeCause)

@@ -99,6 +99,11 @@ var tables = []struct {
 	{"another unit", "meter,time,value,unit\nm,2025-01-01T00:00Z,1,l\nm,2025-01-01T00:00Z,2,\nm,2025-01-01T00:00Z,3 m³,m3\nm,2025-01-01T00:00Z,3 l,m3\n",
 		"series=w.v&unit=m3", []string{`the file has the unit "l", but "m3"`, "=2[m3]", "=3[m3]", `"3 l" is not a number`}},
 	{"another unit in the header", "meter,time,value [l]\n", "series=w.v&unit=m3", []string{`the file has the unit "l"`}},
+	{"a second header with another unit", "meter;time;value [l]\n\nmeter;time;value [m3]\nm;2025-01-01T00:00Z;1.5\n", "series=w.v",
+		[]string{"is not a date", "Row 3 is a header that differs"}},
+	{"a second header with swapped columns", "meter;time;a.x;a.y\nmeter;time;a.y;a.x\nm;2025-01-01T00:00Z;1;2\n", "",
+		[]string{"is not a date", "Row 2 is a header that differs"}},
+	{"a footer is no header", "meter;time;value\nMeter;total;5\nm;2025-01-01T00:00Z;1\n", "series=w.v", []string{"is not a date", "w/v=1"}},
 	{"no header", "20250101;013000;5,5\n", "header=no&device=m&dateColumn=1&timeColumn=2&valueColumn=3&series=w.v&timeZone=UTC",
 		[]string{"1 endpoint:m 2025-01-01T01:30:00 w w/v=5.5[]"}},
 	{"a reading is no header", "m,2025-01-01T00:00Z,5\nm,2025-01-02T00:00Z,6\n", "deviceColumn=1&timeColumn=2&valueColumn=3&series=w.v",
@@ -130,6 +135,7 @@ func TestTables(t *testing.T) {
 
 func TestTimes(t *testing.T) {
 	const berlin = "timeZone=Europe/Berlin"
+	const inOrder = berlin + "&repeatedHour=in-order"
 	for _, c := range []struct{ cells, query, want string }{
 		{"2025-04-03 14:00:00-0530", "", "2025-04-03T19:30:00"},
 		{"2025-04-03 14:00:00.123456+02", "", "2025-04-03T12:00:00.123"},
@@ -178,8 +184,13 @@ func TestTimes(t *testing.T) {
 		{"26.10.2025 01:59|26.10.2025 02:00|26.10.2025 03:00", berlin, "25T23:59|occurs twice|T02:00"},
 		{"26.10.2025 02:30|26.10.2025 03:00", berlin + "&repeatedHour=first", "T00:30|T02:00"},
 		{"26.10.2025 01:30|26.10.2025 02:30", berlin + "&repeatedHour=second", "25T23:30|T01:30"},
-		{"26.10.2025 02:00|26.10.2025 02:30|26.10.2025 02:00|26.10.2025 02:45|26.10.2025 02:45|25.10.2026 02:00", berlin + "&repeatedHour=in-order",
-			"T00:00|T00:30|T01:00|T01:45|does not show which|T00:00"},
+		{"26.10.2025 02:00|26.10.2025 02:30|26.10.2025 02:00|26.10.2025 02:45|25.10.2026 02:00|25.10.2026 02:00", inOrder,
+			"T00:00|T00:30|T01:00|T01:45|T00:00|T01:00"},
+		{"26.10.2025 02:00|26.10.2025 02:00|25.10.2026 02:00", inOrder, "T00:00|T01:00|not show which"},
+		{"26.10.2025 01:00|26.10.2025 02:00|26.10.2025 03:00", inOrder, "25T23:00|not show which|T02:00"},
+		{"26.10.2025 02:00|26.10.2025 02:00|26.10.2025 02:00", inOrder, "not show which|not show which|not show which"},
+		{"26.10.2025 03:00|26.10.2025 02:00|26.10.2025 02:00", inOrder, "T02:00|not show which|not show which"},
+		{"26.10.2025 02:00|26.10.2025 02:00|26.10.2025 01:00", inOrder, "not show which|not show which|25T23:00"},
 		{"26.10.2025 02:30 CEST|26.10.2025 02:30 CET", berlin, "T00:30|T01:30"},
 		{"2025-09-07", "timeZone=America/Santiago", "2025-09-07T04:00"},
 	} {
