@@ -209,13 +209,16 @@ func withEndpointErrors(done func(error)) func(error) {
 	}
 }
 
-// wrote tells the counts of stored bytes, the device types, the tables of devices and the index of the newest
-// measurements what was committed.
+// wrote tells the counts of stored bytes, the device types, the retention rules, the tables of devices and the index of
+// the newest measurements what was committed.
 func (a *App) wrote(batches []wire.ShardBatch) {
 	a.meter.Wrote(batches)
 	a.tenants.NoteWritten(batches)
 	if a.protocols != nil {
 		a.protocols.NoteWritten(batches)
+	}
+	if a.retention != nil {
+		a.retention.NoteWritten(batches)
 	}
 	if a.roster != nil {
 		a.roster.Wrote(batches)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -134,4 +135,9 @@ func (g *Group) Page(class wire.Class, prefix, after []byte, limit int, f func(k
 		limit--
 		return limit > 0, f(key, value)
 	})
+}
+
+// IsChangedBy reports whether one of the batches belongs to the system group.
+func IsChangedBy(batches []wire.ShardBatch) bool {
+	return slices.ContainsFunc(batches, func(b wire.ShardBatch) bool { return b.Shard == ids.System })
 }

@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/devicetype"
@@ -83,7 +82,7 @@ func (s *Service) isViewCurrent(now time.Time) bool {
 // NoteWritten tells the service about batches that this node has stored, so that a device type change made through any
 // node takes effect as soon as it is replicated. It never blocks.
 func (s *Service) NoteWritten(batches []wire.ShardBatch) {
-	if slices.ContainsFunc(batches, func(b wire.ShardBatch) bool { return b.Shard == ids.System }) {
+	if system.IsChangedBy(batches) {
 		s.invalidateCache()
 	}
 }

@@ -8,12 +8,14 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
@@ -26,7 +28,8 @@ const (
 	Days = 400
 	// maxRules is the maximum number of retention rules per tenant.
 	maxRules = 100
-	// ruleCacheTTL is how long a node uses a tenant's cached retention rules before it reads them again.
+	// ruleCacheTTL is how long a node uses a tenant's cached retention rules, unless it is told of a change. It limits
+	// the delay of a change that does not pass [Service.NoteWritten].
 	ruleCacheTTL = 5 * time.Second
 )
 
@@ -49,13 +52,16 @@ type Service struct {
 	group *system.Group
 	edits sync.Map // a *sync.Mutex for each tenant, because two edits that are harmless alone may not be together
 
+	writes atomic.Uint64 // counts the writes to the system group
+
 	mu    sync.Mutex // guards the field below
 	rules map[string]known
 }
 
 type known struct {
-	rules []rule
-	read  time.Time
+	rules  []rule
+	read   time.Time
+	writes uint64 // the value of Service.writes before the read
 }
 
 var _ api.Retention = (*Service)(nil)
@@ -233,6 +239,14 @@ func (s *Service) confirmEdit(ctx context.Context, by *access.Principal, c chang
 	return api.ConfirmConfigEffects(ctx, loss)
 }
 
+// NoteWritten tells the service about batches that this node has stored, so that a rule that was changed through any
+// node takes effect as soon as it is replicated. It never blocks.
+func (s *Service) NoteWritten(batches []wire.ShardBatch) {
+	if system.IsChangedBy(batches) {
+		s.writes.Add(1)
+	}
+}
+
 // ForgetTenant drops the cached retention rules of a tenant. tenant is the name as stored in records.
 func (s *Service) ForgetTenant(tenant string) { s.forget(access.Named(tenant)) }
 
@@ -250,9 +264,10 @@ func (s *Service) Kept(tenant string, now time.Time) telemetry.Kept {
 	s.mu.Lock()
 	k, found := s.rules[tenant]
 	s.mu.Unlock()
-	if !found || now.Sub(k.read) > ruleCacheTTL || now.Before(k.read) {
+	writes := s.writes.Load()
+	if !found || k.writes != writes || now.Sub(k.read) > ruleCacheTTL || now.Before(k.read) {
 		if rules, err := s.read(tenant); err == nil { // on failure, the cached rules stay in use
-			k = known{rules, now}
+			k = known{rules, now, writes}
 			s.mu.Lock()
 			s.rules[tenant] = k
 			s.mu.Unlock()
