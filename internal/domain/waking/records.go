@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -15,7 +16,7 @@ import (
 const (
 	KindDevice  = 'd' // endpoint(8) tenant -> Device
 	KindRequest = 'q' // tenant 0 bulk(1) operation(8) -> endpoint(8)
-	KindStatus  = 's' // endpoint(8) operation(8) -> platform.Wake
+	KindStatus  = 's' // endpoint(8) operation(8) tenant -> platform.Wake
 )
 
 const recordVersion = 1
@@ -60,8 +61,9 @@ func (r Request) deviceKey() []byte {
 	return append(r.Endpoint.Append([]byte{KindDevice}), r.Tenant...)
 }
 
-func statusKey(e ids.Endpoint, op ids.Operation) []byte {
-	return append([]byte{KindStatus}, wire.DeviceOperationKey(e, op)...)
+// statusKey has the tenant because a status can quote that tenant's provider, and must not follow a device that moves.
+func statusKey(tenant string, e ids.Endpoint, op ids.Operation) []byte {
+	return slices.Concat([]byte{KindStatus}, wire.DeviceOperationKey(e, op), []byte(tenant))
 }
 
 // Queue stores the request.
@@ -73,7 +75,7 @@ func (r Request) Queue(b *wire.Batch) {
 // Drop deletes the request, and the status of its operation.
 func (r Request) Drop(b *wire.Batch) {
 	b.Delete(wire.ClassWake, r.Key())
-	b.Delete(wire.ClassWake, statusKey(r.Endpoint, r.Operation))
+	b.Delete(wire.ClassWake, statusKey(r.Tenant, r.Endpoint, r.Operation))
 }
 
 // Settle deletes the request, so that it can never lead to another call, and stores the status of its operation.
@@ -89,7 +91,7 @@ func (r Request) RecordCall(b *wire.Batch, d Device) {
 }
 
 func (r Request) putStatus(b *wire.Batch, status platform.Wake) {
-	b.Put(wire.ClassWake, statusKey(r.Endpoint, r.Operation), encode(status))
+	b.Put(wire.ClassWake, statusKey(r.Tenant, r.Endpoint, r.Operation), encode(status))
 }
 
 // ReadDevice returns the record of the request's device, which is zero if there were no recent calls.
@@ -101,9 +103,9 @@ func (r Request) ReadDevice(state wire.Reader, shard ids.Shard) (d Device, err e
 	return d, err
 }
 
-// ReadStatus returns the stored status of an operation, or nil if it has none.
-func ReadStatus(state wire.Reader, e ids.Endpoint, op ids.Operation) (status *platform.Wake, err error) {
-	value, found, err := state.Get(op.Shard(), wire.ClassWake, statusKey(e, op), nil)
+// ReadStatus returns the status that a tenant, given by its stored name, has for an operation, or nil if it has none.
+func ReadStatus(state wire.Reader, tenant string, e ids.Endpoint, op ids.Operation) (status *platform.Wake, err error) {
+	value, found, err := state.Get(op.Shard(), wire.ClassWake, statusKey(tenant, e, op), nil)
 	if err == nil && found {
 		err = decode(value, &status)
 	}
@@ -115,7 +117,7 @@ func ReadStatus(state wire.Reader, e ids.Endpoint, op ids.Operation) (status *pl
 func IsObsolete(state wire.Reader, shard ids.Shard, key, value []byte, today Day) (bool, error) {
 	switch key[0] {
 	case KindStatus:
-		_, exists, err := state.Get(shard, wire.ClassOperation, key[min(9, len(key)):], nil)
+		_, exists, err := state.Get(shard, wire.ClassOperation, key[min(9, len(key)):min(17, len(key))], nil)
 		return err == nil && !exists, err
 	case KindDevice:
 		var d Device

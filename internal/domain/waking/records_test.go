@@ -36,7 +36,7 @@ func TestRecordsOfACall(t *testing.T) {
 			t.Errorf("day %d: %q, %v", today, got, err)
 		}
 	}
-	const status = "7300000000000000010000000000000002 \x01"
+	const status = "730000000000000001000000000000000274 \x01"
 	operation := wire.OperationKey(r.Operation)
 	apply(func(b *wire.Batch) { b.Put(wire.ClassOperation, operation, nil) })
 	apply(r.Queue)
@@ -49,6 +49,12 @@ func TestRecordsOfACall(t *testing.T) {
 	apply(func(b *wire.Batch) { r.RecordCall(b, device) })
 	expect(11, "64000000000000000174 \x01"+`{"day":10,"calls":1,"last":{"state":"WOKEN"},"callee":7}`, status+`{"state":"WOKEN"}`)
 	expect(12, status+`{"state":"WOKEN"}`)
+	for tenant, wantStatus := range map[string]bool{"t": true, "next": false, "": false} {
+		got, err := waking.ReadStatus(&store, tenant, r.Endpoint, r.Operation)
+		if err != nil || (got != nil) != wantStatus {
+			t.Errorf("the tenant %q reads the status %+v, %v", tenant, got, err)
+		}
+	}
 	apply(func(b *wire.Batch) { b.Delete(wire.ClassOperation, operation) })
 	expect(12)
 }

@@ -112,7 +112,7 @@ func (v view) addWakeStatus(p *platform.Operation, r *records, now time.Time) er
 	if !p.Fragments.Wakes() {
 		return nil
 	}
-	stored, err := waking.ReadStatus(v.state, r.ID, p.ID)
+	stored, err := waking.ReadStatus(v.state, r.Record.Tenant, r.ID, p.ID)
 	if err != nil || stored == nil {
 		return err
 	}
