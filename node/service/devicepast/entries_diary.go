@@ -48,8 +48,8 @@ func (b *builder) addDiaries(r *records, events []lifecycle.Event) {
 func (b *builder) addHeldRejectionsGap(tallies diary.Tallies) {
 	for _, t := range slices.Backward(tallies) {
 		if t.Kind == diary.Rejection && t.Count > 1 && b.now.Sub(t.Last) <= 2*maxPause {
-			text := "The server has rejected the device repeatedly, and the newest rejections can take " + human.Duration(maxPause) + " to appear. "
-			b.addGap(span{timing.Max(t.First, b.now.Add(-maxPause)), b.now}, platform.GapNotRecorded, text+refusals.Explain(t.Cause))
+			text := "The server has rejected the device repeatedly, and the newest rejections can take " + human.Duration(maxPause) + " to appear."
+			b.addGap(span{timing.Max(t.First, b.now.Add(-maxPause)), b.now}, platform.GapNotRecorded, text)
 			return
 		}
 	}
