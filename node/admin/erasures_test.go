@@ -16,8 +16,9 @@ func (nothingErased) List(context.Context, string) (api.ErasureList, error) {
 	return api.ErasureList{Erasures: []api.Erasure{}}, nil
 }
 
-func (nothingErased) Erase(_ context.Context, _ ids.Object, r api.ErasureRequest, _ api.ErasureAuditor) (api.ErasureResult, error) {
-	return api.ErasureResult{DeviceErasure: api.DeviceErasure{Until: r.Until}}, nil
+func (nothingErased) Erase(ctx context.Context, id ids.Object, r api.ErasureRequest, audit api.ErasureAuditor) (api.ErasureResult, error) {
+	err := audit(ctx, []api.ErasureEntry{{Device: id}}, func(context.Context) error { return nil })
+	return api.ErasureResult{DeviceErasure: api.DeviceErasure{Until: r.Until}}, err
 }
 
 func (e nothingErased) EraseName(ctx context.Context, _ string, r api.ErasureRequest, audit api.ErasureAuditor) (api.ErasureResult, error) {

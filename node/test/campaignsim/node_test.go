@@ -255,7 +255,9 @@ func (n *node) commit(shard ids.Shard, fx *endpoint.Effects) (done bool) {
 	}
 	if losesWrite := draw < w.faults/2; !losesWrite {
 		w.disk.Apply(shard, &fx.Batch)
-		n.roster.Wrote([]wire.ShardBatch{{Shard: shard, Batch: &fx.Batch}})
+		for i := range w.nodes { // each node reads the shared disk, as if it had a replica of every shard
+			w.nodes[i].Load().roster.Wrote([]wire.ShardBatch{{Shard: shard, Batch: &fx.Batch}})
+		}
 		w.followWrites(shard, &fx.Batch)
 	}
 	if err == nil {
