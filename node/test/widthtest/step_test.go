@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"net/http"
 	"net/url"
+	"os"
 	"os/exec"
 	"regexp"
 	"strconv"
@@ -107,9 +108,16 @@ func runCommand(ctx context.Context, line, input string, usage *commandUsage) ([
 	if err != nil {
 		return nil, err
 	}
-	var output, complaints bytes.Buffer
+	// A large buffer that grows in memory would stall the simulated devices in this process.
+	output, err := os.CreateTemp("", "output")
+	if err != nil {
+		return nil, err
+	}
+	defer os.Remove(output.Name())
+	defer output.Close()
+	var complaints bytes.Buffer
 	command := exec.CommandContext(ctx, *program, arguments...)
-	command.Stdin, command.Stdout, command.Stderr = strings.NewReader(input), &output, &complaints
+	command.Stdin, command.Stdout, command.Stderr = strings.NewReader(input), output, &complaints
 	err = command.Start()
 	if err != nil {
 		return nil, err
@@ -121,7 +129,7 @@ func runCommand(ctx context.Context, line, input string, usage *commandUsage) ([
 		return nil, fmt.Errorf("%w: %.1000q", err, &complaints)
 	}
 	usage.cpu += command.ProcessState.UserTime() + command.ProcessState.SystemTime()
-	return output.Bytes(), nil
+	return os.ReadFile(output.Name())
 }
 
 func (s *site) request(ctx context.Context, method, path, body, contentType string) ([]byte, error) {
