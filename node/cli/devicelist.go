@@ -2,9 +2,7 @@ package cli
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"iter"
 	"net/http"
 	"net/url"
 	"slices"
@@ -93,66 +91,57 @@ func (l *deviceList) list(inv *invocation) error {
 	if err != nil {
 		return err
 	}
-	devices := l.inFleet(inv, condition)
+	devices, err := l.sortedDevices(inv, condition)
+	if err != nil {
+		return err
+	}
 	modes := securityModes{invocation: inv, lookupsLeft: maxSingleLookups}
-	if l.group != "" {
-		members, err := l.inGroup(inv, condition)
-		if err != nil {
-			return err
-		}
-		devices = func(yield func(listedDevice, error) bool) {
-			for _, d := range members {
-				if !yield(d, nil) {
-					return
-				}
-			}
-		}
-		if len(members) <= maxGroupLookups {
-			modes.lookupsLeft = len(members)
-		}
+	if l.group != "" && len(devices) <= maxGroupLookups {
+		modes.lookupsLeft = len(devices)
 	}
 	out := columns{out: inv.Out}
 	if !l.json {
 		err = out.row("ENDPOINT", "ID", "SECURITY", "STATE", "NAME", "LAST CONTACT")
 	}
-	for d, listErr := range devices {
-		err = errors.Join(err, listErr)
-		if err != nil {
-			break
-		}
+	for i := 0; i < len(devices) && err == nil; i++ {
+		d := &devices[i]
 		if l.json {
 			_, err = fmt.Fprintf(inv.Out, "%s\n", d.json)
 		} else {
-			err = out.row(shown(d.endpoint), d.id.String(), orNone(modes.lookUp(&d)), d.state, orNone(shown(d.name)), d.contact)
+			err = out.row(shown(d.endpoint), d.id.String(), orNone(modes.lookUp(d)), d.state, orNone(shown(d.name)), d.contact)
 		}
 	}
 	return out.end(err)
 }
 
-// inFleet iterates over all devices that match an inventory filter, sorted by endpoint name.
-func (l *deviceList) inFleet(inv *invocation, condition string) iter.Seq2[listedDevice, error] {
-	query := url.Values{"query": {"$filter=(" + condition + ") $orderby=lwm2mEndpoint asc"}, "withChildren": {"false"}}
-	return func(yield func(listedDevice, error) bool) {
-		for d, err := range listed[listedObject](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, all) {
-			id, idErr := ids.ParseObject(d.id)
-			if !yield(l.deviceOf(id, &d), cmp.Or(err, idErr)) {
-				return
-			}
-		}
-	}
-}
-
-// inGroup returns the matching devices of the group and its subgroups, in the order of inFleet.
-func (l *deviceList) inGroup(inv *invocation, condition string) (members []listedDevice, err error) {
-	group, err := inv.findGroup(l.group)
-	if err != nil {
-		return nil, err
-	}
-	err = inv.eachGroupMember(group, condition, func(id ids.Object, d *listedObject) { members = append(members, l.deviceOf(id, d)) })
-	slices.SortFunc(members, func(a, b listedDevice) int {
+// sortedDevices returns the devices that match an inventory filter, sorted by endpoint name. It sorts them itself, because
+// the server would have to rank the whole fleet again for each page.
+func (l *deviceList) sortedDevices(inv *invocation, condition string) (devices []listedDevice, err error) {
+	err = l.eachDevice(inv, condition, func(id ids.Object, d *listedObject) { devices = append(devices, l.deviceOf(id, d)) })
+	slices.SortFunc(devices, func(a, b listedDevice) int {
 		return cmp.Or(filter.TextValue(a.endpoint).Compare(filter.TextValue(b.endpoint)), cmp.Compare(a.id, b.id))
 	})
-	return members, err
+	return devices, err
+}
+
+// eachDevice visits the matching devices of the fleet, or of the group and its subgroups.
+func (l *deviceList) eachDevice(inv *invocation, condition string, visit func(ids.Object, *listedObject)) error {
+	if l.group != "" {
+		group, err := inv.findGroup(l.group)
+		if err != nil {
+			return err
+		}
+		return inv.eachGroupMember(group, condition, visit)
+	}
+	query := url.Values{"query": {"$filter=(" + condition + ")"}, "withChildren": {"false"}}
+	for d, err := range listed[listedObject](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, all) {
+		id, idErr := ids.ParseObject(d.id)
+		if err != nil || idErr != nil {
+			return cmp.Or(err, idErr)
+		}
+		visit(id, &d)
+	}
+	return nil
 }
 
 func deviceState(d *listedObject) string {
