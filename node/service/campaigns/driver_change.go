@@ -429,8 +429,8 @@ func (c Campaigns) Next(ctx context.Context, _ *access.Principal, id int64, wave
 	return c.change(ctx, id, courseChange{Action: openWave, Wave: wave})
 }
 
-// Remove implements rollout.Service.
+// Remove implements rollout.Service. The campaign is hidden at once, so the call does not wait for the deletion of its records.
 func (c Campaigns) Remove(ctx context.Context, id int64) error {
-	_, err := c.change(ctx, id, courseChange{Action: removeCampaign})
+	_, err := changeCampaign.Call(ctx, c.s, courseChange{Address: AddressTo(c.s.Home(), id), Action: removeCampaign})
 	return err
 }

@@ -74,14 +74,11 @@ func (l *searcher) rankTraffic(shard ids.Shard) error {
 		}
 		malformed = contact.Parse(record)
 		counts := contact.Traffic.In(q.Month)
-		best = append(best, traffic.Candidate{ID: id.Object(), Score: scoreOf(counts), Counts: counts})
-		if len(best) >= 2*q.Limit {
-			best = q.Best(best)
-		}
+		best = q.Add(best, traffic.Candidate{ID: id.Object(), Score: scoreOf(counts), Counts: counts})
 		added++
 		return malformed == nil && (q.By != traffic.ByID || added < q.Limit)
 	})
-	l.result.Traffic = q.Best(best)
+	l.result.Traffic = best
 	return errors.Join(err, malformed)
 }
 

@@ -100,8 +100,23 @@ func (q *Query) Scorer() func(traffic.Counts) int64 {
 
 // Best sorts the candidates, and returns those that make the ranking.
 func (q *Query) Best(list []Candidate) []Candidate {
-	slices.SortFunc(list, func(a, b Candidate) int { return cmp.Or(cmp.Compare(b.Score, a.Score), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(list, compare)
 	return list[:min(len(list), q.Limit)]
+}
+
+// Add inserts a candidate into a sorted ranking, unless that is full of better ones.
+func (q *Query) Add(ranking []Candidate, c Candidate) []Candidate {
+	if len(ranking) == q.Limit && (q.Limit == 0 || compare(c, ranking[q.Limit-1]) > 0) {
+		return ranking
+	}
+	place, _ := slices.BinarySearchFunc(ranking, c, compare)
+	ranking = slices.Insert(ranking, place, c)
+	return ranking[:min(len(ranking), q.Limit)]
+}
+
+// compare orders the better candidate first.
+func compare(a, b Candidate) int {
+	return cmp.Or(cmp.Compare(b.Score, a.Score), cmp.Compare(a.ID, b.ID))
 }
 
 // Describe returns the counts of a month as the API shows them.

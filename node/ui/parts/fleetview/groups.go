@@ -21,8 +21,9 @@ const (
 
 // QueryGroups reads up to maxGroups groups that match a condition in the inventory's query language.
 func QueryGroups(v *web.Visit, condition string) ([]platform.ManagedObjectJSON, error) {
+	// With the second condition, the server does not look at any device.
 	query := url.Values{
-		"query": {"$filter=(" + condition + ")"}, "pageSize": {strconv.Itoa(maxGroups)}, "withChildren": {"false"},
+		"query": {"$filter=((" + condition + ") and not(has(lwm2mEndpoint)))"}, "pageSize": {strconv.Itoa(maxGroups)}, "withChildren": {"false"},
 	}
 	list, _, err := web.GetListPage[platform.ManagedObjectJSON](v, platform.ObjectsPath, platform.ManagedObjects, query)
 	return list, err
