@@ -103,6 +103,9 @@ func (n *node) Call(ctx context.Context, _ ids.Node, kind byte, request []byte) 
 	n.sys.mu.Lock()
 	to := n.sys.leader
 	n.sys.mu.Unlock()
+	if to == nil { // the leader has gone since the caller asked for it
+		return nil, system.ErrElsewhere
+	}
 	door, _ := to.group.Door()
 	return door.Serve(ctx, n.id, kind, request)
 }
