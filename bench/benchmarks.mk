@@ -197,7 +197,7 @@ width: bin/dormouse
 		$(if $(FLEETS),-sizes $(FLEETS)) $(if $(NODES),-nodes $(NODES)) $(if $(ONLY),-only '$(ONLY)') $(ARGS)
 
 ## nightly: Runs a schedule of recurring commands on 100 000 devices until it has a year
-##   of runs, and times the lists.
+##   of runs, and times the lists (90 minutes).
 nightly:
 	$(GO) test ./node/test/nightlytest -vet=off -run '^$$' -bench Nightly -benchtime 1x -timeout 0 $(ARGS)
 
