@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"slices"
+	"time"
 
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
@@ -25,7 +26,7 @@ type ErasurePlan struct {
 // PlanErasure compares the device with the cut-offs in its shard. An erasure spares open alarms, so an alarm from before the
 // cut-off returns if the backup was made after the last erasure, or if the alarm was still open when the device was deleted.
 func (d *Returning) PlanErasure(s State, shard ids.Shard) (p ErasurePlan, err error) {
-	err = p.readCutoff(s, shard, d)
+	p.cutoff, p.isInherited, err = d.Origin().readCutoff(s, shard)
 	if err != nil {
 		return p, err
 	}
@@ -42,27 +43,71 @@ func (d *Returning) PlanErasure(s State, shard ids.Shard) (p ErasurePlan, err er
 	return p, err
 }
 
+// Origin describes a device as a backup has it.
+type Origin struct {
+	Device   ids.Object             `json:"device"`
+	Tenant   string                 `json:"tenant"`
+	Endpoint string                 `json:"endpoint,omitempty"`
+	Created  time.Time              `json:"created,omitzero"`
+	Former   []history.FormerTenant `json:"former,omitempty"`
+}
+
+// Origin returns what the backup says about the device's past.
+func (d *Returning) Origin() Origin {
+	return Origin{d.id.Object(), d.registration.Tenant, d.Name(), d.registration.Created, d.cutoff.Former}
+}
+
 // readCutoff finds up to when a tenant's data of the device is erased. An erasure in a tenant to which the device moved after
 // the backup counts too, and so does one in a tenant that has been removed since. These do not apply to a device that was
-// created only after the name had left the tenant.
-func (p *ErasurePlan) readCutoff(s State, shard ids.Shard, d *Returning) (err error) {
-	tenant := d.registration.Tenant
-	p.cutoff, err = history.ReadCutoff(s, shard, tenant, d.id.Object())
+// created only after the name had left the tenant. The result isInherited says that one of them has raised the cut-off.
+func (o Origin) readCutoff(s State, shard ids.Shard) (c history.Cutoff, isInherited bool, err error) {
+	c, err = history.ReadCutoff(s, shard, o.Tenant, o.Device)
 	if err != nil {
-		return err
+		return c, false, err
 	}
-	return eachTenantsRecord(s, shard, wire.ClassCutoff, d.id, func(_ string, record []byte) error {
+	c.Endpoint = o.Endpoint
+	err = eachTenantsRecord(s, shard, wire.ClassCutoff, o.Device.Endpoint(), func(_ string, record []byte) error {
 		other, err := history.ParseCutoff(record)
 		for _, former := range other.Former {
-			isOfDevice := former.Tenant == tenant && !d.registration.Created.After(former.Left)
-			if isOfDevice && former.Until.After(p.cutoff.Until) {
-				p.cutoff.Until = former.Until
-				p.cutoff.Erased = timing.Max(p.cutoff.Erased, other.Erased)
-				p.isInherited = true
+			isOfDevice := former.Tenant == o.Tenant && !o.Created.After(former.Left)
+			if isOfDevice && former.Until.After(c.Until) {
+				c.Until = former.Until
+				c.Erased = timing.Max(c.Erased, other.Erased)
+				isInherited = true
 			}
 		}
 		return err
 	})
+	return c, isInherited, err
+}
+
+// InheritPast is the event that prepares a tenant's cut-off for history from a backup. The device need not exist.
+type InheritPast struct {
+	Origin Origin
+	// Left is a time at which the backup's tenant still had the device, if that tenant has been removed since. The recovery
+	// then counts as a move to the present tenant, so that archives do not take the same readings again.
+	Left  time.Time
+	Reply func(error)
+}
+
+func (ev *InheritPast) refuse(err error) { ev.Reply(err) }
+
+func (ev *InheritPast) handle(e *Endpoint, _ time.Time, fx *Effects) {
+	replyError(ev.Reply, nil, fx)
+	c, isInherited, err := ev.Origin.readCutoff(e.shard.state(), e.shard.ID)
+	fx.Fail(err)
+	isMove := !ev.Left.IsZero()
+	if err != nil || !isInherited && !isMove {
+		return
+	}
+	if isMove {
+		for _, former := range ev.Origin.Former {
+			c.AddFormer(former)
+		}
+		c.AddFormer(history.FormerTenant{Tenant: ev.Origin.Tenant, Left: ev.Left, Until: c.Until})
+	}
+	fx.Fail(e.shard.Data().PutCutoff(ev.Origin.Tenant, ev.Origin.Device, &c, &fx.Batch))
+	e.recording = nil // it remembers the previous cut-off
 }
 
 // takeCutoff makes the plan for a device that has just been created, and stores a cut-off that the tenant inherits.
@@ -70,7 +115,6 @@ func (e *Endpoint) takeCutoff(d *Returning, fx *Effects) ErasurePlan {
 	p, err := d.PlanErasure(e.shard.state(), e.shard.ID)
 	fx.Fail(err)
 	if p.isInherited {
-		p.cutoff.Endpoint = d.Name()
 		fx.Fail(e.shard.Data().PutCutoff(d.registration.Tenant, e.id.Object(), &p.cutoff, &fx.Batch))
 	}
 	return p

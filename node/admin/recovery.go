@@ -43,6 +43,7 @@ var (
 		"groups.selected":        "The group returns even if none of the devices was in it.",
 		"members":                "Members that a selected group has in the backup. Those that still exist rejoin the group if the recovery creates it again, unless they have joined another group or were erased since the backup.",
 		"findPartners":           "The devices whose present predecessors and successors the result lists.",
+		"existing":               "History will also be sent for the devices that exist.",
 		"dryRun":                 "Only report what the request would do.",
 		"withoutUnverifiedKeys":  "Devices return without the keys that may have been replaced after the backup.",
 	})

@@ -45,24 +45,49 @@ func TestEachNodeOfAClusterMovesHistory(t *testing.T) {
 	}
 }
 
-func TestErasedReadingsDoNotReturnIntoATenantThatWasCreatedAgain(t *testing.T) {
-	s := newSite(t)
-	s.run(0, "", "tenants", "add", "acme")
-	meter := s.addDevice("meter")
-	s.run(0, "", "devices", "move", "meter", "acme")
-	s.measure("acme", meter, 5, 1)
-	s.measure("acme", meter, 1, 10)
-	key := filepath.Join(t.TempDir(), "seal.key")
+// backUp makes a backup, and returns the arguments with which a recovery reads it.
+func (s *site) backUp() []string {
+	key := filepath.Join(s.TempDir(), "seal.key")
 	content, err := os.ReadFile(filepath.Join(s.node.Data(), "seal.key"))
 	s.check(err)
 	s.check(os.WriteFile(key, content, 0o600))
-	backups := t.TempDir()
-	s.run(0, "Saved", "backup", backups, "--seal-key-file", key)
+	args := []string{s.TempDir(), "--seal-key-file", key}
+	s.run(0, "Saved", append([]string{"backup"}, args...)...)
+	return args
+}
 
-	s.call("acme", http.MethodPost, "/service/lwm2m-agent/devices/"+meter+"/erasure", fmt.Sprintf(`{"until":%q}`, s.at(3)))
-	s.call("acme", http.MethodDelete, "/inventory/managedObjects/"+meter, "")
-	s.run(0, "", "tenants", "remove", "acme")
-	s.run(0, "", "tenants", "add", "acme")
-	s.run(0, "", "devices", "recover", backups, "--tenant", "acme", "--all", "--seal-key-file", key, "--confirm", "recover-devices,other-tenant")
-	s.expect(filepath.Join(t.TempDir(), "readings"), "added: 1,", "acme,meter,10.0")
+func TestARecoveryIntoATenantThatWasCreatedAgain(t *testing.T) {
+	for name, isAddedAgain := range map[string]bool{"the device returns": false, "the device gets its history": true} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t)
+			dir := filepath.Join(t.TempDir(), "readings")
+			s.run(0, "", "tenants", "add", "acme")
+			meter := s.addDevice("meter")
+			erase := func(daysAgo int) {
+				s.call("acme", http.MethodPost, "/service/lwm2m-agent/devices/"+meter+"/erasure", fmt.Sprintf(`{"until":%q}`, s.at(daysAgo)))
+			}
+			s.measure("", meter, 9, 1)
+			s.measure("", meter, 7, 10)
+			s.expect(dir, "added: 2,", "management,meter,11.0")
+			s.run(0, "", "devices", "move", "meter", "acme")
+			s.measure("acme", meter, 5, 100)
+			s.expect(dir, "added: 1,", "acme,meter,100.0 management,meter,11.0")
+			s.measure("acme", meter, 1, 1000)
+			recovery := append([]string{"devices", "recover", "--tenant", "acme", "--all", "--confirm", "recover-devices,other-tenant"}, s.backUp()...)
+
+			erase(8)
+			s.call("acme", http.MethodDelete, "/inventory/managedObjects/"+meter, "")
+			s.run(0, "", "tenants", "remove", "acme")
+			s.run(0, "", "tenants", "add", "acme")
+			if isAddedAgain {
+				s.call("acme", http.MethodPost, "/service/lwm2m-agent/deviceRegistration", `{"endpointId":"meter","securityMode":"NO_SEC"}`)
+				recovery = append(recovery, "--fill-history")
+			}
+			s.run(0, "", recovery...)
+			s.expect(filepath.Join(t.TempDir(), "new"), "added: 3,", "acme,meter,1110.0")
+			s.expect(dir, "added: 1,", "acme,meter,100.0 acme.2,meter,1000.0 management,meter,10.0")
+			erase(3)
+			s.expect(dir, "added: 0,", "acme.2,meter,1000.0")
+		})
+	}
 }

@@ -77,7 +77,10 @@ func (f *Fleet) Recover(ctx context.Context, request *recovery.Request) (recover
 	}
 	var summary recovery.Summary
 	summary.Include(&r.result)
-	err = api.RequireConfirmation(ctx, summary.Effects(request.WithoutUnverifiedKeys, false)...)
+	err = api.RequireConfirmation(ctx, summary.Effects(request.WithoutUnverifiedKeys, request.FillsExisting)...)
+	if err == nil {
+		err = r.inheritPasts(ctx)
+	}
 	if err == nil {
 		err = r.createDevices(ctx)
 	}

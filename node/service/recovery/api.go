@@ -49,6 +49,7 @@ type Request struct {
 
 	DryRun                bool `json:"dryRun,omitempty"`
 	WithoutUnverifiedKeys bool `json:"withoutUnverifiedKeys,omitempty"`
+	FillsExisting         bool `json:"existing,omitempty"` // history follows also for the devices that exist
 
 	IsOtherTenant bool `json:"-"` // the route derives it from TenantCreated; see Result
 }

@@ -226,6 +226,7 @@ func (j *Job) sendBatch(ctx context.Context, devices, groups []ids.Object, isDry
 	}
 	request.DryRun = isDryRun
 	request.WithoutUnverifiedKeys = j.WithoutUnverifiedKeys
+	request.FillsExisting = j.FillsExisting
 	for i, d := range request.Devices {
 		request.Devices[i].Partners = j.partners[d.ID]
 	}
