@@ -133,9 +133,7 @@ func (im *importer) compareInstant(ms int64, stored []storedPoint, from, to int)
 			value, unit := cellOf(&m.Shape, m.Values, column)
 			c := im.comparisonOf(&m.Shape, column, ms)
 			if c.imported < len(c.stored) {
-				storedUnit := c.units[c.imported]
-				isSameUnit := unit == storedUnit || series.UnitSymbol(unit) == series.UnitSymbol(storedUnit)
-				c.differs = c.differs || value != c.stored[c.imported] || !isSameUnit
+				c.differs = c.differs || value != c.stored[c.imported] || !series.IsSameUnit(unit, c.units[c.imported])
 			}
 			c.imported++
 		}

@@ -1,5 +1,7 @@
 package series
 
+import "strings"
+
 // unitSymbols maps unit names, mostly those of SenML (RFC 8428 section 12.1), to the symbols that
 // people normally use.
 var unitSymbols = map[string]string{"Cel": "°C", "Far": "°F", "m2": "m²", "m3": "m³", "m/s2": "m/s²", "W/m2": "W/m²", "%RH": "% RH", "degC": "°C", "lat": "°N", "lon": "°E"}
@@ -11,4 +13,9 @@ func UnitSymbol(unit string) string {
 		return symbol
 	}
 	return unit
+}
+
+// IsSameUnit reports whether two units differ at most in their spelling and in the white space around them.
+func IsSameUnit(a, b string) bool {
+	return a == b || UnitSymbol(strings.TrimSpace(a)) == UnitSymbol(strings.TrimSpace(b))
 }

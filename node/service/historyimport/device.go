@@ -8,31 +8,32 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
+	"dormouse/internal/domain/provision"
 )
 
 // device holds what an import knows about the series of one device. It is used by one wave at a time.
 type device struct {
 	id      ids.Object
-	series  map[string]*storedSeries // by joined name; nil until the first part is stored
+	series  map[string]*storedSeries // by nameInFiles; nil until the first part is stored
 	targets map[uint32]*target       // by the number of the kind
-	// isVerified says that series has only the units in which values were stored. Before that, it has all that are defined.
+	// isVerified says that series has only the forms in which values were stored. Before that, it has all that are defined.
 	isVerified   bool
 	measurements int // the number of measurements that have been begun
 }
 
-// storedSeries is a series of a device, regardless of the unit.
+// storedSeries is what a device has under one name of a file.
 type storedSeries struct {
-	fragment, name string
-	units          []string // as the device had them before the import
-	firstUnit      *string  // that of the file's oldest reading, if units is empty
-	measurement    int      // the number of the last measurement that has got a value of the series
+	// forms has the series that the device had before the import. They usually differ only in their units.
+	forms       []series.Series
+	first       *series.Series // that of the file's oldest reading, if forms is empty
+	measurement int            // the number of the last measurement that has got a value of the series
 }
 
 // target says how the readings of one kind are stored for a device.
 type target struct {
 	shape   series.Shape // of a measurement with only this series
 	series  *storedSeries
-	refusal string // the cause why they are not stored, if the unit differs
+	refusal string // the cause why they are not stored, if the unit differs or the name is ambiguous
 }
 
 // load reads the series that are defined for the device, unless that has been done.
@@ -43,35 +44,38 @@ func (d *device) load(store Store) error {
 	defined, err := store.DefinedSeries(d.id)
 	d.series = map[string]*storedSeries{}
 	d.targets = map[uint32]*target{}
-	d.addUnits(defined)
+	d.addForms(defined)
 	return err
 }
 
-func (d *device) addUnits(all []series.Series) {
+func (d *device) addForms(all []series.Series) {
 	for _, one := range all {
 		s := d.seriesOf(one)
-		s.units = append(s.units, one.Unit)
+		s.forms = append(s.forms, one)
 	}
 }
 
-// seriesOf returns the series that has the same joined name. A file does not show which dot ends the fragment.
+// nameInFiles returns what each kind of file shows of a series: neither the dot that ends the fragment, nor outer blanks.
+func nameInFiles(s series.Series) string { return provision.TrimPadding(joinedName(s)) }
+
+func isSameName(a, b series.Series) bool { return a.Fragment == b.Fragment && a.Name == b.Name }
+
 func (d *device) seriesOf(one series.Series) *storedSeries {
-	name := joinedName(one)
+	name := nameInFiles(one)
 	if d.series[name] == nil {
-		d.series[name] = &storedSeries{fragment: one.Fragment, name: one.Name}
+		d.series[name] = new(storedSeries)
 	}
 	return d.series[name]
 }
 
-// verify drops the units whose values have all been deleted or have expired. It has to read measurements.
+// verify drops the forms whose values have all been deleted or have expired. It has to read measurements.
 func (d *device) verify(ctx context.Context, store Store) error {
 	inUse, err := store.SeriesWithValues(ctx, d.id)
 	for _, s := range d.series {
-		if s.firstUnit == nil { // otherwise its values come from this import
-			s.units = nil
-		}
+		s.forms = nil
 	}
-	d.addUnits(slices.DeleteFunc(inUse, func(one series.Series) bool { return d.seriesOf(one).firstUnit != nil }))
+	isImported := func(one series.Series) bool { return d.seriesOf(one).first != nil }
+	d.addForms(slices.DeleteFunc(inUse, isImported))
 	d.isVerified = true
 	return err
 }
@@ -82,34 +86,51 @@ func (j *job) targetOf(ctx context.Context, d *device, number uint32) (*target, 
 		return t, nil
 	}
 	k := j.catalog.kinds[number]
-	unit := k.series.Unit
 	s := d.seriesOf(k.series)
-	t := &target{series: s, shape: series.Shape{Type: k.measurementType}}
-	t.shape.Series = []series.Series{{Fragment: s.fragment, Name: s.name, Unit: unit}}
-	d.targets[number] = t
-	if j.OtherUnits {
-		return t, nil
+	needsChoice := func(form series.Series) bool {
+		return !isSameName(form, s.forms[0]) || !j.OtherUnits && !series.IsSameUnit(form.Unit, k.series.Unit)
 	}
-	isSame := func(other string) bool { return series.UnitSymbol(other) == series.UnitSymbol(unit) }
-	if !d.isVerified && slices.ContainsFunc(s.units, func(other string) bool { return !isSame(other) }) {
+	if !d.isVerified && slices.ContainsFunc(s.forms, needsChoice) {
 		if err := d.verify(ctx, j.tenant.Store); err != nil {
 			return nil, err
 		}
 	}
-	switch {
-	case slices.ContainsFunc(s.units, isSame):
-	case len(s.units) > 0:
-		t.refusal = fmt.Sprintf("the reading has %s, but the stored series %.100s has %s", unitsText(unit), joinedName(k.series), unitsText(s.units...))
-	case s.firstUnit == nil:
-		s.firstUnit = &unit
-	case !isSame(*s.firstUnit) && !j.report.File.IsExport: // an export shows what another cluster has accepted
-		t.refusal = fmt.Sprintf("the reading has %s, but the file's oldest reading of %.100s for this device has %s",
-			unitsText(unit), joinedName(k.series), unitsText(*s.firstUnit))
-	}
-	if t.refusal != "" {
-		t.refusal += "; values are never converted, but the option otherUnits stores them as they are"
-	}
+	t := &target{series: s, shape: series.Shape{Type: k.measurementType}}
+	d.targets[number] = t
+	stored, refusal := j.choose(s, k.series)
+	t.shape.Series = []series.Series{stored}
+	t.refusal = refusal
 	return t, nil
+}
+
+// choose returns the series under which the readings of a file's series are stored, or the cause why they are not.
+func (j *job) choose(s *storedSeries, inFile series.Series) (stored series.Series, refusal string) {
+	if len(s.forms) == 0 && s.first == nil {
+		s.first = &inFile
+	}
+	known := s.forms
+	if len(known) == 0 {
+		known = []series.Series{*s.first, inFile}
+	}
+	stored = series.Series{Fragment: known[0].Fragment, Name: known[0].Name, Unit: inFile.Unit}
+	var units []string
+	for _, form := range known {
+		if !isSameName(form, stored) {
+			return stored, fmt.Sprintf("the series is ambiguous, because an import cannot tell %.100q of the fragment %.100q from %.100q of the fragment %.100q",
+				stored.Name, stored.Fragment, form.Name, form.Fragment)
+		}
+		units = append(units, form.Unit)
+	}
+	const remedy = "; values are never converted, but the option otherUnits stores them as they are"
+	fits := func(unit string) bool { return j.OtherUnits || series.IsSameUnit(unit, inFile.Unit) }
+	switch {
+	case !slices.ContainsFunc(units, fits):
+		refusal = fmt.Sprintf("the reading has %s, but the stored series %.100s has %s", unitsText(inFile.Unit), joinedName(inFile), unitsText(units...)) + remedy
+	case len(s.forms) == 0 && !fits(units[0]) && !j.report.File.IsExport: // an export shows what another cluster has accepted
+		refusal = fmt.Sprintf("the reading has %s, but the file's oldest reading of %.100s for this device has %s",
+			unitsText(inFile.Unit), joinedName(inFile), unitsText(units[0])) + remedy
+	}
+	return stored, refusal
 }
 
 // unitsText names the first few units in a sentence.

@@ -17,6 +17,7 @@ import (
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/codec/series"
 	"dormouse/internal/domain/provision"
 	"dormouse/internal/testkit/seedtest"
 	"dormouse/node/api"
@@ -212,6 +213,36 @@ func TestImports(t *testing.T) {
 				if turn == 0 && report.Totals != predicted.Totals || turn == 1 && report.Added != 0 {
 					t.Errorf("turn %d has the totals %+v, and the dry run %+v", turn, report.Totals, predicted.Totals)
 				}
+			}
+		})
+	}
+}
+
+func TestAnExportOfOddNamesIsNotStoredAgain(t *testing.T) {
+	for name, c := range map[string]struct {
+		stored   []series.Series
+		problems int
+	}{
+		"outer blanks":             {stored: []series.Series{{Fragment: " w", Name: "v ", Unit: " l "}}},
+		"a dot in the fragment":    {stored: []series.Series{{Fragment: "w.x", Name: "v"}}},
+		"two places for the dot":   {stored: []series.Series{{Fragment: "w.x", Name: "v"}, {Fragment: "w", Name: "x.v"}}, problems: 2},
+		"with and without a blank": {stored: []series.Series{{Fragment: "w", Name: "v"}, {Fragment: "w", Name: "v "}}, problems: 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			m := history.Measurement{Shape: series.Shape{Type: " t ", Series: c.stored}, Time: start, Values: make([]series.Number, len(c.stored))}
+			file := "time,source,device_name,fragment.series,value,unit,endpoint,type\n"
+			for i, one := range c.stored {
+				file += fmt.Sprintf("%s,1,a,%s,%s,%s,a, t \n", start.Format(time.RFC3339), joinedName(one), m.Values[i], one.Unit)
+			}
+			_, err := w.tenant("management").Store.ImportHistory(t.Context(), w.devices["a"], []history.Measurement{m}, telemetry.ImportOptions{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			before := w.stored()
+			report := w.load(file, Request{})
+			if got := w.stored(); got != before || report.Problems != c.problems || report.Present != len(c.stored)-c.problems {
+				t.Errorf("stored %s instead of %s, with the totals %+v and the problems %v", got, before, report.Totals, report.FirstProblems)
 			}
 		})
 	}

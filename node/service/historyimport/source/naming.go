@@ -41,8 +41,6 @@ func cutUnit(text, brackets string) (name, unit string) {
 	return text, ""
 }
 
-func isSameUnit(a, b string) bool { return series.UnitSymbol(a) == series.UnitSymbol(b) }
-
 // labels are the cells of a row that say what its value is.
 type labels struct {
 	column             int // of the value
@@ -76,7 +74,7 @@ func (l *layout) meaningOf(column *valueColumn, in labels) meaning {
 	switch {
 	case len(written) > maxName || len(m.series.Unit) > maxName || len(m.kind) > maxName:
 		m.cause = fmt.Sprintf("the unit or the type is longer than %d bytes", maxName)
-	case written != "" && !isSameUnit(written, m.series.Unit):
+	case written != "" && !series.IsSameUnit(written, m.series.Unit):
 		m.cause = fmt.Sprintf("the file has the unit %s, but %s was specified, and values are never converted", quote(written), quote(stated))
 	}
 	return m

@@ -176,7 +176,7 @@ func withoutUnit(text, unit string) string {
 	written := strings.TrimLeftFunc(text, func(r rune) bool {
 		return r >= '+' && r <= '9' && r != '/' || strings.ContainsRune("'’− \u00a0\u2009\u202f", r)
 	})
-	if written == "" || written == text || unit == "" || !isSameUnit(written, unit) {
+	if written == "" || written == text || unit == "" || !series.IsSameUnit(written, unit) {
 		return text
 	}
 	return provision.TrimPadding(text[:len(text)-len(written)])
