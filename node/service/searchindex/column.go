@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/wire"
 )
 
-// cell is the value that a column has for one managed object.
+// cell is a value that a column has for one managed object.
 type cell[T any] struct {
 	id    ids.Object
 	value T
@@ -20,7 +20,7 @@ func findCell[T any](cells []cell[T], id ids.Object) (at int, found bool) {
 	return slices.BinarySearchFunc(cells, id, func(c cell[T], id ids.Object) int { return cmp.Compare(c.id, id) })
 }
 
-// column holds a value for each of some managed objects of a shard, and notes which of their records are written. After
+// column holds values for some managed objects of a shard, and notes which of their records are written. After
 // maxChanged writes without a query it stops noting them, so that an unused column costs commits nothing. The next
 // query then reads all values again.
 type column[T any] struct {
@@ -56,18 +56,26 @@ func (c *column[T]) drop() {
 	c.changed = nil
 }
 
-// current returns the cells as of all commits before the call. It calls readAll if the column is new, and otherwise
-// readOne for each changed object, in ascending order. The caller must have exclusive access to the slot.
-func (c *column[T]) current(readAll func() ([]cell[T], error), readOne func(ids.Object) (T, bool, error)) (cells []cell[T], err error) {
+// cellReader appends the cells of the objects with keys in [from, to) to dst, in ascending order. A nil key is no limit.
+type cellReader[T any] func(dst []cell[T], from, to []byte) ([]cell[T], error)
+
+// cellsPerLookup is the number of cells that a scan reads in the time that it takes to find one object.
+const cellsPerLookup = 16
+
+// current returns the cells as of all commits before the call. It reads only the changed objects, unless reading all is
+// faster. The caller must have exclusive access to the slot.
+func (c *column[T]) current(read cellReader[T]) (cells []cell[T], err error) {
 	c.mu.Lock()
 	changed := c.changed
 	c.changed = nil
 	isFollowed := c.followed.Swap(true)
 	c.mu.Unlock()
-	if !isFollowed {
-		c.cells, err = readAll()
+	slices.Sort(changed)
+	changed = slices.Compact(changed)
+	if !isFollowed || len(changed) > 1+len(c.cells)/cellsPerLookup {
+		c.cells, err = read(nil, nil, nil)
 	} else if len(changed) > 0 {
-		c.cells, err = renewedCells(c.cells, changed, readOne)
+		c.cells, err = renewedCells(c.cells, changed, read)
 	}
 	if err != nil {
 		c.drop()
@@ -75,24 +83,19 @@ func (c *column[T]) current(readAll func() ([]cell[T], error), readOne func(ids.
 	return c.cells, err
 }
 
-// renewedCells returns a copy of the cells in which those of the changed objects have been read again.
-func renewedCells[T any](old []cell[T], changed []ids.Object, read func(ids.Object) (T, bool, error)) ([]cell[T], error) {
-	slices.Sort(changed)
-	changed = slices.Compact(changed)
-	cells := make([]cell[T], 0, len(old)+len(changed))
+// renewedCells returns a copy of the cells in which those of the changed objects, which are sorted, have been read again.
+func renewedCells[T any](old []cell[T], changed []ids.Object, read cellReader[T]) (cells []cell[T], err error) {
+	cells = make([]cell[T], 0, len(old)+len(changed))
 	for _, id := range changed {
-		at, wasThere := findCell(old, id)
+		at, _ := findCell(old, id)
 		cells = append(cells, old[:at]...)
-		old = old[at:]
-		if wasThere {
+		for old = old[at:]; len(old) > 0 && old[0].id == id; {
 			old = old[1:]
 		}
-		value, isThere, err := read(id)
+		key := wire.ObjectKey(id)
+		cells, err = read(cells, key, wire.PrefixEnd(key))
 		if err != nil {
 			return nil, err
-		}
-		if isThere {
-			cells = append(cells, cell[T]{id, value})
 		}
 	}
 	return append(cells, old...), nil

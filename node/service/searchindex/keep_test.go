@@ -24,12 +24,16 @@ type keptShard struct {
 	*Roster
 	t       *testing.T
 	scans   atomic.Int32
+	scanned atomic.Int32 // records
 	follows atomic.Bool // another node leads the shard
 }
 
 func (k *keptShard) Scan(s ids.Shard, c wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
 	k.scans.Add(1)
-	return k.Store.Scan(s, c, from, to, reverse, f)
+	return k.Store.Scan(s, c, from, to, reverse, func(key, value []byte) bool {
+		k.scanned.Add(1)
+		return f(key, value)
+	})
 }
 
 func keepShard(t *testing.T, dir string) *keptShard {

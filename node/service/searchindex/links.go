@@ -5,44 +5,50 @@ import (
 	"context"
 	"iter"
 	"slices"
+	"sync"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/service/groups"
 )
 
-// link records that a managed object is a member of a group.
-type link struct {
-	object, group ids.Object
+// link records that the managed object id is a member of the group value. Links are sorted by member, and then by group.
+type link = cell[ids.Object]
+
+// linkReader returns the cellReader of a shard's group memberships.
+func linkReader(s wire.Reader, shard ids.Shard) cellReader[ids.Object] {
+	return func(dst []link, from, to []byte) ([]link, error) {
+		err := groups.EachMembership(s, shard, from, to, func(member, group ids.Object) { dst = append(dst, link{member, group}) })
+		return dst, err
+	}
 }
 
-func compareLinks(a, b link) int {
-	return cmp.Or(cmp.Compare(a.object, b.object), cmp.Compare(a.group, b.group))
+// relinked returns the table with the column Groups as of all commits before the call. Unlike device statuses, memberships
+// must never be stale, because a filter that excludes a group decides which devices receive an operation. The caller
+// must have exclusive access to the slot.
+func (r *Roster) relinked(s *slot, shard ids.Shard, t *Table) (*Table, error) {
+	links, err := s.links.current(linkReader(r.State, shard))
+	isSame := len(links) == len(t.links) && (len(links) == 0 || &links[0] == &t.links[0])
+	if err != nil || isSame && t.byGroup != nil {
+		return t, err
+	}
+	return t.withLinks(links), nil
 }
 
-// linksBetween returns the shard's group memberships whose keys lie in the range [from, to), in sorted order.
-// If both bounds are nil, it returns all memberships in the shard.
-func linksBetween(s wire.Reader, shard ids.Shard, from, to []byte) (list []link, err error) {
-	err = groups.EachMembership(s, shard, from, to, func(member, group ids.Object) { list = append(list, link{member, group}) })
-	return list, err
-}
-
-// relinked returns a copy of the table with the group memberships reloaded from the store. Unlike
-// device statuses, memberships must never be stale, because a filter that excludes a group decides
-// which devices receive an operation.
-func (t *Table) relinked(s wire.Reader, shard ids.Shard, writes int64) (_ *Table, err error) {
+// withLinks returns a copy of the table that has the column Groups.
+func (t *Table) withLinks(links []link) *Table {
 	next := *t
-	next.linkWrites = writes
-	next.links, err = linksBetween(s, shard, nil, nil)
-	if slices.Equal(next.links, t.links) {
-		return &next, err
-	}
-	next.byGroup = make([]uint32, len(next.links))
-	for i := range next.byGroup {
-		next.byGroup[i] = uint32(i)
-	}
-	slices.SortFunc(next.byGroup, func(a, b uint32) int { return cmp.Compare(next.links[a].group, next.links[b].group) })
-	return &next, err
+	next.columns |= Groups
+	next.links = links
+	next.byGroup = sync.OnceValue(func() []uint32 {
+		indexes := make([]uint32, len(links))
+		for i := range indexes {
+			indexes[i] = uint32(i)
+		}
+		slices.SortFunc(indexes, func(a, b uint32) int { return cmp.Compare(links[a].value, links[b].value) })
+		return indexes
+	})
+	return &next
 }
 
 // fewMembers is a number of devices that are quickly looked up in a table of any size.
@@ -52,10 +58,11 @@ const fewMembers = 1024
 // large part of the table, it skips none, because that is faster. The table must have the column Groups.
 func (t *Table) InGroups(groups []ids.Object) iter.Seq[*Entry] {
 	var members []ids.Object
+	byGroup := t.byGroup()
 	for _, group := range groups {
-		at, _ := slices.BinarySearchFunc(t.byGroup, group, func(i uint32, g ids.Object) int { return cmp.Compare(t.links[i].group, g) })
-		for ; at < len(t.byGroup) && t.links[t.byGroup[at]].group == group; at++ {
-			members = append(members, t.links[t.byGroup[at]].object)
+		at, _ := slices.BinarySearchFunc(byGroup, group, func(i uint32, g ids.Object) int { return cmp.Compare(t.links[i].value, g) })
+		for ; at < len(byGroup) && t.links[byGroup[at]].value == group; at++ {
+			members = append(members, t.links[byGroup[at]].id)
 		}
 		if len(members) > max(fewMembers, len(t.rows)/4) {
 			return t.All()
@@ -82,14 +89,14 @@ const nearLinks = 4
 func (e *Entry) appendGroups(dst []ids.Object) []ids.Object {
 	links := e.table.links
 	id := e.ID()
-	for end := min(e.linkAt+nearLinks, len(links)); e.linkAt < end && links[e.linkAt].object < id; {
+	for end := min(e.linkAt+nearLinks, len(links)); e.linkAt < end && links[e.linkAt].id < id; {
 		e.linkAt++
 	}
-	if e.linkAt < len(links) && links[e.linkAt].object < id {
-		e.linkAt, _ = slices.BinarySearchFunc(links, link{object: id}, compareLinks)
+	if e.linkAt < len(links) && links[e.linkAt].id < id {
+		e.linkAt, _ = findCell(links, id)
 	}
-	for at := e.linkAt; at < len(links) && links[at].object == id; at++ {
-		dst = append(dst, links[at].group)
+	for at := e.linkAt; at < len(links) && links[at].id == id; at++ {
+		dst = append(dst, links[at].value)
 	}
 	return dst
 }
@@ -106,10 +113,13 @@ func (r *Roster) Texts(ctx context.Context, shard ids.Shard, withGroups bool) (*
 		return nil, deadlineToErrCounting(ctx, err)
 	}
 	defer s.leave()
-	linked, err := t.relinked(r.State, shard, s.linkWrites.Load())
-	linked.columns |= Groups
-	if err == nil && s.table == t {
-		s.table = linked
+	t, err = r.current(s, shard)
+	if err == nil {
+		t, err = r.relinked(s, shard, t)
 	}
-	return linked, err
+	if err != nil {
+		return nil, err
+	}
+	s.table = t
+	return t, nil
 }

@@ -3,6 +3,7 @@ package searchindex
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -30,10 +31,11 @@ func TestMembershipsAreFoundFromBothSides(t *testing.T) {
 			store.Put(0, wire.ClassRelation, groups.Link{Object: id, Relation: platform.AssetParents, Other: group}.Key(), nil)
 		}
 	}
-	table, err := table.relinked(&store, 0, 0)
+	links, err := linkReader(&store, 0)(nil, nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+	table = table.withLinks(links)
 	for _, wanted := range [][]ids.Object{nil, {13}, {2}, {12}, {7, 3, 9}} {
 		var got, want []ids.Object
 		for e := range table.All() {
@@ -54,4 +56,39 @@ func TestMembershipsAreFoundFromBothSides(t *testing.T) {
 			t.Errorf("the groups %v have the members %v, want %v", wanted, got, want)
 		}
 	}
+}
+
+func TestAChangedMembershipDoesNotCostAPassOverTheOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := keepShard(t, t.TempDir())
+		key := func(device, group ids.Object) []byte {
+			return groups.Link{Object: device, Relation: platform.AssetParents, Other: group}.Key()
+		}
+		var all wire.Batch
+		for device := ids.Object(1); device <= 1000; device++ {
+			all.Put(wire.ClassRelation, key(device, 5000), nil)
+		}
+		var added, removed, dropped wire.Batch
+		added.Put(wire.ClassRelation, key(7, 5001), nil)
+		removed.Delete(wire.ClassRelation, key(7, 5000))
+		groups.Drop(&dropped, 7)
+		for i, c := range []struct {
+			batch *wire.Batch
+			want  []ids.Object
+		}{{&all, []ids.Object{5000}}, {&added, []ids.Object{5000, 5001}}, {&removed, []ids.Object{5001}}, {&dropped, nil}} {
+			k.commit(c.batch)
+			k.scanned.Store(0)
+			table, err := k.Texts(t.Context(), 0, true)
+			if err != nil {
+				t.Fatal(err)
+			}
+			cursor := Cursor{Table: table}
+			if got := cursor.Find(7).Groups(); !slices.Equal(got, c.want) || len(table.links) != 999+len(c.want) {
+				t.Errorf("step %d: the groups are %v, want %v, and the table has %d memberships", i, got, c.want, len(table.links))
+			}
+			if scanned := int(k.scanned.Load()); i > 0 && scanned > len(c.want) {
+				t.Errorf("step %d has read %d records", i, scanned)
+			}
+		}
+	})
 }

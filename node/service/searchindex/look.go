@@ -167,5 +167,5 @@ func (r *Roster) refreshStatuses(s *slot, shard ids.Shard, columns Columns) erro
 func (r *Roster) account(shard ids.Shard, columns Columns) *statusReader {
 	now := time.Now()
 	s := &r.slots[shard]
-	return &statusReader{state: r.State, shard: shard, pace: r.Pace, columns: columns | Alarms, now: now, linkWrites: s.linkWrites.Load(), refused: s.refusals(now)}
+	return &statusReader{state: r.State, shard: shard, pace: r.Pace, columns: columns | Alarms, now: now, refused: s.refusals(now)}
 }

@@ -15,8 +15,8 @@ func (t *Table) Memberships() Memberships { return Memberships{t.links} }
 // HasAny reports whether the device is directly in a group for which wanted returns true. Successive calls
 // must pass ascending IDs, as Table.All yields them.
 func (m *Memberships) HasAny(device ids.Object, wanted func(group ids.Object) bool) (found bool) {
-	for ; len(m.rest) > 0 && m.rest[0].object <= device; m.rest = m.rest[1:] {
-		found = found || m.rest[0].object == device && wanted(m.rest[0].group)
+	for ; len(m.rest) > 0 && m.rest[0].id <= device; m.rest = m.rest[1:] {
+		found = found || m.rest[0].id == device && wanted(m.rest[0].value)
 	}
 	return found
 }

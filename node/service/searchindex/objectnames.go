@@ -1,7 +1,6 @@
 package searchindex
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"hash/maphash"
@@ -24,14 +23,15 @@ func (r *Roster) ObjectsNamed(ctx context.Context, shard ids.Shard, names []stri
 	}
 	defer s.leave()
 	r.track(s)
-	cells, err := s.objectNames.current(func() ([]cell[uint64], error) { return r.hashAllNames(shard) },
-		func(id ids.Object) (hash uint64, found bool, err error) {
-			record, found, err := r.State.Get(shard, wire.ClassObject, wire.ObjectKey(id), nil)
-			if found {
-				hash, err = r.hashName(id, record)
-			}
-			return hash, found, err
+	cells, err := s.objectNames.current(func(dst []cell[uint64], from, to []byte) ([]cell[uint64], error) {
+		err := wire.Walk(r.State, shard, wire.ClassObject, from, to, false, func(key, record []byte) (bool, error) {
+			id, _ := endpointOfKey(key) // every key of this class is an ID
+			name, err := r.ObjectName(id.Object(), record)
+			dst = append(dst, cell[uint64]{id.Object(), maphash.String(nameSeed, name)})
+			return true, err
 		})
+		return dst, err
+	})
 	if err != nil {
 		return nil, fmt.Errorf("roster: cannot read the names of the managed objects in shard %d: %w", shard, err)
 	}
@@ -45,21 +45,4 @@ func (r *Roster) ObjectsNamed(ctx context.Context, shard ids.Shard, names []stri
 		}
 	}
 	return objects, nil
-}
-
-func (r *Roster) hashName(id ids.Object, record []byte) (uint64, error) {
-	name, err := r.ObjectName(id, record)
-	return maphash.String(nameSeed, name), err
-}
-
-func (r *Roster) hashAllNames(shard ids.Shard) (all []cell[uint64], failed error) {
-	err := r.State.Scan(shard, wire.ClassObject, nil, nil, false, func(key, record []byte) bool {
-		if id, _ := endpointOfKey(key); len(key) == 8 {
-			var hash uint64
-			hash, failed = r.hashName(id.Object(), record)
-			all = append(all, cell[uint64]{id.Object(), hash})
-		}
-		return failed == nil
-	})
-	return all, cmp.Or(err, failed)
 }

@@ -36,7 +36,7 @@ func (r *Reader) Describe(id ids.Endpoint, registration, contact []byte, d *sear
 	}
 	if r.needs.Has(search.Group) {
 		prefix := groups.Prefix(id.Object(), platform.AssetParents)
-		e.table.links, err = linksBetween(r.account.state, r.account.shard, prefix, wire.PrefixEnd(prefix))
+		e.table.links, err = linkReader(r.account.state, r.account.shard)(nil, prefix, wire.PrefixEnd(prefix))
 	}
 	e.Device(r.needs, d)
 	return err

@@ -65,9 +65,9 @@ type slot struct {
 	statuses    statusChanges
 	times       column[deviceTimes]
 	objectNames column[uint64] // hashes
+	links       column[ids.Object]
 
-	values     valueColumns
-	linkWrites atomic.Int64 // number of relation writes observed since startup
+	values valueColumns
 
 	keyWrites, objectWrites, groupWrites atomic.Int64 // see Memo
 
@@ -105,13 +105,13 @@ func (r *Roster) Wrote(batches []wire.ShardBatch) {
 }
 
 // note records which devices' registrations, keys, queues or open alarms a committed batch changes, so that their table
-// rows can be reloaded. It also counts the batch's writes to relations, such as group memberships.
+// rows can be reloaded. It also notes the writes that concern the columns.
 func (s *slot) note(b *wire.Batch) {
 	_ = b.Each(func(w wire.Write) error { // a committed batch is well-formed
 		s.outdateMemos(w.Class)
 		switch w.Class {
 		case wire.ClassRelation:
-			s.linkWrites.Add(1)
+			s.links.note(&w)
 		case wire.ClassRegistration, wire.ClassContact:
 			s.times.note(&w)
 		case wire.ClassObject:
@@ -223,8 +223,8 @@ func (r *Roster) current(s *slot, shard ids.Shard) (t *Table, err error) {
 	if err == nil && len(outdated) > 0 && !t.AsOf.IsZero() {
 		t, err = t.withReloadedStatuses(r.account(shard, t.columns), outdated)
 	}
-	if writes := s.linkWrites.Load(); err == nil && t.columns&Groups != 0 && t.linkWrites != writes {
-		t, err = t.relinked(r.State, shard, writes)
+	if err == nil && t.columns&Groups != 0 {
+		t, err = r.relinked(s, shard, t)
 	}
 	if err != nil { // the tracked changes were consumed, so the table cannot be updated later
 		r.forget(s)
@@ -268,6 +268,7 @@ func (r *Roster) track(s *slot) {
 func (s *slot) dropTable() {
 	s.table = nil
 	s.times.drop()
+	s.links.drop()
 	s.statuses.drop()
 	s.loaded.Store(false)
 	s.counted.Store(false)

@@ -18,7 +18,7 @@ const (
 	// flags(1).
 	savedRowLen = 29
 	// The bits in the flags of a saved row.
-	savedCut, savedHasAttributes = 1, 2
+	savedCut, savedHasAttributes, savedIsReplaced = 1, 2, 4
 	// maxUnwritten is the size in bytes up to which a saved table is kept in memory instead of in a
 	// file.
 	maxUnwritten = 32 << 10
@@ -50,6 +50,9 @@ func save(t *Table, dir string) (*savedTable, error) {
 		}
 		if r.hasAttributes {
 			b[len(b)-1] |= savedHasAttributes
+		}
+		if r.isReplaced {
+			b[len(b)-1] |= savedIsReplaced
 		}
 	}
 	b = append(b, t.cards...)
@@ -86,7 +89,7 @@ func (s *savedTable) load() *Table {
 		t.rows[i] = row{
 			id: ids.Endpoint(order.Uint64(b)), created: order.Uint32(b[8:]), own: order.Uint32(b[12:]), shared: order.Uint32(b[16:]),
 			position: geo.Point{Lat: int32(order.Uint32(b[20:])), Lng: int32(order.Uint32(b[24:]))},
-			cut:      b[28]&savedCut != 0, hasAttributes: b[28]&savedHasAttributes != 0,
+			cut:      b[28]&savedCut != 0, hasAttributes: b[28]&savedHasAttributes != 0, isReplaced: b[28]&savedIsReplaced != 0,
 		}
 		b = b[savedRowLen:]
 	}

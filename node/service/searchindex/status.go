@@ -73,15 +73,14 @@ type Pace func(id ids.Endpoint, c *endpoint.Contact, tenant string, interval int
 // statusReader holds the inputs and caches needed to compute the statuses of one shard's devices at one
 // point in time.
 type statusReader struct {
-	state      wire.Reader
-	shard      ids.Shard
-	pace       Pace
-	columns    Columns
-	now        time.Time
-	linkWrites int64 // slot.linkWrites before any record was read
-	refused    map[ids.Endpoint]Refusal
-	tenants    map[string]*history.Place // a nil entry means that the tenant has no data in the shard
-	contact    endpoint.Contact          // contact record of the current device
+	state   wire.Reader
+	shard   ids.Shard
+	pace    Pace
+	columns Columns
+	now     time.Time
+	refused map[ids.Endpoint]Refusal
+	tenants map[string]*history.Place // a nil entry means that the tenant has no data in the shard
+	contact endpoint.Contact          // contact record of the current device
 }
 
 // statusOf computes the status of device e from its stored contact record, and looks up the severities
@@ -248,9 +247,6 @@ func (t *Table) withFreshStatuses(a *statusReader) (*Table, error) {
 	if err == nil && a.columns&Keys != 0 {
 		err = a.addKeyStates(&next)
 	}
-	if err == nil && a.columns&Groups != 0 {
-		return next.relinked(a.state, a.shard, a.linkWrites)
-	}
 	return &next, err
 }
 
@@ -263,7 +259,6 @@ func (t *Table) adopt(other *Table, a *statusReader) error {
 	t.columns = other.columns
 	t.links = other.links
 	t.byGroup = other.byGroup
-	t.linkWrites = other.linkWrites
 	var strange []ids.Endpoint
 	at := 0
 	for i := range t.rows {

@@ -1,7 +1,6 @@
 package searchindex
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -51,8 +50,9 @@ func (r *Roster) Times(ctx context.Context, shard ids.Shard) (Times, error) {
 	}
 	defer s.leave()
 	r.track(s)
-	times, err := s.times.current(func() ([]cell[deviceTimes], error) { return readAllTimes(r.State, shard) },
-		func(id ids.Object) (deviceTimes, bool, error) { return readTimes(r.State, shard, id) })
+	times, err := s.times.current(func(dst []cell[deviceTimes], from, to []byte) ([]cell[deviceTimes], error) {
+		return appendTimes(dst, r.State, shard, from, to)
+	})
 	if err != nil {
 		return nil, fmt.Errorf("roster: cannot read the update times of the devices in shard %d: %w", shard, err)
 	}
@@ -73,43 +73,30 @@ func (t *deviceTimes) addContact(record []byte, contact *endpoint.Contact) error
 	return err
 }
 
-func readTimes(state wire.Reader, shard ids.Shard, id ids.Object) (t deviceTimes, found bool, err error) {
-	key := wire.EndpointKey(id.Endpoint())
-	record, found, err := state.Get(shard, wire.ClassRegistration, key, nil)
-	if found {
-		t, err = timesOfRegistration(record)
-	}
-	if err != nil || !found {
-		return t, false, err
-	}
-	record, found, err = state.Get(shard, wire.ClassContact, key, nil)
-	if found {
-		err = t.addContact(record, new(endpoint.Contact))
-	}
-	return t, true, err
-}
-
-func readAllTimes(state wire.Reader, shard ids.Shard) (all []cell[deviceTimes], failed error) {
-	err := state.Scan(shard, wire.ClassRegistration, nil, nil, false, func(key, record []byte) bool {
-		if id, _ := endpointOfKey(key); len(key) == 8 {
-			var t deviceTimes
-			t, failed = timesOfRegistration(record)
-			all = append(all, cell[deviceTimes]{id.Object(), t})
-		}
-		return failed == nil
+// appendTimes is the cellReader of a shard's times.
+func appendTimes(all []cell[deviceTimes], state wire.Reader, shard ids.Shard, from, to []byte) ([]cell[deviceTimes], error) {
+	first := len(all)
+	err := wire.Walk(state, shard, wire.ClassRegistration, from, to, false, func(key, record []byte) (bool, error) {
+		id, _ := endpointOfKey(key) // every key of these classes is an ID
+		t, err := timesOfRegistration(record)
+		all = append(all, cell[deviceTimes]{id.Object(), t})
+		return true, err
 	})
-	if err != nil || failed != nil {
-		return nil, cmp.Or(err, failed)
+	if err != nil {
+		return nil, err
 	}
 	var contact endpoint.Contact
-	err = state.Scan(shard, wire.ClassContact, nil, nil, false, func(key, record []byte) bool {
+	times := Times(all[first:])
+	next := 0
+	return all, wire.Walk(state, shard, wire.ClassContact, from, to, false, func(key, record []byte) (bool, error) {
 		id, _ := endpointOfKey(key)
-		if at, found := findCell(all, id.Object()); found && len(key) == 8 {
-			failed = all[at].value.addContact(record, &contact)
+		t := times.find(id.Object(), next)
+		if t == nil {
+			return true, nil
 		}
-		return failed == nil
+		next++
+		return true, t.addContact(record, &contact)
 	})
-	return all, cmp.Or(err, failed)
 }
 
 // find returns the times of a device, or nil. The device is expected at the given index.
