@@ -18,6 +18,12 @@ export GOFLAGS := $(GOFLAGS) $(if $(findstring -trimpath,$(GOFLAGS)),,-trimpath)
 # debugger, build with GOFLAGS=-gcflags=all=-dwarf=true in the environment.
 GOFLAGS += $(if $(findstring -gcflags,$(GOFLAGS)),,-gcflags=all=-dwarf=false)
 
+# The programs in bin are optimized with a CPU profile (docs/decisions/profile-guided-build.md). Tests do without it,
+# because every package would be compiled again.
+PROFILE = node/cmd/dormouse/default.pgo
+GOFLAGS += $(if $(findstring -pgo,$(GOFLAGS)),,-pgo=off)
+PGO ?= $(PROFILE)
+
 # Many tests wait, for elections, lifetimes and processes: so many packages, and tests in
 # each, run at a time, however few processors there are. Those that take longest come first.
 PACKAGES ?= ./...
@@ -66,7 +72,8 @@ cluster: bin/dormouse
 	@deploy/local/three-nodes.sh $(ARGS)
 
 ## build: Builds the server bin/dormouse, the device simulator bin/dormouse-bench, and
-##   bin/THIRD-PARTY-LICENSES.
+##   bin/THIRD-PARTY-LICENSES. With PGO=off, it reuses what the tests have compiled, but the
+##   server is slower.
 build: bin/dormouse bin/dormouse-bench bin/THIRD-PARTY-LICENSES
 
 # The commit for --version, also where the go tool does not look for it.
@@ -75,9 +82,9 @@ STAMP = -ldflags="$(STRIP_FLAGS) -X=dormouse/internal/util/release.commit=$(shel
 # Go knows best what is up to date.
 .PHONY: bin/dormouse bin/dormouse-bench
 bin/dormouse:
-	$(LESS_GC) $(GO) build -trimpath $(STAMP) -o $@ ./node/cmd/dormouse
+	$(LESS_GC) $(GO) build -trimpath -pgo=$(PGO) $(STAMP) -o $@ ./node/cmd/dormouse
 bin/dormouse-bench:
-	$(LESS_GC) $(GO) build -trimpath $(STAMP) -o $@ ./bench/cmd/dormouse-bench
+	$(LESS_GC) $(GO) build -trimpath -pgo=$(PGO) $(STAMP) -o $@ ./bench/cmd/dormouse-bench
 
 # This fails if a program links a module whose license is unknown.
 .PHONY: bin/THIRD-PARTY-LICENSES

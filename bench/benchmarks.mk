@@ -1,7 +1,7 @@
 # The Makefile in the top folder includes these targets, so run them from there. docs/figures.md has their methods and results.
 
 ### Benchmarks of messages
-.PHONY: bench bench-nodes bench-stages bench-million bench-five-million bench-dataout report pulls scenario
+.PHONY: bench bench-nodes bench-stages bench-million bench-five-million bench-dataout report pulls scenario profile
 
 ## bench: Measures the CPU time per message, alternating with the last release or the
 ##   commit AGAINST (35 minutes). ONLY="Send|Update from" selects rows, ROUNDS=n
@@ -16,6 +16,11 @@ bench: build
 else
 bench: report
 endif
+
+## profile: Records the CPU profile with which the programs are optimized (8 minutes).
+profile: PGO = off
+profile: build
+	GO="$(GO)" bench/profile.sh $(PROFILE)
 
 ## bench-nodes: Compares the CPU time of a Send on 3, 5 and 9 nodes (or SIZES=3,5), with the
 ##   traffic between the nodes (5 minutes). ROUNDS=n and SLEEPERS=n set the size.

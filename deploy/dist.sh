@@ -24,7 +24,7 @@ fi
 export CGO_ENABLED=0 GOFLAGS="-trimpath -buildvcs=false" GOWORK=off GOAMD64=v1 GOARM64=v8.0
 rm -rf $dist
 for arch in $architectures; do
-	GOOS=linux GOARCH=$arch "$GO" build -ldflags="-s -w -X=dormouse/internal/util/release.commit=$commit" \
+	GOOS=linux GOARCH=$arch "$GO" build -pgo=node/cmd/dormouse/default.pgo -ldflags="-s -w -X=dormouse/internal/util/release.commit=$commit" \
 		-o "$dist/$arch/" ./node/cmd/dormouse ./bench/cmd/dormouse-bench
 	"$GO" run ./deploy/internal/licenses >"$dist/$arch/THIRD-PARTY-LICENSES"
 	cp LICENSE NOTICE "$dist/$arch/"

@@ -158,11 +158,10 @@ const autoInterval = "autoManageAvailabilityRequiredInterval"
 // says reports that a fragment which is read seldom has a value, written as JSON or in
 // quotes.
 func (s *Settings) says(name, value string) bool {
-	stored, err := platform.ParseFragments([]byte(s.Fragments))
-	if s.Fragments == "" || err != nil {
+	if !s.has(name) {
 		return false
 	}
-	raw := stored.Get(name)
+	raw := storedFragments(s.Fragments).Get(name)
 	var text string
 	if json.Unmarshal(raw, &text) == nil {
 		return text == value

@@ -46,12 +46,12 @@ type Goal struct {
 }
 
 // Goals are those of the project, in the order of their measurements. Their quotients are set
-// against release 0.3.0. Two thirds of the datagrams arrive at a wrong node of three.
+// against release 0.6.0. Two thirds of the datagrams arrive at a wrong node of three.
 // Notifications come last in a fleet, so that no other row pays for observations.
 var Goals = []Goal{
-	{Name: "Send from sleep, stored", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Quotient: 0.85},
+	{Name: "Send from sleep, stored", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Quotient: 0.75},
 	{Name: "Update from sleep", Nodes: 1, Kind: load.Update, Asleep: true, InFlight: 512},
-	{Name: "notification from sleep, stored", Nodes: 1, Kind: load.Notify, Asleep: true, InFlight: 512},
+	{Name: "notification from sleep, stored", Nodes: 1, Kind: load.Notify, Asleep: true, InFlight: 512, Quotient: 0.75},
 	{Name: "eight series in a Send", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: EightSeries, Sends: 2},
 	{Name: "upload of 96 readings", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: Upload, Sends: 6, Written: 3000},
 	{Name: "alarm kept open by a Send", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: OpenAlarm},
@@ -59,7 +59,7 @@ var Goals = []Goal{
 	{Name: "times of 4 readings in a Send", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: OwnTimes},
 	{Name: "webhook gets a Send", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: Webhook},
 	{Name: "undefined resource in a Send", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: Undefined},
-	{Name: "3 nodes: Send from sleep, stored", Nodes: 3, Kind: load.Send, Asleep: true, InFlight: 512, Quotient: 0.85},
+	{Name: "3 nodes: Send from sleep, stored", Nodes: 3, Kind: load.Send, Asleep: true, InFlight: 512, Quotient: 0.9},
 	{Name: "3 nodes: Update from sleep", Nodes: 3, Kind: load.Update, Asleep: true, InFlight: 512},
 	{Name: "3 nodes: notification from sleep, stored", Nodes: 3, Kind: load.Notify, Asleep: true, InFlight: 512},
 

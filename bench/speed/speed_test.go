@@ -134,8 +134,8 @@ func TestMediansAndVerdicts(t *testing.T) {
 		program, against cpu
 		want             string
 	}{
-		{"Send from sleep, stored", cpu{8, 87, 85}, cpu{100, 90, 110}, "5.0 85.0 17.00 0.0 100.0 20.00 0.0 0.85 quotient 0.85: met"},
-		{"Send from sleep, stored", cpu{86}, cpu{100}, "5.0 86.0 17.20 0.0 100.0 20.00 0.0 0.86 quotient 0.85: MISSED"},
+		{"Send from sleep, stored", cpu{8, 77, 75}, cpu{100, 90, 110}, "5.0 75.0 15.00 0.0 100.0 20.00 0.0 0.75 quotient 0.75: met"},
+		{"Send from sleep, stored", cpu{76}, cpu{100}, "5.0 76.0 15.20 0.0 100.0 20.00 0.0 0.76 quotient 0.75: MISSED"},
 		{"Send from sleep, stored", cpu{51}, nil, "5.0 51.0 10.20 0.0 - - - - -"},
 		{"Register", cpu{41, 42, 43}, cpu{38, 40, 42}, "5.0 42.0 8.40 0.0 40.0 8.00 0.0 1.05 no worse (1.05): met; 35 µs: MISSED"},
 		{"Update, 256 in flight", cpu{11, 11, 11}, cpu{9.5, 10, 10.5}, "5.0 11.0 2.20 0.0 10.0 2.00 0.0 1.10 no worse (1.05): MISSED; 2.2 × echo: met"},

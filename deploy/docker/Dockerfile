@@ -17,7 +17,7 @@ COPY . .
 ARG COMMIT
 # The time zone rules in the base image, and those built into Go, may be months old.
 RUN apt-get update && apt-get install -y --no-install-recommends tzdata
-RUN CGO_ENABLED=0 go build -trimpath -ldflags="-s -w -X dormouse/internal/util/release.commit=$COMMIT" \
+RUN CGO_ENABLED=0 go build -trimpath -pgo=node/cmd/dormouse/default.pgo -ldflags="-s -w -X dormouse/internal/util/release.commit=$COMMIT" \
       -o /out/root/ ./node/cmd/dormouse ./bench/cmd/dormouse-bench \
  && mkdir /out/root/licenses \
  && go run ./deploy/internal/licenses >/out/root/licenses/THIRD-PARTY-LICENSES \

@@ -71,7 +71,7 @@ func build(program, pkg string) error {
 		return fmt.Errorf("waiting for another build: %w", err)
 	}
 	shared := filepath.Join(dir, filepath.Base(program))
-	c := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", shared, pkg)
+	c := exec.Command("go", "build", "-trimpath", "-pgo=off", "-ldflags=-s -w", "-o", shared, pkg)
 	c.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := c.CombinedOutput(); err != nil {
 		return fmt.Errorf("%w\n%s", err, out)

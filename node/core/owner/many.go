@@ -16,7 +16,7 @@ import (
 // The limits for the number of items in one batch of ChangeAll.
 const (
 	minBatch = 16
-	maxBatch = 256
+	maxBatch = 512
 )
 
 // ChangeAll calls change for each item. It is the way in which one request changes many items.

@@ -333,19 +333,7 @@ func (f *Fleet) deleteOperationsIn(ctx context.Context, shard ids.Shard, filter 
 // deleteOperations removes the operations of a shard that match, in chunks.
 func (f *Fleet) deleteOperations(ctx context.Context, at owner.Here, a *deleteOperationsArgs) (deletedChunk, error) {
 	for behind := a.Behind; ; {
-		v := f.request()
-		from := []*operationStream{v.streamOf(a.In, a.Filter, behind)}
-		if a.Filter.HasDevice {
-			var err error
-			if from, err = v.streams(a.Filter, behind); err != nil {
-				return deletedChunk{}, err
-			}
-		}
-		var found []ids.Operation
-		err := v.visit(ctx, from, a.Filter, deleteChunk, func(op *operations.Operation) (bool, error) {
-			found = append(found, op.ID)
-			return len(found) < deleteChunk, nil
-		})
+		found, err := f.findDeletedOperations(ctx, at, a, behind)
 		if err != nil {
 			return deletedChunk{}, err
 		}
@@ -360,6 +348,23 @@ func (f *Fleet) deleteOperations(ctx context.Context, at owner.Here, a *deleteOp
 			return deletedChunk{behind}, nil
 		}
 	}
+}
+
+// findDeletedOperations returns the next chunk of the operations that a deletion selects.
+func (f *Fleet) findDeletedOperations(ctx context.Context, at owner.Here, a *deleteOperationsArgs, behind ids.Operation) (found []ids.Operation, err error) {
+	if !a.Filter.HasDevice {
+		return f.findOperations(ctx, at, &findOperationsArgs{a.In, a.Filter, behind, deleteChunk})
+	}
+	v := f.request()
+	from, err := v.streams(a.Filter, behind)
+	if err != nil {
+		return nil, err
+	}
+	err = v.visit(ctx, from, a.Filter, deleteChunk, func(op *operations.Operation) (bool, error) {
+		found = append(found, op.ID)
+		return len(found) < deleteChunk, nil
+	})
+	return found, err
 }
 
 // Operations lists by time of creation.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/format"
@@ -12,6 +13,7 @@ import (
 	"dormouse/internal/domain/provision"
 	"dormouse/node/core/listing"
 	"dormouse/node/core/owner"
+	"dormouse/node/service/searchindex"
 )
 
 // exportColumns returns the columns that an export needs for the attributes and positions of all of the tenant's
@@ -44,9 +46,14 @@ func (f *Fleet) usedDetails(ctx context.Context, _ owner.Here, a *usedDetailsArg
 	if err != nil {
 		return used, err
 	}
+	return f.scans.details.Get(a.In, t, f.whose, func() provision.Details { return f.detailsIn(t) }), nil
+}
+
+// detailsIn returns the names of the attributes that the view's devices in a table have, and one of their positions.
+func (v view) detailsIn(t *searchindex.Table) (used provision.Details) {
 	var columns provision.DetailColumns
 	for e := range t.All() {
-		if !f.whose.has(e.Tenant()) {
+		if !v.whose.has(e.Tenant()) {
 			continue
 		}
 		for name := range e.Attributes().All() {
@@ -58,9 +65,9 @@ func (f *Fleet) usedDetails(ctx context.Context, _ owner.Here, a *usedDetailsArg
 	}
 	used.Attributes = map[string]string{}
 	for _, name := range columns.Attributes() {
-		used.Attributes[name] = ""
+		used.Attributes[strings.Clone(name)] = ""
 	}
-	return used, nil
+	return used
 }
 
 // readExportColumns reads the registration records of the view's devices, and returns the columns that an export needs

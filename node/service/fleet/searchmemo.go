@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/domain/provision"
 	"dormouse/internal/domain/search"
 	"dormouse/node/service/searchindex"
 )
@@ -21,6 +22,7 @@ const maxKeptRows = 256
 type keptScans struct {
 	pages   searchindex.TableMemo[scanQuery, *tableScan]
 	matches searchindex.TableMemo[scanQuery, [sha256.Size]byte] // see keyCountQuery.matched
+	details searchindex.TableMemo[whose, provision.Details]     // see usedDetails
 
 	visitedRows atomic.Int64 // by all searches; tests count work with it
 }

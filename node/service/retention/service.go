@@ -221,8 +221,8 @@ func (s *Service) beginEdit(tenant string) (end func()) {
 // BeginRegrouping begins the review and the change of a group's members. If the tenant has rules for groups, this node makes no
 // other such change, and edits no rule, until end is called. Without such rules, the change needs no review.
 func (s *Service) BeginRegrouping(tenant string) (end func(), hasGroupRules bool, err error) {
-	p, err := s.policyOf(tenant)
-	if err != nil || !p.hasGroupRules() {
+	k, err := s.cached(tenant, time.Now())
+	if err != nil || !(policy{rules: k.rules, bySpecificity: s.group.FormatLevel() >= format.Eighth}).hasGroupRules() {
 		return func() {}, false, err
 	}
 	return s.lock(tenant), true, nil
@@ -260,22 +260,32 @@ func (s *Service) forget(tenant string) {
 // name as stored in records. If the rules cannot be read, Kept uses the cached rules, or keeps all data
 // if none are cached.
 func (s *Service) Kept(tenant string, now time.Time) telemetry.Kept {
-	tenant = cmp.Or(tenant, access.Management)
+	k, err := s.cached(cmp.Or(tenant, access.Management), now)
+	if err != nil && k.read.IsZero() {
+		return telemetry.Kept{} // showing too much data is better than deleting it
+	}
+	return policy{rules: k.rules, bySpecificity: s.group.FormatLevel() >= format.Eighth}.cutoffs(now)
+}
+
+// cached returns a tenant's rules, and reads them only if they may have changed. After an error, it returns the
+// previous result, if there is one.
+func (s *Service) cached(tenant string, now time.Time) (known, error) {
 	s.mu.Lock()
 	k, found := s.rules[tenant]
 	s.mu.Unlock()
 	writes := s.writes.Load()
-	if !found || k.writes != writes || now.Sub(k.read) > ruleCacheTTL || now.Before(k.read) {
-		if rules, err := s.read(tenant); err == nil { // on failure, the cached rules stay in use
-			k = known{rules, now, writes}
-			s.mu.Lock()
-			s.rules[tenant] = k
-			s.mu.Unlock()
-		} else if !found {
-			return telemetry.Kept{} // showing too much data is better than deleting it
-		}
+	if found && k.writes == writes && now.Sub(k.read) <= ruleCacheTTL && !now.Before(k.read) {
+		return k, nil
 	}
-	return policy{rules: k.rules, bySpecificity: s.group.FormatLevel() >= format.Eighth}.cutoffs(now)
+	rules, err := s.read(tenant)
+	if err != nil {
+		return k, err
+	}
+	k = known{rules, now, writes}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.rules[tenant] = k
+	return k, nil
 }
 
 // operationData extends the bits of telemetry.Data for the comparison of rules. It is not part of telemetry.AllData.

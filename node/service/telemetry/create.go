@@ -325,38 +325,46 @@ func (s *Service) deleteMatching(ctx context.Context, f api.MeasurementFilter, a
 	if err := s.awaitTransfers(ctx); err != nil {
 		return err
 	}
-	_, err := owner.AskShards(s.Env.Shards, func(shard ids.Shard) (owner.Nothing, error) {
-		return owner.Nothing{}, s.removeInShard(ctx, shard, a)
-	})
-	return err
-}
-
-// removeInShard deletes the matching measurements of all of the tenant's devices in a shard.
-func (s *Service) removeInShard(ctx context.Context, shard ids.Shard, a removeArgs) error {
-	if !s.Options.Door.YieldToDevices(ctx, owner.ShortYield) { // a shard without matches counts as progress too
-		return ctx.Err()
-	}
-	devices, err := measuringDevices.Call(ctx, s, spanArgs{shard, a.From, a.To})
-	if err != nil || len(devices) == 0 {
-		return err
-	}
-	state := s.request().State
-	tenant, found, err := history.TenantOf(state, shard, s.tenant)
-	if err != nil || !found {
-		return err
-	}
-	everyone := history.Everyone{State: state, Shard: shard, Tenant: tenant}
-	a.From, a.To, err = everyone.NarrowToMeasurements(a.From, a.To)
+	removals, err := owner.AskShards(s.Env.Shards, func(shard ids.Shard) (shardRemoval, error) { return s.planRemoval(ctx, shard, a) })
 	if err != nil {
 		return err
 	}
-	a.Narrowed = true
+	var devices []ids.Object
+	for _, r := range removals {
+		devices = append(devices, r.devices...)
+	}
 	return owner.ChangeAll(ctx, s.Options.Door, devices, s.Env.Shards.OfObject, func(device ids.Object) error {
-		if err := s.removeAll(ctx, device, a); !isNotFound(err) {
+		if err := s.removeAll(ctx, device, removals[s.Env.Shards.OfObject(device)].args); !isNotFound(err) {
 			return err
 		}
 		return nil
 	})
+}
+
+// shardRemoval is one shard's share of a deletion.
+type shardRemoval struct {
+	devices []ids.Object
+	args    removeArgs
+}
+
+// planRemoval finds the tenant's devices in a shard that may have matching measurements, and the times that these span.
+func (s *Service) planRemoval(ctx context.Context, shard ids.Shard, a removeArgs) (shardRemoval, error) {
+	if !s.Options.Door.YieldToDevices(ctx, owner.ShortYield) { // a shard without matches counts as progress too
+		return shardRemoval{}, ctx.Err()
+	}
+	devices, err := measuringDevices.Call(ctx, s, spanArgs{shard, a.From, a.To})
+	if err != nil || len(devices) == 0 {
+		return shardRemoval{}, err
+	}
+	state := s.request().State
+	tenant, found, err := history.TenantOf(state, shard, s.tenant)
+	if err != nil || !found {
+		return shardRemoval{}, err
+	}
+	everyone := history.Everyone{State: state, Shard: shard, Tenant: tenant}
+	a.From, a.To, err = everyone.NarrowToMeasurements(a.From, a.To)
+	a.Narrowed = true
+	return shardRemoval{devices, a}, err
 }
 
 // removeAll deletes all measurements of a device that match the given arguments, in as many batches as

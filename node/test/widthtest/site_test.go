@@ -161,3 +161,19 @@ func (s *site) awaitIdle() {
 		}
 	}
 }
+
+// awaitCompactions waits for up to two minutes until the nodes have stopped writing. The compactions that follow a large
+// upload delay Sends, whether or not a job runs.
+func (s *site) awaitCompactions() {
+	const window, quiet = 5 * time.Second, 1 << 20
+	var before int64
+	for range 2 * time.Minute / window {
+		written, err := s.nodes.Written()
+		check(s.b, err)
+		if written-before < quiet {
+			return
+		}
+		before = written
+		timing.Sleep(s.b.Context(), window)
+	}
+}

@@ -8,13 +8,17 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"dormouse/bench/api"
 	"dormouse/bench/load"
@@ -30,6 +34,7 @@ var (
 	only       = flag.String("only", "", "a regular `expression` that selects jobs by name")
 	history    = flag.Int("history", 1_000_000, "the `number` of measurements that are exported and deleted beside Sends; 0 omits these jobs")
 	patience   = flag.Duration("patience", 10*time.Minute, "the longest `time` that one step may take")
+	profiles   = flag.String("profiles", "", "a `folder` that gets CPU profiles of the first node")
 	byCPU      = flag.Bool("by-cpu", false, "judge jobs by their CPU time instead of their wall time, for a machine that has other work")
 )
 
@@ -44,6 +49,9 @@ func BenchmarkWidth(b *testing.B) {
 		for _, size := range numbers(b, *sizes) {
 			b.Run(fmt.Sprintf("nodes=%d/devices=%d", nodes, size), func(b *testing.B) {
 				s := startSite(b, nodes, size)
+				if *profiles != "" {
+					defer s.recordProfiles(*profiles)()
+				}
 				s.populate(p)
 				document, err := s.request(b.Context(), "GET", admin.DocumentPath, "", "")
 				check(b, err)
@@ -66,6 +74,26 @@ func BenchmarkWidth(b *testing.B) {
 	flagged := writeReport(os.Stdout, results, *byCPU)
 	if flagged > 0 {
 		b.Errorf("%d of %d results are wrong or exceed a limit", flagged, len(results))
+	}
+}
+
+// recordProfiles saves one CPU profile after another until stop is called.
+func (s *site) recordProfiles(folder string) (stop func()) {
+	check(s.b, os.MkdirAll(folder, 0o777))
+	var isStopped atomic.Bool
+	var recording errgroup.Group
+	recording.Go(func() (err error) {
+		for i := 0; err == nil && !isStopped.Load(); i++ {
+			var profile []byte
+			profile, err = api.CPUProfile(s.b.Context(), s.address, 10*time.Second)
+			name := fmt.Sprintf("%dnodes-%ddevices-%d.pprof", len(s.nodes.List()), s.size, i)
+			err = cmp.Or(err, os.WriteFile(filepath.Join(folder, name), profile, 0o666))
+		}
+		return err
+	})
+	return func() {
+		isStopped.Store(true)
+		check(s.b, recording.Wait())
 	}
 }
 
@@ -197,7 +225,7 @@ func (s *site) timeBesideSends(r result) result {
 			return r
 		}
 	}
-	s.awaitIdle()
+	s.awaitCompactions()
 	alone, errAlone := s.latencyDuring(func() { timing.Sleep(s.b.Context(), 10*time.Second) })
 	beside, errBeside := s.latencyDuring(func() { r = s.timeOnce(r) })
 	r.latencyAlone, r.latencyBeside = alone, beside
