@@ -169,9 +169,6 @@ func (l *searcher) collectKeys(shard ids.Shard) error {
 	if q.Limit > 0 && len(result.Devices) == q.Limit && l.env.Shards.OfObject(result.Devices[q.Limit-1].ID) < shard {
 		return nil // the page is full
 	}
-	if q.IsForPlain {
-		return l.collectPlainBootstraps(shard)
-	}
 	collector := q.newCollector(l.lastBackupBegan())
 	err := l.scanKeys(shard, collector)
 	result.add(collector.keyResult)
@@ -181,6 +178,9 @@ func (l *searcher) collectKeys(shard ids.Shard) error {
 
 // scanKeys passes the selected devices of a shard to a collector.
 func (l *searcher) scanKeys(shard ids.Shard, k *keyCollector) error {
+	if l.args.Keys.IsForPlain {
+		return l.scanKeyRecords(shard, wire.ClassProvision, k, l.collectPlainBootstrap)
+	}
 	err := l.scanKeyRecords(shard, wire.ClassCredentials, k, l.collectServerKey)
 	if err != nil {
 		return err

@@ -2,7 +2,6 @@ package fleet
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"dormouse/actors/endpoint"
@@ -10,7 +9,6 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
@@ -124,29 +122,18 @@ func (f *Fleet) findPlainBootstrapOf(name string) (result keyResult, err error) 
 	return result, nil
 }
 
-// collectPlainBootstraps runs a keyQuery with IsForPlain for the devices that scanTable has matched in a shard.
-func (l *searcher) collectPlainBootstraps(shard ids.Shard) error {
-	q := l.args.Keys
-	var found keyResult
-	var malformed error
-	err := l.state.Scan(shard, wire.ClassProvision, wire.EndpointKey(q.After.Endpoint()), nil, false, func(key, record []byte) bool {
-		id, _ := ids.ParseEndpoint(key) // every key of this class is an ID
-		_, isMatched := slices.BinarySearch(l.matched, id.Object())
-		if !isMatched || id.Object() == q.After {
-			return true
-		}
-		var p endpoint.Provision
-		p, malformed = endpoint.ParseProvision(record)
-		switch {
-		case !keyring.ExposesSecrets(&p.Device):
-		case q.Limit == 0:
-			found.Status.PlainBootstrap++
-		default:
-			found.Devices = append(found.Devices, keyHolder{id.Object(), p.Device.Endpoint})
-		}
-		return malformed == nil && (q.Limit == 0 || len(found.Devices) < q.Limit)
-	})
-	l.result.Keys.add(found)
-	l.result.Keys.keepFirst(q.Limit)
-	return errors.Join(err, malformed)
+// collectPlainBootstrap takes a matched device if a plain bootstrap would expose its secrets.
+func (l *searcher) collectPlainBootstrap(k *keyCollector, id ids.Endpoint, record []byte) error {
+	if !l.isMatched(id) {
+		return nil
+	}
+	p, err := endpoint.ParseProvision(record)
+	switch {
+	case err != nil || !keyring.ExposesSecrets(&p.Device):
+	case k.limit == 0:
+		k.Status.PlainBootstrap++
+	default:
+		k.Devices = append(k.Devices, keyHolder{id.Object(), p.Device.Endpoint})
+	}
+	return err
 }

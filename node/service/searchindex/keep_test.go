@@ -25,7 +25,7 @@ type keptShard struct {
 	t       *testing.T
 	scans   atomic.Int32
 	scanned atomic.Int32 // records
-	follows atomic.Bool // another node leads the shard
+	follows atomic.Bool  // another node leads the shard
 }
 
 func (k *keptShard) Scan(s ids.Shard, c wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {

@@ -1,11 +1,9 @@
 package searchindex
 
 import (
-	"cmp"
 	"context"
 	"iter"
 	"slices"
-	"sync"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -29,46 +27,25 @@ func linkReader(s wire.Reader, shard ids.Shard) cellReader[ids.Object] {
 func (r *Roster) relinked(s *slot, shard ids.Shard, t *Table) (*Table, error) {
 	links, err := s.links.current(linkReader(r.State, shard))
 	isSame := len(links) == len(t.links) && (len(links) == 0 || &links[0] == &t.links[0])
-	if err != nil || isSame && t.byGroup != nil {
+	if err != nil || isSame && t.columns&Groups != 0 {
 		return t, err
 	}
-	return t.withLinks(links), nil
-}
-
-// withLinks returns a copy of the table that has the column Groups.
-func (t *Table) withLinks(links []link) *Table {
 	next := *t
 	next.columns |= Groups
 	next.links = links
-	next.byGroup = sync.OnceValue(func() []uint32 {
-		indexes := make([]uint32, len(links))
-		for i := range indexes {
-			indexes[i] = uint32(i)
-		}
-		slices.SortFunc(indexes, func(a, b uint32) int { return cmp.Compare(links[a].value, links[b].value) })
-		return indexes
-	})
-	return &next
+	return &next, nil
 }
 
-// fewMembers is a number of devices that are quickly looked up in a table of any size.
-const fewMembers = 1024
-
-// InGroups is like [Table.All], but skips the devices that are not directly in one of the groups. If the groups have a
-// large part of the table, it skips none, because that is faster. The table must have the column Groups.
+// InGroups is like [Table.All], but skips the devices that are not directly in one of the groups. The table must have the
+// column Groups. A pass over its memberships takes a few nanoseconds for each, which is less than keeping them sorted by group.
 func (t *Table) InGroups(groups []ids.Object) iter.Seq[*Entry] {
 	var members []ids.Object
-	byGroup := t.byGroup()
-	for _, group := range groups {
-		at, _ := slices.BinarySearchFunc(byGroup, group, func(i uint32, g ids.Object) int { return cmp.Compare(t.links[i].value, g) })
-		for ; at < len(byGroup) && t.links[byGroup[at]].value == group; at++ {
-			members = append(members, t.links[byGroup[at]].id)
-		}
-		if len(members) > max(fewMembers, len(t.rows)/4) {
-			return t.All()
+	groups = slices.Sorted(slices.Values(groups))
+	for _, l := range t.links {
+		if _, isWanted := slices.BinarySearch(groups, l.value); isWanted {
+			members = append(members, l.id)
 		}
 	}
-	slices.Sort(members)
 	members = slices.Compact(members)
 	return func(yield func(*Entry) bool) {
 		cursor := Cursor{Table: t}

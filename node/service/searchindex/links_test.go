@@ -35,7 +35,7 @@ func TestMembershipsAreFoundFromBothSides(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	table = table.withLinks(links)
+	table.links = links
 	for _, wanted := range [][]ids.Object{nil, {13}, {2}, {12}, {7, 3, 9}} {
 		var got, want []ids.Object
 		for e := range table.All() {

@@ -258,7 +258,6 @@ func (t *Table) adopt(other *Table, a *statusReader) error {
 	t.AsOf = other.AsOf
 	t.columns = other.columns
 	t.links = other.links
-	t.byGroup = other.byGroup
 	var strange []ids.Endpoint
 	at := 0
 	for i := range t.rows {

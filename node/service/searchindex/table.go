@@ -26,9 +26,8 @@ type Table struct {
 	// AsOf is the time at which the device statuses were read from the contact records. It is zero if
 	// the table has no statuses.
 	AsOf    time.Time
-	columns Columns         // the optional columns that were loaded at AsOf
-	links   []link          // group memberships, if the Groups column is loaded
-	byGroup func() []uint32 // returns the indexes of links, sorted by group
+	columns Columns // the optional columns that were loaded at AsOf
+	links   []link  // group memberships, if the Groups column is loaded
 }
 
 // row holds the attributes of one device in a Table.
