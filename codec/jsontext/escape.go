@@ -12,7 +12,11 @@ import (
 // and paragraph separators. Invalid UTF-8 bytes become \ufffd. If text is JSON, its meaning does not
 // change.
 func EscapeControls(text string) string {
-	if utf8.ValidString(text) && !strings.ContainsFunc(text, isControl) {
+	plain := 0 // most texts have only printable ASCII characters, which need no decoding
+	for plain < len(text) && (' ' <= text[plain] && text[plain] <= '~' || text[plain] == '\n') {
+		plain++
+	}
+	if rest := text[plain:]; utf8.ValidString(rest) && !strings.ContainsFunc(rest, isControl) {
 		return text
 	}
 	var b strings.Builder

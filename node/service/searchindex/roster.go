@@ -213,11 +213,11 @@ func (r *Roster) current(s *slot, shard ids.Shard) (t *Table, err error) {
 		t = s.saved.load()
 	}
 	s.dropSaved()
-	switch {
-	case t == nil || all || t.needsRebuild():
-		t, err = r.rebuilt(shard, t)
-	case len(changed) > 0:
+	if t != nil && len(changed) > 0 {
 		t, err = t.renewed(r.account(shard, t.columns), changed)
+	}
+	if err == nil && (t == nil || all || t.needsRebuild()) { // a refresh must not leave this to the next query
+		t, err = r.rebuilt(shard, t)
 	}
 	outdated := s.statuses.take()
 	if err == nil && len(outdated) > 0 && !t.AsOf.IsZero() {
