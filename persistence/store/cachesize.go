@@ -7,8 +7,9 @@ import (
 )
 
 // A block cache fills up with whatever is read, and history is read too rarely to be worth caching. With
-// Options.LeastCacheBytes, the cache is therefore only as large as the records that devices' messages need.
-var deviceClasses = []wire.Class{wire.ClassRegistration, wire.ClassContact, wire.ClassValue, wire.ClassSecret, wire.ClassCredentials}
+// Options.LeastCacheBytes, the cache is therefore only as large as the records that devices' messages need. Contact records
+// do not count, because the run loops have their own cache for them.
+var deviceClasses = []wire.Class{wire.ClassRegistration, wire.ClassValue, wire.ClassSecret, wire.ClassCredentials}
 
 const resizeCacheEvery = time.Minute
 

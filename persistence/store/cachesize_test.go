@@ -15,7 +15,7 @@ import (
 
 func TestCacheGrowsWithDevicesButNotWithHistory(t *testing.T) {
 	suite.Integration(t)
-	for class, grows := range map[wire.Class]bool{wire.ClassChunk: false, wire.ClassRegistration: true} {
+	for class, grows := range map[wire.Class]bool{wire.ClassChunk: false, wire.ClassContact: false, wire.ClassRegistration: true} {
 		synctest.Test(t, func(t *testing.T) {
 			s, err := Open(Options{
 				Dir: "data", FS: vfs.NewMem(), LowSpace: -1, FullSpace: -1, BallastBytes: -1,

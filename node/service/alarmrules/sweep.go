@@ -36,7 +36,7 @@ const (
 	// smallFleet is the largest number of device and rule pairs on a node for which scanning all devices is
 	// considered cheap. Up to this size, the node scans at the shortest intervals, and also scans again for
 	// every status request.
-	smallFleet = 10_000
+	smallFleet = 2000
 	// reviewBatchSize is the maximum number of devices that the periodic scan asks to evaluate their alarm rules at
 	// the same time.
 	reviewBatchSize = 128
