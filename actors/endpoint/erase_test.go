@@ -59,6 +59,26 @@ func TestAnErasedDeviceReturnsWithoutItsPast(t *testing.T) {
 	}
 }
 
+func TestHistoryFromABackupInheritsErasuresAndMoves(t *testing.T) {
+	c := newDTLSClient(t, `{"1":{`+heatSeries+`}}`, "lwm2m=1.1")
+	c.env.Level = atLevelEight
+	done := failOnError(t)
+	c.play("wait 1s")
+	origin := save(t, c.e, c.e.id).Origin()
+	backup := c.now.Truncate(time.Millisecond)
+	c.play("wait 1s")
+	c.handle(&Move{Tenant: "north", Reply: done})
+	c.handle(&Erase{Tenant: "north", Endpoint: origin.Endpoint, Until: backup, Reply: done})
+	for _, left := range []time.Time{{}, backup, backup} {
+		c.handle(&InheritPast{Origin: origin, Left: left, Reply: done})
+		got := storedCutoff(t, c.e, "")
+		isMove := len(got.Former) == 1 && got.Former[0].Left.Equal(left)
+		if !got.Until.Equal(backup) || isMove == left.IsZero() {
+			t.Errorf("after a recovery from a tenant that was left at %v, the cut-off is %+v", left, got)
+		}
+	}
+}
+
 func TestAMoveAppliesTheLaterCutoffOfTheNewTenant(t *testing.T) {
 	c := newDTLSClient(t, `{"1":{`+heatSeries+`,`+hotAlarm+`,"autoObserve":true}}`, "lwm2m=1.1")
 	c.env.Level = atLevelEight

@@ -49,6 +49,7 @@ func TestAFailedReadChangesNothing(t *testing.T) {
 		"recovery":        TestADeviceReturnsWithoutItsSession,
 		"erasure":         TestAnErasedDeviceReturnsWithoutItsPast,
 		"later cut-off":   TestAMoveAppliesTheLaterCutoffOfTheNewTenant,
+		"inherited past":  TestHistoryFromABackupInheritsErasuresAndMoves,
 		"erased gateway":  playErasedGateway,
 		"erased payloads": playErasedPayloads,
 		"end devices":     TestAGatewayReturnsWithItsEndDevices,
