@@ -291,7 +291,7 @@ func (m *model) applyCorrections() {
 				m.archive[i].correctors = nil
 			}
 			at := slices.Index(fresh, row.value)
-			if at >= 0 && row.name == old.name && row.cell == old.cell {
+			if at >= 0 && row.name == old.name && row.cell == old.cell && m.countsFor(row, old.partition) {
 				fresh = slices.Delete(fresh, at, at+1)
 			}
 		}
@@ -309,12 +309,20 @@ func (m *model) isErasedElsewhere(r reading) bool {
 	return m.hasMoved(r.name) && slices.ContainsFunc(tenants, func(tenant string) bool { return r.time < m.cutoffs[claim{tenant, r.name}] })
 }
 
+// countsFor reports whether a row stands for an equal reading of a tenant. Without a move, the same name in the other
+// tenant is another device.
+func (m *model) countsFor(row archived, tenant string) bool {
+	return row.partition == tenant || m.hasMoved(row.name)
+}
+
 // runArchive applies the corrections, and adds the readings that no partition has yet.
 func (m *model) runArchive() {
 	m.applyCorrections()
 	unmatched := map[reading][]int{}
 	for i, row := range m.archive {
-		unmatched[row.reading] = append(unmatched[row.reading], i)
+		if m.countsFor(row, m.devices[row.name].tenant) {
+			unmatched[row.reading] = append(unmatched[row.reading], i)
+		}
 	}
 	for name, d := range m.devices {
 		for at, held := range m.visible(name) {
