@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"dormouse/bench/server"
@@ -21,7 +22,6 @@ func TestEachNodeOfAClusterMovesHistory(t *testing.T) {
 	first.addDevice("one")
 	two := first.addDevice("two")
 	first.run(0, "", "devices", "move", "two", "acme")
-	key := filepath.Join(filepath.Dir(first.node.Data()), "seal.key")
 	dir := filepath.Join(t.TempDir(), "readings")
 	table := filepath.Join(t.TempDir(), "readings.csv")
 	for i, node := range nodes.List() {
@@ -34,21 +34,20 @@ func TestEachNodeOfAClusterMovesHistory(t *testing.T) {
 		s.run(0, "2 readings", "measurements", "import", table)
 		s.expect(dir, "added: 3,", sums(11+10*min(i, 1)))
 
-		backups := t.TempDir()
-		s.run(0, "Saved", "backup", backups, "--seal-key-file", key)
+		backup := s.backUp(filepath.Dir(first.node.Data()))
 		s.run(0, "", "devices", "remove", "one", "--from-archive")
 		s.run(0, "added: 0,", "archive", dir)
-		s.run(0, "", "devices", "recover", backups, "one", "--seal-key-file", key, "--confirm", "recover-devices")
+		s.run(0, "", slices.Concat([]string{"devices", "recover"}, backup, []string{"one", "--confirm", "recover-devices"})...)
 		s.run(0, "erased", "devices", "erase", "one", "--until", s.at(day-1), "--confirm", "erase-data")
 		s.run(0, "one", "erasures", "list")
 		s.expect(dir, "added: 1,", sums(10))
 	}
 }
 
-// backUp makes a backup, and returns the arguments with which a recovery reads it.
-func (s *site) backUp() []string {
+// backUp makes a backup with the seal key in keyDir, and returns the arguments with which a recovery reads it.
+func (s *site) backUp(keyDir string) []string {
 	key := filepath.Join(s.TempDir(), "seal.key")
-	content, err := os.ReadFile(filepath.Join(s.node.Data(), "seal.key"))
+	content, err := os.ReadFile(filepath.Join(keyDir, "seal.key"))
 	s.check(err)
 	s.check(os.WriteFile(key, content, 0o600))
 	args := []string{s.TempDir(), "--seal-key-file", key}
@@ -73,7 +72,7 @@ func TestARecoveryIntoATenantThatWasCreatedAgain(t *testing.T) {
 			s.measure("acme", meter, 5, 100)
 			s.expect(dir, "added: 1,", "acme,meter,100.0 management,meter,11.0")
 			s.measure("acme", meter, 1, 1000)
-			recovery := append([]string{"devices", "recover", "--tenant", "acme", "--all", "--confirm", "recover-devices,other-tenant"}, s.backUp()...)
+			recovery := append([]string{"devices", "recover", "--tenant", "acme", "--all", "--confirm", "recover-devices,other-tenant"}, s.backUp(s.node.Data())...)
 
 			erase(8)
 			s.call("acme", http.MethodDelete, "/inventory/managedObjects/"+meter, "")
@@ -88,6 +87,46 @@ func TestARecoveryIntoATenantThatWasCreatedAgain(t *testing.T) {
 			s.expect(dir, "added: 1,", "acme,meter,100.0 acme.2,meter,1000.0 management,meter,10.0")
 			erase(3)
 			s.expect(dir, "added: 0,", "acme.2,meter,1000.0")
+		})
+	}
+}
+
+// A reading of the backup is first archived after it has left the backup's tenant, and is then recovered into a successor.
+func TestARecoveryOfAReadingThatALaterTenantHasArchived(t *testing.T) {
+	for heir, afterErasure := range map[string]string{"acme.2": "acme.3,meter,100.0", "water": "acme.2,meter,100.0 water,meter,10.0"} {
+		t.Run(heir, func(t *testing.T) {
+			s := newSite(t)
+			dir := filepath.Join(t.TempDir(), "readings")
+			s.run(0, "", "tenants", "add", "acme")
+			s.run(0, "", "tenants", "add", "water")
+			meter := s.addDevice("meter")
+			s.run(0, "", "devices", "remove", "meter")
+			s.call("acme", http.MethodPost, "/service/lwm2m-agent/deviceRegistration", `{"endpointId":"meter","securityMode":"NO_SEC"}`)
+			s.measure("acme", meter, 9, 1)
+			s.expect(dir, "added: 1,", "acme,meter,1.0")
+			s.measure("acme", meter, 7, 10)
+			recovery := append([]string{"devices", "recover", "--tenant", "acme", "--all", "--confirm", "recover-devices,other-tenant"}, s.backUp(s.node.Data())...)
+			recoverIntoSuccessor := func(owner string) {
+				s.call(owner, http.MethodDelete, "/inventory/managedObjects/"+meter, "")
+				s.run(0, "", "tenants", "remove", "acme")
+				s.run(0, "", "tenants", "add", "acme")
+				s.run(0, "", recovery...)
+			}
+			owner := "acme"
+			if heir == "water" {
+				owner = heir
+				s.call("acme", http.MethodPost, "/service/lwm2m-agent/devices/"+meter+"/move", `{"tenant":"water"}`)
+			} else {
+				recoverIntoSuccessor(owner)
+			}
+			sums := "acme,meter,1.0 " + heir + ",meter,10.0"
+			s.expect(dir, "added: 1,", sums)
+
+			recoverIntoSuccessor(owner)
+			s.expect(dir, "", sums)
+			s.measure("acme", meter, 1, 100)
+			s.call("acme", http.MethodPost, "/service/lwm2m-agent/devices/"+meter+"/erasure", fmt.Sprintf(`{"until":%q}`, s.at(3)))
+			s.expect(dir, "added: 1,", afterErasure)
 		})
 	}
 }

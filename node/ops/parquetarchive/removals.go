@@ -28,13 +28,23 @@ func (s *state) adoptErasure(p *partition, e *api.Erasure) {
 			continue
 		}
 		c.Until = move.Until.UnixMilli()
-		former.raiseCutoff(e.Source, c)
-		if former != p {
-			left := p.Former[e.Source]
-			at := move.Left.UnixMilli()
-			put(&left, former.Name, min(cmp.Or(left[former.Name], at), at))
-			put(&p.Former, e.Source, left)
+		p.adoptMove(former, e.Source, move.Left.UnixMilli(), c)
+		// A removed tenant into which the device was recovered earlier has archived readings of the same backup.
+		for _, earlier := range s.Partitions {
+			if earlier.Ended != 0 && earlier.Tenant.ID == move.Tenant && earlier.cameFrom(former, e.Source) {
+				p.adoptMove(earlier, e.Source, earlier.Ended, c)
+			}
 		}
+	}
+}
+
+// adoptMove notes that a source left the former partition at the given time, and how far it is erased there.
+func (p *partition) adoptMove(former *partition, source string, at int64, c cutoff) {
+	former.raiseCutoff(source, c)
+	if former != p {
+		left := p.Former[source]
+		put(&left, former.Name, min(cmp.Or(left[former.Name], at), at))
+		put(&p.Former, source, left)
 	}
 }
 
@@ -54,17 +64,22 @@ func (p *partition) raiseCutoff(source string, c cutoff) {
 // isErased reports whether a row lies before the cut-off of its source.
 func (p *partition) isErased(r *row) bool { return r.Time < p.Cutoffs[r.Source].Until }
 
-// relatives returns, for each partition, the others with which it has exchanged a device.
+// relatives returns, for each partition, the others with which it shares a source.
 func (s *state) relatives() map[*partition][]*partition {
 	named := s.partitionsByName()
 	all := map[*partition][]*partition{}
+	heirs := map[[2]string][]*partition{} // by source and former partition
 	for _, p := range s.Partitions {
-		for _, left := range p.Former {
+		for source, left := range p.Former {
 			for name := range left {
-				if former := named[name]; former != nil && !slices.Contains(all[p], former) {
-					all[p] = append(all[p], former)
-					all[former] = append(all[former], p)
+				origin := [2]string{source, name}
+				for _, other := range append(heirs[origin], named[name]) {
+					if other != nil && !slices.Contains(all[p], other) {
+						all[p] = append(all[p], other)
+						all[other] = append(all[other], p)
+					}
 				}
+				heirs[origin] = append(heirs[origin], p)
 			}
 		}
 	}
@@ -79,10 +94,15 @@ func (s *state) partitionsByName() map[string]*partition {
 	return named
 }
 
-// isOrShares reports whether two partitions are the same, or a source has moved between them in either direction. Without
-// a move, equal rows belong to different devices that happen to have the same name.
+// isOrShares reports whether two partitions are the same, or a source has come to one from the other, or to both from a
+// third. Without a move, equal rows belong to different devices that happen to have the same name.
 func (p *partition) isOrShares(other *partition, source string) bool {
-	return p == other || p.cameFrom(other, source) || other.cameFrom(p, source)
+	for name := range p.Former[source] {
+		if name == other.Name || other.Former[source][name] != 0 {
+			return true
+		}
+	}
+	return p == other || other.cameFrom(p, source)
 }
 
 // adoptRetractions stores the entries as one batch, and gives that batch to each existing file that they may concern.
