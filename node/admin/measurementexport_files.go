@@ -50,13 +50,20 @@ func redactURLs(texts ...*string) {
 	}
 }
 
+func (x *measurementExport) openCSV(to io.Writer) table.Writer {
+	if isDownload(x.request) {
+		return table.Download(to)
+	}
+	return table.Guarded(to)
+}
+
 // writeValues writes a file of CSV or Parquet with one row for each value.
 func (x *measurementExport) writeValues(to io.Writer) (err error) {
 	var file rowFile[readingfile.Row]
 	if x.format == "parquet" {
 		file = readingfile.NewWriter(to)
 	} else {
-		file, err = newMeasurementRows(newTableWriter(x.request, mediaCSV, to), readingfile.Columns(), x.zone)
+		file, err = newMeasurementRows(x.openCSV(to), readingfile.Columns(), x.zone)
 	}
 	if err != nil {
 		return err
@@ -109,7 +116,7 @@ func (x *measurementExport) writeSummaries(to io.Writer) (err error) {
 	if x.format == "parquet" {
 		file = readingfile.NewSummaryWriter(to)
 	} else {
-		t := newTableWriter(x.request, mediaCSV, to)
+		t := x.openCSV(to)
 		file = &summaryRows{Writer: t, times: timeCells{zone: x.zone}}
 		err = t.Row(textCells(readingfile.SummaryColumns()...)...)
 	}

@@ -77,13 +77,16 @@ func (p *parameters) format(r *http.Request) string {
 	return form
 }
 
+// isDownload reports whether a person has followed a download link.
+func isDownload(r *http.Request) bool { return r.URL.Query().Get("format") != "" }
+
 // newTableWriter returns a table writer that writes to body, in Excel format if form is mediaExcel and
 // otherwise as CSV.
 func newTableWriter(r *http.Request, form string, body io.Writer) table.Writer {
 	switch {
 	case form == mediaExcel:
 		return tableFor(callerOf(r), table.Excel(body, "measurements"))
-	case r.URL.Query().Get("format") != "": // a person has followed a download link
+	case isDownload(r):
 		return table.Download(body)
 	}
 	return table.CSV(body)

@@ -2,7 +2,6 @@ package table
 
 import (
 	"bufio"
-	"encoding/csv"
 	"io"
 	"strconv"
 	"strings"
@@ -50,62 +49,69 @@ func (m mapped) Row(cells ...Cell) error {
 
 // CSV returns a Writer that writes comma-separated values (RFC 4180) to w. Text that looks like a
 // formula is prefixed with an apostrophe.
-func CSV(w io.Writer) Writer {
-	c := csv.NewWriter(w)
-	c.UseCRLF = true
-	return &rows{csv: c, guard: escapeFormula}
-}
+func CSV(w io.Writer) Writer { return newRows(w, escapeFormula, "\r\n") }
 
 // CSVLines is like CSV, but ends each row with a line feed alone, as the output of a command does.
-func CSVLines(w io.Writer) Writer { return &rows{csv: csv.NewWriter(w), guard: escapeFormula} }
+func CSVLines(w io.Writer) Writer { return newRows(w, escapeFormula, "\n") }
+
+// Guarded is like CSV, but escapes text with provision.Guard, which an import can reverse exactly.
+func Guarded(w io.Writer) Writer { return newRows(w, provision.Guard, "\r\n") }
 
 // ByteOrderMark is written at the start of CSV files that are meant for spreadsheets. Without it, Excel
 // interprets UTF-8 as a legacy code page.
 const ByteOrderMark = "\ufeff"
 
-// Download returns a Writer for a CSV file that users open in a spreadsheet. The file starts with a
-// ByteOrderMark, and its text cells are escaped with provision.Guard.
+// Download is like Guarded, but starts the file with a ByteOrderMark, because users open it in a spreadsheet.
 func Download(w io.Writer) Writer {
-	buffered := bufio.NewWriter(w)
-	_, _ = buffered.WriteString(ByteOrderMark) // cannot fail, because the mark fits into the buffer
-	c := csv.NewWriter(buffered)               // reuses that buffer, and therefore also flushes it
-	c.UseCRLF = true
-	return &rows{csv: c, guard: provision.Guard}
+	r := newRows(w, provision.Guard, "\r\n")
+	_, _ = r.out.WriteString(ByteOrderMark) // cannot fail, because the mark fits into the buffer
+	return r
 }
 
+// rows quotes cells with provision.AppendCell. Unlike package csv, it also quotes a text that ends with a space, so that
+// an import can tell that space from padding.
 type rows struct {
-	guard func(string) string
-	csv   *csv.Writer
-	cell  []string
+	out     *bufio.Writer
+	guard   func(string) string
+	lineEnd string
 
-	// texts has the previous text of each column. Guarding is costly, and many columns repeat their text.
-	texts []guardedText
+	// texts has the previous text of each column. Encoding is costly, and many columns repeat their text.
+	texts []encodedText
 }
 
-type guardedText struct{ original, guarded string }
+type encodedText struct {
+	original string
+	encoded  []byte
+}
+
+func newRows(w io.Writer, guard func(string) string, lineEnd string) *rows {
+	return &rows{out: bufio.NewWriter(w), guard: guard, lineEnd: lineEnd}
+}
 
 func (r *rows) Row(cells ...Cell) error {
-	r.cell = r.cell[:0]
 	for len(r.texts) < len(cells) {
-		r.texts = append(r.texts, guardedText{})
+		r.texts = append(r.texts, encodedText{})
 	}
+	line := r.out.AvailableBuffer()
 	for i, c := range cells {
+		if i > 0 {
+			line = append(line, ',')
+		}
 		if c.number {
-			r.cell = append(r.cell, c.text)
+			line = append(line, c.text...)
 			continue
 		}
-		if c.text != r.texts[i].original {
-			r.texts[i] = guardedText{c.text, r.guard(c.text)}
+		last := &r.texts[i]
+		if c.text != last.original {
+			*last = encodedText{c.text, provision.AppendCell(last.encoded[:0], r.guard(c.text))}
 		}
-		r.cell = append(r.cell, r.texts[i].guarded)
+		line = append(line, last.encoded...)
 	}
-	return r.csv.Write(r.cell)
+	_, err := r.out.Write(append(line, r.lineEnd...))
+	return err
 }
 
-func (r *rows) Close() error {
-	r.csv.Flush()
-	return r.csv.Error()
-}
+func (r *rows) Close() error { return r.out.Flush() }
 
 // escapeFormula prefixes text with an apostrophe if a spreadsheet would otherwise evaluate the text as a
 // formula.

@@ -19,7 +19,7 @@ func TestCSV(t *testing.T) {
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
-	const want = "'=1+1,'+49,'-x,'@a,\"a,\"\"b\"\"\r\nc\",007,21.7,-5,9007199254740993,1e300\r\n"
+	const want = "'=1+1,'+49,'-x,'@a,\"a,\"\"b\"\"\nc\",007,21.7,-5,9007199254740993,1e300\r\n"
 	if out.String() != want {
 		t.Errorf("written\n%q, want\n%q", out.String(), want)
 	}
@@ -55,7 +55,7 @@ func TestExcel(t *testing.T) {
 func TestDownload(t *testing.T) {
 	var out bytes.Buffer
 	w := Download(&out)
-	if err := errors.Join(w.Row(Text("°C"), Text("a;=1"), Number("-5")), w.Close()); err != nil || out.String() != "\ufeff°C,a;'=1,-5\r\n" {
+	if err := errors.Join(w.Row(Text("°C"), Text("a;=1"), Text("l "), Number("-5")), w.Close()); err != nil || out.String() != "\ufeff°C,\"a;'=1\",\"l \",-5\r\n" {
 		t.Errorf("written %q: %v", out.String(), err)
 	}
 }

@@ -74,6 +74,7 @@ func TestAnExportCanBeImportedIntoAnEmptyCluster(t *testing.T) {
 		for _, value := range []string{"3", "1", "1", "-0.5", "1.234", "18446744073709551615", "-9007199254740993", "1.2345678901234567e-200", "0.10000000149011612"} {
 			add(7, `"type":"=odd, \"type\"","-a.b":{"c":{"value":`+value+`}}`)
 		}
+		add(7, `"type":" padded ","'=a":{"b\\u0041\u00a0":{"value":1,"unit":"l "}}," c":{"d\r\ne":{"value":2,"unit":" "}}`)
 		add(8, `"type":"power","power":{"P":{"value":1500,"unit":"W"}}`)
 		add(9, `"type":"power","power":{"P":{"value":1.5,"unit":"kW"}}`)
 		// This reading has arrived in December, but counts for September.

@@ -15,14 +15,20 @@ import (
 // maxRecordLines bounds the lines of a row whose cells contain line breaks.
 const maxRecordLines = 100
 
-// csvRows returns the rows of a CSV file with the given delimiter.
-func csvRows(ctx context.Context, file io.ReaderAt, size int64, encoding string, delimiter byte) rowSource {
+// csvDialect says how the cells of a CSV file are written.
+type csvDialect struct {
+	delimiter byte
+	isExport  bool // the blanks inside the quotes of a name belong to it
+}
+
+// csvRows returns the rows of a CSV file.
+func csvRows(ctx context.Context, file io.ReaderAt, size int64, encoding string, dialect csvDialect) rowSource {
 	return func(visit rowVisitor) error {
 		stream, err := textfile.NewStream(io.NewSectionReader(file, 0, size), encoding)
 		if err != nil {
 			return err
 		}
-		c := csvReader{stream: stream, delimiter: delimiter}
+		c := csvReader{stream: stream, csvDialect: dialect}
 		for number := 1; ; {
 			err = c.fill(ctx)
 			if err != nil || c.text == "" {
@@ -39,11 +45,11 @@ func csvRows(ctx context.Context, file io.ReaderAt, size int64, encoding string,
 }
 
 type csvReader struct {
-	stream    *textfile.Stream
-	delimiter byte
-	text      string // whole lines that have not been read
-	isAtEnd   bool   // of the stream
-	cells     []table.Value
+	csvDialect
+	stream  *textfile.Stream
+	text    string // whole lines that have not been read
+	isAtEnd bool   // of the stream
+	cells   []table.Value
 }
 
 // maxRecord bounds the bytes of a row whose cells contain line breaks.
@@ -176,8 +182,13 @@ func (c *csvReader) splitSimple(line string) bool {
 	}
 }
 
-func (c *csvReader) add(text string) {
-	text = trimPadding(text)
+// add adds a cell, which has padding only if that was inside its quotes.
+func (c *csvReader) add(cell string) {
+	text := trimPadding(cell)
+	if c.isExport && len(text) < len(cell) {
+		c.cells = append(c.cells, table.Value{Text: text, Name: cell})
+		return
+	}
 	if len(text) > 3 && text[0] == '=' && text[1] == '"' && text[len(text)-1] == '"' { // ="007" keeps its zeros in Excel
 		text = text[2 : len(text)-1]
 	}

@@ -62,13 +62,13 @@ func openCSV(ctx context.Context, file io.ReaderAt, size int64, s *settings) (*R
 	var best candidate
 	var r Reader
 	for _, delimiter := range s.delimiters() {
-		rows := csvRows(ctx, file, size, s.Encoding, delimiter)
-		c, err := findHeader(rows, s)
+		c, err := findHeader(csvRows(ctx, file, size, s.Encoding, csvDialect{delimiter: delimiter}), s)
 		if err != nil {
 			return nil, err
 		}
 		if c.isBetterThan(best) {
 			best = c
+			rows := csvRows(ctx, file, size, s.Encoding, csvDialect{delimiter, c.isValid() && c.isExport})
 			r = Reader{rows: rows, description: Description{Format: "CSV", Delimiter: characterNames[string(delimiter)]}}
 		}
 	}
