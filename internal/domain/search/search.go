@@ -193,6 +193,14 @@ type Needs uint16
 // Has reports whether the set contains the key k.
 func (n Needs) Has(k Key) bool { return n&k.need() != 0 }
 
+// Without returns the set without the given keys.
+func (n Needs) Without(keys ...Key) Needs {
+	for _, k := range keys {
+		n &^= k.need()
+	}
+	return n
+}
+
 // HasStatus reports whether the set contains a key whose result changes with a device's messages, or with their absence.
 func (n Needs) HasStatus() bool {
 	return slices.ContainsFunc([]Key{State, Waiting, Battery, Seen, Alarm, Refused, Desired}, n.Has)

@@ -158,7 +158,7 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 			return f.roster.Texts(ctx, shard, columns&searchindex.Groups != 0)
 		}
 		if a.MaxAge != nil {
-			return f.roster.SeenSince(ctx, shard, columns, l.now.Add(-*a.MaxAge))
+			return f.roster.SeenSince(ctx, shard, columns, l.needs, l.now.Add(-*a.MaxAge))
 		}
 		return f.roster.Seen(ctx, shard, columns)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/domain/search"
 )
 
 // Every is the longest interval between two refreshes of the device statuses in a table that is being
@@ -77,17 +78,20 @@ func (r *Roster) Seen(ctx context.Context, shard ids.Shard, columns Columns) (*T
 }
 
 // SeenSince is like [Roster.Seen], but never returns statuses that were read before the given time. If ctx ends before
-// newer ones have been read, it returns ErrCounting, and the reading continues in the background.
-func (r *Roster) SeenSince(ctx context.Context, shard ids.Shard, columns Columns, since time.Time) (*Table, error) {
+// newer ones have been read, it returns ErrCounting, and the reading continues in the background. This applies only to the
+// statuses that a search needs: those of queues and alarms are current as long as the table has followed each change.
+func (r *Roster) SeenSince(ctx context.Context, shard ids.Shard, columns Columns, needs search.Needs, since time.Time) (*Table, error) {
+	s := &r.slots[shard]
 	for {
 		t, err := r.Table(ctx, shard)
 		if err != nil {
 			return nil, deadlineToErrCounting(ctx, err)
 		}
-		if !t.AsOf.Before(since) && t.columns&columns == columns {
+		isFollowed := !needs.Without(search.Waiting, search.Alarm).HasStatus() && s.statuses.hasFollowedSince(t.AsOf)
+		if (isFollowed || !t.AsOf.Before(since)) && t.columns&columns == columns {
 			return t, nil
 		}
-		l := r.startStatusScan(&r.slots[shard], shard, t.columns|columns)
+		l := r.startStatusScan(s, shard, t.columns|columns)
 		select {
 		case <-l.done:
 			if l.err != nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -29,6 +30,7 @@ type statusChanges struct {
 	mu       sync.Mutex  // guards the fields below, and changes of followed
 	devices  map[ids.Endpoint]struct{}
 	scanning bool
+	since    time.Time // when followed was last set
 }
 
 // note takes note of a write whose key has a device's ID at the given offset.
@@ -66,8 +68,17 @@ func (c *statusChanges) take() []ids.Endpoint {
 func (c *statusChanges) beginScan() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.followed.Store(true)
+	if !c.followed.Swap(true) {
+		c.since = time.Now()
+	}
 	c.scanning = true
+}
+
+// hasFollowedSince reports whether every change after the given time has been noted.
+func (c *statusChanges) hasFollowedSince(t time.Time) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.followed.Load() && !t.Before(c.since)
 }
 
 func (c *statusChanges) endScan() {

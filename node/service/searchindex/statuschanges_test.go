@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/checkin"
+	"dormouse/internal/domain/search"
 	"dormouse/internal/testkit/storetest"
 )
 
@@ -64,6 +65,11 @@ func putOperation(b *wire.Batch, id ids.Endpoint) {
 func (w *watchedShard) expect(operations int64, scans int) {
 	w.t.Helper()
 	table, err := w.roster.Seen(w.t.Context(), 0, 0)
+	w.expectOf(table, err, operations, scans)
+}
+
+func (w *watchedShard) expectOf(table *Table, err error, operations int64, scans int) {
+	w.t.Helper()
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -131,4 +137,31 @@ func TestTooManyChangesBringTheScanForward(t *testing.T) {
 		<-time.After(Every / 2)
 		w.expect(2*minStatusChanges+1, 2)
 	})
+}
+
+func TestASearchForCurrentQueuesScansOnlyAfterMissedChanges(t *testing.T) {
+	for name, c := range map[string]struct {
+		filter         string
+		changes, scans int
+	}{
+		"few changes":    {"waiting:>0", 3, 1},
+		"many changes":   {"waiting:>0", 2 * minStatusChanges, 2},
+		"another status": {"waiting:>0 state:asleep", 3, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := watchShard(t)
+				for id := range ids.Endpoint(c.changes) {
+					w.queue(id+1, putOperation)
+				}
+				<-time.After(time.Second)
+				s, err := search.Parse(c.filter)
+				if err != nil {
+					t.Fatal(err)
+				}
+				table, err := w.roster.SeenSince(t.Context(), 0, 0, s.Needs(), time.Now())
+				w.expectOf(table, err, int64(c.changes), c.scans)
+			})
+		})
+	}
 }
