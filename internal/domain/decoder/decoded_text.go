@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
@@ -28,7 +29,7 @@ func foldText(text string) string { return strings.ToLower(strings.TrimSpace(tex
 func readTextRule(r *jsonobject.Reader) *textRule {
 	t := &textRule{numbers: map[string]*series.Number{}}
 	r.Text("unit", &t.unit)
-	if t.unit != "" && !unitText.MatchString(t.unit) {
+	if t.unit != "" && !unitText().MatchString(t.unit) {
 		r.Fail("unit", `%.40q is not a unit. Write only what follows the number, such as "m" for "1.6 m"`, t.unit)
 	}
 	readObject(r, "numbers", t.readNumbers)
@@ -62,8 +63,11 @@ func (t *textRule) readNumbers(r *jsonobject.Reader) {
 const unitPattern = `[\pL%‰°℃℉/][\pL\pN%°/·*^_.()-]{0,23}(?: [\pL%°]{1,12}){0,2}`
 
 var (
-	unitText     = regexp.MustCompile(`^` + unitPattern + `$`)
-	quantityText = regexp.MustCompile(`^([-+−]?\d+(?:\.\d+)?(?:[eE][-+]?\d+)?)[\s\pZ]*(` + unitPattern + `)$`)
+	// Compiling these two takes milliseconds, which every command would spend at its start.
+	unitText     = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^` + unitPattern + `$`) })
+	quantityText = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^([-+−]?\d+(?:\.\d+)?(?:[eE][-+]?\d+)?)[\s\pZ]*(` + unitPattern + `)$`)
+	})
 	// identifierText matches hexadecimal serial numbers and dates, which could be mistaken for a number
 	// with a unit.
 	identifierText = regexp.MustCompile(`^(?i:0x[\da-f]+|[\da-f]+|\d+/\d.*)$`)
@@ -74,7 +78,7 @@ var (
 // parseQuantity splits a string such as "1.615 m" or "45%" into its number and unit. ok is false if the
 // string has another form.
 func parseQuantity(text string) (n series.Number, unit string, ok bool) {
-	parts := quantityText.FindStringSubmatch(strings.TrimSpace(text))
+	parts := quantityText().FindStringSubmatch(strings.TrimSpace(text))
 	if parts == nil {
 		return n, "", false
 	}

@@ -3,6 +3,7 @@ package devicetype
 import (
 	"cmp"
 	"slices"
+	"sync"
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
@@ -262,12 +263,12 @@ func (s *Set) InRegistry(p lwm2m.Path, v lwm2m.Version) bool {
 		return false
 	}
 	has := func(o *model.Object) bool { return o.Resource(p.Resource()) != nil }
-	return reusable[p.Resource()] || slices.ContainsFunc(model.Core().Versions(p.Object()), has)
+	return reusable()[p.Resource()] || slices.ContainsFunc(model.Core().Versions(p.Object()), has)
 }
 
-// reusable is the set of IDs of the OMA registry's reusable resources, which have the same meaning in
+// reusable returns the set of IDs of the OMA registry's reusable resources, which have the same meaning in
 // every object.
-var reusable = func() map[uint16]bool {
+var reusable = sync.OnceValue(func() map[uint16]bool {
 	ids := map[uint16]bool{}
 	for _, o := range model.Core().Objects() {
 		for i := range o.Resources {
@@ -277,7 +278,7 @@ var reusable = func() map[uint16]bool {
 		}
 	}
 	return ids
-}()
+})
 
 // Protocols returns all protocols of the set, sorted by object ID. For each object, the uploaded
 // protocols precede the built-in ones, and each group is sorted by version.

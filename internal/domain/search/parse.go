@@ -260,14 +260,14 @@ func takesStar(k Key) bool {
 	return k <= Hardware && k != State || k == Revision || k == Attribute || k == Endpoint
 }
 
+var wordSeparators = strings.NewReplacer("-", "", "_", "", " ", "")
+
 // choose returns the index of the user's input in list, ignoring case, hyphens, underscores and spaces. If
 // the input is not in list, ok is false and the result suggest is the most similar entry, if any.
 func choose(said string, list []string) (place int, suggest string, ok bool) {
-	bare := func(s string) string {
-		return strings.ToLower(strings.NewReplacer("-", "", "_", "", " ", "").Replace(s))
-	}
+	bare := wordSeparators.Replace(said)
 	for i, name := range list {
-		if bare(name) == bare(said) {
+		if strings.EqualFold(wordSeparators.Replace(name), bare) {
 			return i, "", true
 		}
 	}

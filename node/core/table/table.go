@@ -103,12 +103,31 @@ func (r *rows) Row(cells ...Cell) error {
 		}
 		last := &r.texts[i]
 		if c.text != last.original {
-			*last = encodedText{c.text, provision.AppendCell(last.encoded[:0], r.guard(c.text))}
+			*last = encodedText{c.text, r.appendText(last.encoded[:0], c.text)}
 		}
 		line = append(line, last.encoded...)
 	}
 	_, err := r.out.Write(append(line, r.lineEnd...))
 	return err
+}
+
+func (r *rows) appendText(dst []byte, text string) []byte {
+	if isPlain(text) {
+		return append(dst, text...)
+	}
+	return provision.AppendCell(dst, r.guard(text))
+}
+
+// isPlain recognizes most of the texts that need neither a guard nor quotes, such as times, IDs and names.
+func isPlain(text string) bool {
+	for i := range len(text) {
+		c := text[i]
+		isAlphanumeric := '0' <= c && c <= '9' || 'a' <= c|0x20 && c|0x20 <= 'z'
+		if !isAlphanumeric && (i == 0 || c != '-' && c != '.' && c != ':' && c != '_') {
+			return false
+		}
+	}
+	return true
 }
 
 func (r *rows) Close() error { return r.out.Flush() }
