@@ -37,9 +37,14 @@ func (w *Window) EndAt(ms int64) {
 	}
 }
 
-// maxPassed is how many of a device's records outside the requested time window a scan steps over before it
-// seeks instead. Up to this number, stepping is cheaper than a seek.
-const maxPassed = 24
+// maxPassed returns how many of a device's records outside the window a scan steps over before it seeks instead. Up to this
+// number, stepping is cheaper than a seek. A cursor seeks cheaply, but only forwards.
+func (w *Window) maxPassed() int {
+	if w.Reverse {
+		return 24
+	}
+	return 4
+}
 
 // bucketScan holds the state of one scan over the records of all of a tenant's devices in one time bucket.
 type bucketScan struct {
@@ -88,8 +93,10 @@ func (s *bucketScan) each(class wire.Class, packed []byte, visit func(k series.K
 	if bytes.HasPrefix(packed, from) {
 		from = append(bytes.Clone(packed), 0)
 	}
+	cursor, done := wire.Cursor(s.State, s.Shard)
+	defer done()
 	for !s.stopped && max(s.window.From, s.bucket.Start()) < min(s.window.To, s.bucket.End()) && (to == nil || bytes.Compare(from, to) < 0) {
-		next, err := s.scan(class, from, to, visit)
+		next, err := s.scan(cursor, class, from, to, visit)
 		switch {
 		case err != nil:
 			return fmt.Errorf("history: cannot read the stored records of type %c in shard %d: %w", class, s.Shard, err)
@@ -107,13 +114,13 @@ func (s *bucketScan) each(class wire.Class, packed []byte, visit func(k series.K
 // scan calls visit for the records in the key range [from, to) that may overlap the time window. When it
 // meets a long run of records outside the window, it stops and returns the key at which [bucketScan.each] should
 // resume. It returns a nil key when it has finished.
-func (s *bucketScan) scan(class wire.Class, from, to []byte, visit func(k series.Key, value []byte) error) (next []byte, err error) {
+func (s *bucketScan) scan(state wire.Scanner, class wire.Class, from, to []byte, visit func(k series.Key, value []byte) error) (next []byte, err error) {
 	var (
 		device ids.Object
 		passed int
 		ended  bool // one of the device's chunks starts before the window, so older chunks cannot reach it
 	)
-	scan := s.State.Scan(s.Shard, class, from, to, s.window.Reverse, func(key, value []byte) bool {
+	scan := state.Scan(s.Shard, class, from, to, s.window.Reverse, func(key, value []byte) bool {
 		var k series.Key
 		if k, _, err = series.ParseKey(key); err != nil {
 			return false
@@ -133,7 +140,7 @@ func (s *bucketScan) scan(class wire.Class, from, to []byte, visit func(k series
 		switch {
 		case s.without[device]:
 			passed++
-			if passed > maxPassed {
+			if passed > s.window.maxPassed() {
 				next = s.seek(device, s.window.Reverse) // past all records of the device
 			}
 		case !early && k.Time < s.window.To:
@@ -141,7 +148,7 @@ func (s *bucketScan) scan(class wire.Class, from, to []byte, visit func(k series
 			err = visit(k, value)
 		default:
 			passed++
-			if passed > maxPassed {
+			if passed > s.window.maxPassed() {
 				next = s.seek(device, early)
 			}
 		}

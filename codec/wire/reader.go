@@ -39,3 +39,16 @@ func Walk(s Scanner, shard ids.Shard, class Class, from, to []byte, reverse bool
 	})
 	return cmp.Or(err, failed)
 }
+
+// Cursor returns a Reader that looks up many records of one shard, mostly in ascending order of their keys. It shows at
+// least what was committed before the call, and is not safe for concurrent use. The caller must call done at its end. Only
+// the local store and its snapshots have cursors; any other Reader is returned as it is.
+func Cursor(r Reader, shard ids.Shard) (cursor Reader, done func()) {
+	store, hasCursors := r.(interface {
+		Cursor(ids.Shard) (Reader, func())
+	})
+	if !hasCursors {
+		return r, func() {}
+	}
+	return store.Cursor(shard)
+}

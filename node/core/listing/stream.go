@@ -28,19 +28,6 @@ func Request(s endpoint.State) endpoint.State {
 	return s
 }
 
-// Cursor returns a State for a reader that looks up many records of one shard, mostly in ascending order of their keys.
-// It shows at least what was committed before the call, and is not safe for concurrent use. The reader must call done at
-// its end. Only the local store and its snapshots have cursors; any other State is returned as it is.
-func Cursor(s endpoint.State, shard ids.Shard) (cursor endpoint.State, done func()) {
-	store, hasCursors := s.(interface {
-		Cursor(ids.Shard) (wire.Reader, func())
-	})
-	if !hasCursors {
-		return s, func() {}
-	}
-	return store.Cursor(shard)
-}
-
 // Stream is the IDs in which the keys of one class of a shard end, in their
 // order, read a chunk ahead: what comes or goes meanwhile may be met or not.
 // The fields are set before the first use.

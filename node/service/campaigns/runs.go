@@ -210,7 +210,7 @@ func (p part) endEarlierOperations(ctx context.Context, device ids.Object, jobs 
 			err = earlier.cancelOperation(ctx, t)
 		}
 		if err == nil {
-			err = earlier.refresh(&t)
+			err = earlier.refresh(p.store.Env.State, &t)
 		}
 		if err != nil || t.State.IsOpen() {
 			return true, err
@@ -242,7 +242,7 @@ func (s *Service) deleteOperations(ctx context.Context, at owner.Here, a *Addres
 
 // deleteOperation leaves the operation of a device that has moved to another tenant, because it now belongs to that tenant.
 func (p part) deleteOperation(b *wire.Batch, t target) error {
-	op, err := p.readOperation(t.Operation)
+	op, err := p.readOperation(p.store.Env.State, t.Operation)
 	if err != nil || op == nil || !op.Status.Ended() {
 		return err
 	}

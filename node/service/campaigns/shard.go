@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/campaigns/rollout"
@@ -68,11 +69,13 @@ func (s *Service) listTargets(ctx context.Context, at owner.Here, a *listArgs) (
 		return found, err
 	}
 	err = p.forEachChunk(ctx, a.After, func(list []target) (bool, error) {
+		cursor, done := wire.Cursor(s.store.Env.State, at.Shard())
+		defer done()
 		for _, t := range list {
 			if a.Stored && !slices.Contains(a.States, t.State) {
 				continue
 			}
-			if err := p.refresh(&t); err != nil {
+			if err := p.refresh(cursor, &t); err != nil {
 				return false, err
 			}
 			if a.wants(t.State) {
@@ -175,12 +178,13 @@ func (s *Service) countTargets(ctx context.Context, at owner.Here, a *Address) (
 		return c, err
 	}
 	err = p.forEachChunk(ctx, 0, func(list []target) (bool, error) {
+		current, err := p.refreshed(list)
+		if err != nil {
+			return false, err
+		}
 		var changed, corrected []target
-		for _, t := range list {
-			stored := t
-			if err := p.refresh(&t); err != nil {
-				return false, err
-			}
+		for i, t := range current {
+			stored := list[i]
 			c.Flags |= t.Flags
 			c.Add(t.State, t.Reason)
 			switch {
@@ -233,7 +237,7 @@ func (p part) cancelOperation(ctx context.Context, t target) error {
 	if !t.State.IsOpen() {
 		return nil
 	}
-	op, err := p.readOperation(t.Operation)
+	op, err := p.readOperation(p.store.Env.State, t.Operation)
 	if err != nil || op == nil || op.Status.Ended() || op.Status == operations.Executing && len(updatesIn(op.Text)) == 0 {
 		return err
 	}

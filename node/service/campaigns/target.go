@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -118,11 +119,11 @@ func (p part) forEachChunk(ctx context.Context, after ids.Object, visit func([]t
 // refresh updates t, a bulk operation's record of one device, with the current state of the device's
 // operation, without storing t. It does so only if t is unfinished, or if t failed because the device stayed
 // silent. If t is unfinished and its operation has been deleted, the state becomes Removed.
-func (p part) refresh(t *target) error {
+func (p part) refresh(state wire.Getter, t *target) error {
 	if !t.State.IsOpen() && !t.overdue() {
 		return nil
 	}
-	switch op, err := p.readOperation(t.Operation); {
+	switch op, err := p.readOperation(state, t.Operation); {
 	case err != nil:
 		return err
 	case op != nil && op.Status == operations.Failed:
@@ -137,9 +138,23 @@ func (p part) refresh(t *target) error {
 	return nil
 }
 
+// refreshed returns a copy of the targets after [part.refresh]. Their operations were created in about the same order, so
+// one cursor reads them all.
+func (p part) refreshed(targets []target) ([]target, error) {
+	cursor, done := wire.Cursor(p.store.Env.State, p.at.Shard())
+	defer done()
+	targets = slices.Clone(targets)
+	for i := range targets {
+		if err := p.refresh(cursor, &targets[i]); err != nil {
+			return nil, err
+		}
+	}
+	return targets, nil
+}
+
 // readOperation returns the stored operation with the given ID, or nil if the operation was deleted.
-func (p part) readOperation(id ids.Operation) (*operations.Operation, error) {
-	record, found, err := p.store.Env.State.Get(p.at.Shard(), wire.ClassOperation, wire.OperationKey(id), nil)
+func (p part) readOperation(state wire.Getter, id ids.Operation) (*operations.Operation, error) {
+	record, found, err := state.Get(p.at.Shard(), wire.ClassOperation, wire.OperationKey(id), nil)
 	if err != nil || !found {
 		return nil, err
 	}

@@ -5,7 +5,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/core/listing"
+	"dormouse/codec/wire"
 	"dormouse/node/service/searchindex"
 )
 
@@ -64,7 +64,7 @@ func (t *turn) listGroupOutlines(ctx context.Context) error {
 
 // readGroupOutlines reads all of the tenant's groups in the shard, in the order of their IDs.
 func (t *turn) readGroupOutlines(ctx context.Context) (all []groupOutline, err error) {
-	cursor, done := listing.Cursor(t.state, t.q.Shard)
+	cursor, done := wire.Cursor(t.state, t.q.Shard)
 	defer done()
 	t.state = cursor
 	err = eachObject(ctx, []idSource{t.nonDeviceIDs(t.q.Shard, 0)}, func(id ids.Object) (more bool, err error) {

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"dormouse/codec/ids"
-	"dormouse/node/core/listing"
+	"dormouse/codec/wire"
 	"dormouse/node/service/searchindex"
 )
 
@@ -51,7 +51,7 @@ func (t *turn) countShard(ctx context.Context) (isDone bool, err error) {
 // countObjects counts the tenant's objects in the shard.
 func (t *turn) countObjects(ctx context.Context) (count int64, err error) {
 	v := t.view
-	cursor, done := listing.Cursor(v.state, t.q.Shard)
+	cursor, done := wire.Cursor(v.state, t.q.Shard)
 	defer done()
 	v.state = cursor
 	err = t.each(ctx, func(id ids.Object) (more bool, err error) {

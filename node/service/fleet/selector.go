@@ -124,7 +124,7 @@ func (v view) turn(ctx context.Context, q Select) (Selected, error) {
 	if err := t.loadTableIfUseful(ctx); err != nil {
 		return Selected{}, err
 	}
-	cursor, done := listing.Cursor(t.state, q.Shard)
+	cursor, done := wire.Cursor(t.state, q.Shard)
 	defer done()
 	t.state = cursor
 	t.Objects = slices.Grow(t.Objects, min(len(q.What.IDs), q.Limit))

@@ -17,7 +17,6 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/retraction"
 	"dormouse/node/api"
-	"dormouse/node/core/listing"
 	"dormouse/node/core/owner"
 )
 
@@ -194,7 +193,7 @@ func (s *Service) digestDays(ctx context.Context, _ owner.Here, a *periodArgs) (
 	first, last := retraction.DaysOf(a.Period)
 	days := &findArgs{In: a.In, From: first.Start(), To: min(last.End(), series.MaxTime+1)}
 	d := digester{finder: s.newFinder(ctx, days, tenant), first: first, sums: make([]uint64, last-first+1)}
-	cursor, done := listing.Cursor(s.local(), a.In)
+	cursor, done := wire.Cursor(s.local(), a.In)
 	defer done()
 	d.all.State = cursor
 	part.Fingerprint, _, err = fingerprintBucket(&d.all, &d.kept, a.Period)

@@ -12,7 +12,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/node/core/listing"
 	"dormouse/node/core/owner"
 )
 
@@ -38,7 +37,7 @@ func (s *Service) readBlock(ctx context.Context, _ owner.Here, a *blockArgs) (bl
 	c := collector{finder: s.newFinder(ctx, &a.findArgs, tenant), budget: min(max(a.Bytes, 1), maxBlockBytes), kinds: map[string]*kind{}}
 	c.collectorMemory = collectorMemories.Get().(*collectorMemory)
 	defer c.release()
-	cursor, done := listing.Cursor(s.local(), a.In)
+	cursor, done := wire.Cursor(s.local(), a.In)
 	defer done()
 	c.all.State = cursor
 	first, last, found, err := c.all.Span(wire.ClassMeasurement, wire.ClassChunk)
