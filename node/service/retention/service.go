@@ -94,7 +94,14 @@ func (s *Service) read(tenant string) ([]rule, error) {
 func (s *Service) policyOf(tenant string) (policy, error) {
 	defaults, defaultsErr := s.Defaults()
 	rules, err := s.read(tenant)
-	return policy{defaults: defaults, rules: rules, bySpecificity: s.group.FormatLevel() >= format.Eighth}, cmp.Or(defaultsErr, err)
+	p := s.policyWith(rules)
+	p.defaults = defaults
+	return p, cmp.Or(defaultsErr, err)
+}
+
+// policyWith returns the policy of some rules, without the defaults.
+func (s *Service) policyWith(rules []rule) policy {
+	return policy{rules: rules, bySpecificity: s.group.FormatLevel() >= format.Eighth}
 }
 
 // resolvedPolicyOf is like policyOf, but finds out which of the rules from before format level 8 name no group.
@@ -222,7 +229,7 @@ func (s *Service) beginEdit(tenant string) (end func()) {
 // other such change, and edits no rule, until end is called. Without such rules, the change needs no review.
 func (s *Service) BeginRegrouping(tenant string) (end func(), hasGroupRules bool, err error) {
 	k, err := s.cached(tenant, time.Now())
-	if err != nil || !(policy{rules: k.rules, bySpecificity: s.group.FormatLevel() >= format.Eighth}).hasGroupRules() {
+	if err != nil || !s.policyWith(k.rules).hasGroupRules() {
 		return func() {}, false, err
 	}
 	return s.lock(tenant), true, nil
@@ -264,7 +271,7 @@ func (s *Service) Kept(tenant string, now time.Time) telemetry.Kept {
 	if err != nil && k.read.IsZero() {
 		return telemetry.Kept{} // showing too much data is better than deleting it
 	}
-	return policy{rules: k.rules, bySpecificity: s.group.FormatLevel() >= format.Eighth}.cutoffs(now)
+	return s.policyWith(k.rules).cutoffs(now)
 }
 
 // cached returns a tenant's rules, and reads them only if they may have changed. After an error, it returns the

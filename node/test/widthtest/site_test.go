@@ -162,8 +162,8 @@ func (s *site) awaitIdle() {
 	}
 }
 
-// awaitCompactions waits for up to two minutes until the nodes have stopped writing. The compactions that follow a large
-// upload delay Sends, whether or not a job runs.
+// awaitCompactions waits for up to two minutes until the nodes have stopped writing, so that the work that follows a large
+// upload counts neither for a job nor for the latency without one.
 func (s *site) awaitCompactions() {
 	const window, quiet = 5 * time.Second, 1 << 20
 	var before int64
