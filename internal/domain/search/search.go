@@ -31,8 +31,8 @@ type Search struct {
 	// Purpose determines whether the search is rejected if it names a group that does not exist. String
 	// does not include this field.
 	Purpose Purpose
-	// Current makes the first page wait until the statuses of all devices have been read again, if the filter tests
-	// them. Otherwise, they may be minutes old. String does not include this field.
+	// Current makes the first page wait until the statuses that the filter tests are current for all devices.
+	// Otherwise, they may be minutes old. String does not include this field.
 	Current bool
 	// NamesOnly requests only the ID, the name and the endpoint name of each matching device.
 	NamesOnly bool

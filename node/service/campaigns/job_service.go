@@ -68,12 +68,14 @@ type shared struct {
 	// These slices hold one lock per shard. Code that runs on a shard's loop sees only committed
 	// records, so a read-modify-write must hold the shard's lock from the read until the commit.
 	jobLocks, targetLocks []lock
+	// counting is held while the operations of a job are read for its counts, so that this occupies one processor at most.
+	counting lock
 }
 
 // NewStore returns the Store of the management tenant; use In for other tenants. Jobs are executed only
 // while Run is running.
 func NewStore(o StoreOptions) *Store {
-	s := &Store{shared: &shared{o: o, Env: o.Door.Env, State: o.State, Logger: o.Logger}}
+	s := &Store{shared: &shared{o: o, Env: o.Door.Env, State: o.State, Logger: o.Logger, counting: make(lock, 1)}}
 	for range s.Env.Shards {
 		s.jobLocks = append(s.jobLocks, make(lock, 1))
 		s.targetLocks = append(s.targetLocks, make(lock, 1))

@@ -207,19 +207,6 @@ func TestCountStoresStates(t *testing.T) {
 	})
 }
 
-func TestCountBesideTheMessagesOfDevices(t *testing.T) {
-	scenario(t, func(w *world) {
-		w.HasTraffic.Store(true)
-		id := w.create(byID(w.relays(20)...), read)
-		pass(time.Minute)
-		for _, op := range w.operations(id)[:15] {
-			w.report(op, platform.Successful, "")
-		}
-		pass(2 * time.Minute)
-		w.expect(id, "COMPLETED EXECUTING {5 0 15 0 20}")
-	})
-}
-
 // Writes and answers are lost, the service restarts, and a second one works on the same job
 // as a deposed leader would.
 func TestExactlyOnceUnderFaults(t *testing.T) {

@@ -178,7 +178,7 @@ func (s *Service) countTargets(ctx context.Context, at owner.Here, a *Address) (
 		return c, err
 	}
 	err = p.forEachChunk(ctx, 0, func(list []target) (bool, error) {
-		current, err := p.refreshed(list)
+		current, err := p.refreshed(ctx, list)
 		if err != nil {
 			return false, err
 		}

@@ -138,18 +138,20 @@ func (p part) refresh(state wire.Getter, t *target) error {
 	return nil
 }
 
-// refreshed returns a copy of the targets after [part.refresh]. Their operations were created in about the same order, so
-// one cursor reads them all.
-func (p part) refreshed(targets []target) ([]target, error) {
-	cursor, done := wire.Cursor(p.store.Env.State, p.at.Shard())
-	defer done()
+// refreshed returns a copy of the targets after [part.refresh]. A job is counted again and again while its devices sleep,
+// so this work gives way to the messages of other devices.
+func (p part) refreshed(ctx context.Context, targets []target) ([]target, error) {
 	targets = slices.Clone(targets)
-	for i := range targets {
-		if err := p.refresh(cursor, &targets[i]); err != nil {
-			return nil, err
-		}
-	}
-	return targets, nil
+	return targets, p.store.counting.hold(ctx, func(ctx context.Context) error {
+		return p.store.o.Door.Pacer.Run(ctx, owner.ExportWork, func(context.Context) (err error) {
+			cursor, done := wire.Cursor(p.store.Env.State, p.at.Shard()) // the operations were created in about this order
+			defer done()
+			for i := 0; i < len(targets) && err == nil; i++ {
+				err = p.refresh(cursor, &targets[i])
+			}
+			return err
+		})
+	})
 }
 
 // readOperation returns the stored operation with the given ID, or nil if the operation was deleted.

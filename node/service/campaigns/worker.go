@@ -1,7 +1,6 @@
 package campaigns
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -207,7 +206,7 @@ func (s *Service) recount(ctx context.Context, at owner.Here, j *Job) (*Job, err
 // contain at least one of the job's devices.
 func (s *Service) countShards(ctx context.Context, j *Job) (sum Counts, used []ids.Shard, err error) {
 	shards := s.shardsOf(j)
-	parts, err := s.countEach(ctx, j, shards)
+	parts, err := CallEach(ctx, s, countTargets, shards, j.In)
 	for i := range parts {
 		sum.Merge(&parts[i])
 		if parts[i].Total() > 0 {
@@ -216,23 +215,6 @@ func (s *Service) countShards(ctx context.Context, j *Job) (sum Counts, used []i
 	}
 	sum.Trim()
 	return sum, used, err
-}
-
-// countEach counts a bulk operation's devices in each of the shards. The count is repeated for as long as devices sleep, so
-// it must not delay their messages. While any are arriving, it therefore counts one shard at a time, with rests.
-func (s *Service) countEach(ctx context.Context, j *Job, shards []ids.Shard) (parts []Counts, err error) {
-	pacer := &s.store.o.Door.Pacer
-	if !pacer.AreDevicesActive() {
-		return CallEach(ctx, s, countTargets, shards, j.In)
-	}
-	parts = make([]Counts, len(shards))
-	return parts, pacer.Run(ctx, owner.ExportWork, func(ctx context.Context) (err error) {
-		for i := 0; i < len(shards) && err == nil; i++ {
-			parts[i], err = countTargets.Call(ctx, s, j.In(shards[i]))
-			err = cmp.Or(err, owner.Pause(ctx))
-		}
-		return err
-	})
 }
 
 // shardsOf returns the shards that may contain devices of the bulk operation j. Until the job has selected

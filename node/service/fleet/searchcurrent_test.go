@@ -16,7 +16,7 @@ func TestCurrentSearchReadsTheStatusesAgain(t *testing.T) {
 		var contact *endpoint.Contact
 		id := n.device("meter", func(_ *endpoint.Registration, c *endpoint.Contact) { contact = c })
 		count := func(isCurrent bool) int {
-			s := mustParseSearch(t, "waiting:>0")
+			s := mustParseSearch(t, "state:suspended")
 			s.Current = isCurrent
 			found, err := n.Find(t.Context(), s, api.Page{Size: 10})
 			if err != nil || !found.None() {
@@ -25,9 +25,9 @@ func TestCurrentSearchReadsTheStatusesAgain(t *testing.T) {
 			return len(found.Devices)
 		}
 		if got := count(false); got != 0 {
-			t.Fatalf("%d devices have operations at first", got)
+			t.Fatalf("%d devices are suspended at first", got)
 		}
-		contact.Active = 1
+		contact.Suspended = true
 		n.put(n.env.Shards.Of(id), wire.ClassContact, wire.EndpointKey(id), contact.Append(nil))
 		pass(time.Millisecond)
 		if listed, selected := count(false), count(true); listed != 0 || selected != 1 {

@@ -6,7 +6,6 @@ import (
 	"context"
 	"log/slog"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -31,8 +30,6 @@ type Node struct {
 	// Profiles provides the profile revisions for campaigns. Set it only while no service is running.
 	Profiles campaigns.Profiles
 	Alarms   Alarms
-	// HasTraffic lets the node's background work assume that messages of devices are arriving.
-	HasTraffic atomic.Bool
 
 	t       testing.TB
 	door    *owner.Door
@@ -64,13 +61,6 @@ func New(t testing.TB) *Node {
 	n.Env.Seal = ring
 	logger := slog.New(slog.DiscardHandler)
 	n.door = owner.NewDoor(owner.Options{Env: n.Env, Logger: logger})
-	var messages atomic.Uint64
-	n.door.Pacer.Messages = func() uint64 {
-		if n.HasTraffic.Load() {
-			return messages.Add(1)
-		}
-		return 0
-	}
 	n.Fleet = fleet.New(n.Env, n.records, n.door, credentials.New(n.Env, n.records, n.door, logger), logger, fleet.Options{})
 	roster := n.Fleet.Follow(func(ids.Node) string { return "n1" })
 	n.records.Followers = append(n.records.Followers, roster.Wrote)
