@@ -29,7 +29,8 @@ func (s *state) adoptErasure(p *partition, e *api.Erasure) {
 		}
 		c.Until = move.Until.UnixMilli()
 		p.adoptMove(former, e.Source, move.Left.UnixMilli(), c)
-		// A removed tenant into which the device was recovered earlier has archived readings of the same backup.
+		// The device may have been recovered before, into a tenant with the same ID that has been removed too. That tenant's
+		// partition has readings of the same backup, so it also counts as a former partition.
 		for _, earlier := range s.Partitions {
 			if earlier.Ended != 0 && earlier.Tenant.ID == move.Tenant && earlier.cameFrom(former, e.Source) {
 				p.adoptMove(earlier, e.Source, earlier.Ended, c)

@@ -78,8 +78,10 @@ func (r *Roster) Seen(ctx context.Context, shard ids.Shard, columns Columns) (*T
 }
 
 // SeenSince is like [Roster.Seen], but never returns statuses that were read before the given time. If ctx ends before
-// newer ones have been read, it returns ErrCounting, and the reading continues in the background. This applies only to the
-// statuses that a search needs: those of queues and alarms are current as long as the table has followed each change.
+// newer ones have been read, it returns ErrCounting, and the reading continues in the background.
+//
+// Commits update a table's queues and alarms at once. If a search needs no other status, SeenSince therefore accepts an
+// older table, unless that table has missed a change.
 func (r *Roster) SeenSince(ctx context.Context, shard ids.Shard, columns Columns, needs search.Needs, since time.Time) (*Table, error) {
 	s := &r.slots[shard]
 	for {

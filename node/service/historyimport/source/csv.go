@@ -18,7 +18,7 @@ const maxRecordLines = 100
 // csvDialect says how the cells of a CSV file are written.
 type csvDialect struct {
 	delimiter byte
-	isExport  bool // the blanks inside the quotes of a name belong to it
+	isExport  bool // the file is dormouse's own export, in which spaces inside quotes are part of a name
 }
 
 // csvRows returns the rows of a CSV file.
@@ -182,7 +182,7 @@ func (c *csvReader) splitSimple(line string) bool {
 	}
 }
 
-// add adds a cell, which has padding only if that was inside its quotes.
+// add appends a cell to the row. The caller has already removed any padding outside the cell's quotes.
 func (c *csvReader) add(cell string) {
 	text := trimPadding(cell)
 	if c.isExport && len(text) < len(cell) {
