@@ -7,7 +7,6 @@ import (
 	"dormouse/actors/bootstrap"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
-	"dormouse/codec/format"
 )
 
 var errKeysChanging = storeError{errors.New("client: a change of the device's keys is being committed")}
@@ -52,7 +51,7 @@ func (a *account) followKeys(now time.Time, fx *endpoint.Effects) {
 		case result.Reason == "":
 			r.Bootstrapped(result.TookAccount)
 			r.Delivery.IsRefused = (result.KeptAccount || result.OmittedKey) && r.Bootstrap.Progress == keyring.Offered
-			r.Delivery.LacksAccount = r.Delivery.IsRefused && result.OmittedKey && a.shard.Env.FormatLevel() >= format.Eighth
+			r.Delivery.LacksAccount = r.Delivery.IsRefused && result.OmittedKey
 		default:
 			r.Delivery.IsRefused = true
 		}

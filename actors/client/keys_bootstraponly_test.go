@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
@@ -26,7 +25,6 @@ func (d *keyedDevice) reconfigure(change func(*provision.Device)) {
 
 func newDeviceWithOnlyBootstrapKey(t *testing.T, mode provision.SecurityMode) *keyedDevice {
 	d := newKeyedDevice(t)
-	d.env.Level = func() format.Level { return format.Eighth }
 	d.stored[serverAccount] = ""
 	d.reconfigure(func(c *provision.Device) {
 		c.Mode = mode
@@ -75,17 +73,6 @@ func TestBootstrapKeyOfADeviceWithACertificateIsRotated(t *testing.T) {
 	if d.works(bootstrapAccount, leaked) || !d.works(bootstrapAccount, d.noteKeys()[bootstrapAccount]) {
 		t.Errorf("the wrong key works, and the ring is %+v", d.keyStatus().Ring)
 	}
-}
-
-func TestOnlyBootstrapKeyIsNotRotatedDuringAnUpgrade(t *testing.T) {
-	d := newDeviceWithOnlyBootstrapKey(t, provision.NoSec)
-	d.env.Level = func() format.Level { return format.Seventh }
-	var failure error
-	d.handle(&endpoint.RotateKeys{BootstrapKey: []byte("new"), Reply: func(_ endpoint.Rotated, err error) { failure = err }})
-	if !errors.Is(failure, endpoint.ErrRotationNeedsLevel) {
-		t.Errorf("got %v", failure)
-	}
-	d.wantState(keyring.StateUnchanged)
 }
 
 func TestRotationChangesTheListedAccountOfThisClusterOnly(t *testing.T) {

@@ -7,14 +7,12 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
-	"dormouse/codec/format"
 	"dormouse/internal/domain/provision"
 )
 
 func TestNewBootstrapKeyWaitsForABackupThatContainsIt(t *testing.T) {
 	for _, rewritesAccount := range []bool{false, true} {
 		d := newKeyedDevice(t)
-		d.env.Level = func() format.Level { return format.Eighth }
 		configuration := d.configuration()
 		configuration.GenerateBootstrapServer = provision.Some(rewritesAccount)
 		d.check(d.edit(configuration))
@@ -52,7 +50,6 @@ func TestBootstrapKeyIsWrittenOrTheDeliveryEndsAfterOneBootstrap(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := newKeyedDevice(t)
-			d.env.Level = func() format.Level { return format.Eighth }
 			d.discovered = c.discovered
 			configuration := d.configuration()
 			configuration.SecurityInstanceOffset = c.offset

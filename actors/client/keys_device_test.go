@@ -12,7 +12,6 @@ import (
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
@@ -50,7 +49,6 @@ func newKeyedDevice(t *testing.T) *keyedDevice {
 		stored:     [2]string{"first server key", "first bootstrap key"},
 		discovered: "</>;lwm2m=1.1,</0/0>,</0/1>;ssid=1,</1/0>;ssid=1,</3/0>",
 	}
-	d.env.Level = func() format.Level { return format.Seventh }
 	d.env.Config.MaxQueued = 10
 	d.intercept = func(ev endpoint.Event, fx *endpoint.Effects) bool {
 		d.c.Handle(d.now, ev, fx)

@@ -9,7 +9,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
@@ -180,26 +179,23 @@ func TestDeviceThatLosesItsKeysIsNotRetiredSilently(t *testing.T) {
 }
 
 func TestDeviceThatLostPowerBeforeUsingItsNewKeysRecovers(t *testing.T) {
-	for level, want := range map[format.Level]keyring.State{format.Seventh: keyring.StateReverted, format.Eighth: keyring.StateOldBootstrap} {
-		d := newKeyedDevice(t)
-		d.env.Level = func() format.Level { return level }
-		fromFactory := d.stored
-		d.rotate(true)
-		for range 2 {
-			d.working = fromFactory
-			d.visit(serverAccount)
-			d.visit(bootstrapAccount)
-		}
+	d := newKeyedDevice(t)
+	fromFactory := d.stored
+	d.rotate(true)
+	for range 2 {
+		d.working = fromFactory
 		d.visit(serverAccount)
-		d.wantState(keyring.StateReverted)
 		d.visit(bootstrapAccount)
-		d.wantState(want)
-
-		d.working = fromFactory // a device that loses keys which it has used stays suspect
-		d.visit(bootstrapAccount)
-		d.visit(bootstrapAccount)
-		d.wantState(keyring.StateReverted)
 	}
+	d.visit(serverAccount)
+	d.wantState(keyring.StateReverted)
+	d.visit(bootstrapAccount)
+	d.wantState(keyring.StateOldBootstrap)
+
+	d.working = fromFactory // a device that loses keys which it has used stays suspect
+	d.visit(bootstrapAccount)
+	d.visit(bootstrapAccount)
+	d.wantState(keyring.StateReverted)
 }
 
 // edit replaces the device's configuration.
@@ -220,7 +216,6 @@ func (d *keyedDevice) editConfirmed(configuration provision.Device, reinstates b
 
 func TestLeakedListCannotBringBackTheKeyOfADeviceWithoutConfiguration(t *testing.T) {
 	w := newWorld(t)
-	w.env.Level = func() format.Level { return format.Seventh }
 	var failure error
 	reply := func(_ []string, err error) { failure = err }
 	const leaked, replacement = "a key from the factory", "a key from the operator"

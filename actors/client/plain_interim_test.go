@@ -1,23 +1,17 @@
 package client
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
 
 var keyForAnotherServer = provision.Device{Mode: generatedKey.Mode, PSKKey: generatedKey.PSKKey, ServerURI: "coaps://other"}
-
-func (d *plainDevice) setLevel(level format.Level) {
-	d.env.Level = func() format.Level { return level }
-}
 
 func (d *plainDevice) interimGateKey() []byte {
 	return append([]byte("plain gate "), wire.EndpointKey(d.id)...)
@@ -30,10 +24,24 @@ func (d *plainDevice) interimGate() []byte {
 	return record
 }
 
-// forgetInterimGate leaves the records as release 0.6.0 would have written them.
-func (d *plainDevice) forgetInterimGate() {
-	d.store.Delete(d.env.Shards.Of(d.id), wire.ClassMeta, d.interimGateKey())
+// forgetGate leaves the records as release 0.6.0 would have written them, and returns the gate that they had.
+func (d *plainDevice) forgetGate() keyring.PlainGate {
+	p, err := endpoint.ParseProvision(d.record(wire.ClassProvision))
+	d.check(err)
+	gate := p.Gate
+	p.Gate = keyring.PlainGate{}
+	d.store.Put(d.env.Shards.Of(d.id), wire.ClassProvision, wire.EndpointKey(d.id), p.Append(nil))
 	d.crash()
+	return gate
+}
+
+// makeGateInterim leaves the records as release 0.7.0 would have written them before its upgrade was finalized.
+func (d *plainDevice) makeGateInterim() {
+	gate := d.forgetGate()
+	interim := keyring.PlainGate{IsInDoubt: gate.IsInDoubt, UsedFrom: gate.UsedFrom}
+	r, err := endpoint.ParseRegistration(d.record(wire.ClassRegistration))
+	d.check(err)
+	d.store.Put(d.env.Shards.Of(d.id), wire.ClassMeta, d.interimGateKey(), interim.Append(wire.AppendTime(nil, r.Created)))
 }
 
 func TestNothingExtendsTheDayOfAnUnseenKey(t *testing.T) {
@@ -51,44 +59,26 @@ func TestNothingExtendsTheDayOfAnUnseenKey(t *testing.T) {
 		"a restore": func(d *plainDevice) {
 			d.bootstrapsUntil(coap.GET, "")
 			d.restore()
-			d.setLevel(format.Eighth)
 			d.permit(keyring.PlainUnused)
 		},
 	}
-	for _, c := range []struct {
-		isByEarlierRelease    bool
-		first, middle, ending format.Level
-	}{
-		{false, format.Seventh, format.Seventh, format.Seventh},
-		{false, format.Seventh, format.Seventh, format.Eighth},
-		{false, format.Seventh, format.Eighth, format.Eighth},
-		{false, format.Eighth, format.Eighth, format.Eighth},
-		{true, format.Seventh, format.Seventh, format.Seventh},
-		{true, format.Seventh, format.Seventh, format.Eighth},
-		{true, format.Seventh, format.Eighth, format.Eighth},
+	for release, storeAs := range map[string]func(*plainDevice){
+		"0.6.0":                func(d *plainDevice) { d.forgetGate() },
+		"0.7.0 before level 8": (*plainDevice).makeGateInterim,
+		"0.7.0":                func(*plainDevice) {},
 	} {
 		for name, interlude := range interludes {
-			t.Run(fmt.Sprintf("%s %v", name, c), func(t *testing.T) {
-				d := newPlainDevice(t, c.first, keyForAnotherServer)
+			t.Run(name+" after "+release, func(t *testing.T) {
+				d := newPlainDevice(t, keyForAnotherServer)
 				d.wantOpen(true, "at first")
 				end := d.now.Add(keyring.UnseenUseTime)
-				if c.isByEarlierRelease {
-					d.forgetInterimGate()
-				}
+				storeAs(d)
 				d.advance(12 * time.Hour)
-				d.setLevel(c.middle)
 				interlude(d)
-				version := d.record(wire.ClassProvision)[0]
-				if d.env.FormatLevel() == format.Seventh && version != 1 {
-					t.Errorf("at level 7, the device configuration has version %d", version)
-				}
-				d.setLevel(max(c.ending, d.env.FormatLevel()))
 				d.advance(end.Sub(d.now) - 2*time.Hour)
 				d.bootstrapsUntil(coap.GET, "") // it is still open
 				d.advance(end.Sub(d.now))
 				d.wantOpen(false, "a day after the key was first sent")
-				d.setLevel(format.Eighth)
-				d.wantOpen(false, "at level 8")
 				d.permit(keyring.PlainOnce)
 				d.wantOpen(true, "with a permission")
 				d.advance(keyring.UnseenUseTime - time.Hour)
@@ -103,8 +93,9 @@ func TestNothingExtendsTheDayOfAnUnseenKey(t *testing.T) {
 func TestInterimGateDoesNotApplyToALaterDeviceWithTheSameName(t *testing.T) {
 	for _, isByEarlierRelease := range []bool{false, true} {
 		for _, isReleased := range []bool{false, true} {
-			d := newPlainDevice(t, format.Seventh, keyForAnotherServer)
+			d := newPlainDevice(t, keyForAnotherServer)
 			d.wantOpen(true, "at first")
+			d.makeGateInterim()
 			d.advance(year)
 			d.wantOpen(false, "after a year")
 			record := d.interimGate()
@@ -131,10 +122,10 @@ func TestInterimGateDoesNotApplyToALaterDeviceWithTheSameName(t *testing.T) {
 }
 
 func TestUnfinishedBootstrapOfAnEarlierReleaseBeginsTheDay(t *testing.T) {
-	d := newPlainDevice(t, format.Seventh, keyForAnotherServer)
+	d := newPlainDevice(t, keyForAnotherServer)
 	d.beginsBootstrapUntil(coap.POST, "bs")
 	end := d.now.Add(keyring.UnseenUseTime)
-	d.forgetInterimGate()
+	d.forgetGate()
 	d.bootstrapsUntil(coap.GET, "")
 	d.advance(end.Sub(d.now))
 	d.wantOpen(false, "a day after the key was sent")

@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
@@ -20,9 +19,8 @@ type plainDevice struct{ *keyedDevice }
 
 var generatedKey = provision.Device{Mode: provision.PSKGenerated, PSKKey: provision.NewKey([]byte("a generated key"))}
 
-func newPlainDevice(t *testing.T, level format.Level, configuration provision.Device) *plainDevice {
+func newPlainDevice(t *testing.T, configuration provision.Device) *plainDevice {
 	d := &plainDevice{keyedDevice: &keyedDevice{world: newWorld(t)}}
-	d.env.Level = func() format.Level { return level }
 	d.announce(configuration)
 	return d
 }
@@ -79,7 +77,7 @@ func (d *plainDevice) isAsked(text string, isConfirmed bool) bool {
 }
 
 func newDeviceInService(t *testing.T) *plainDevice {
-	d := newPlainDevice(t, format.Eighth, generatedKey)
+	d := newPlainDevice(t, generatedKey)
 	d.wantOpen(true, "at first")
 	d.connects()
 	d.advance(2 * time.Minute)
@@ -91,38 +89,33 @@ func (d *plainDevice) namedByDoctor() bool {
 }
 
 func TestPlainBootstrapClosesAMinuteAfterTheFirstUse(t *testing.T) {
-	for _, level := range []format.Level{format.Seventh, format.Eighth} {
-		d := newPlainDevice(t, level, generatedKey)
-		d.wantOpen(true, "at first")
-		d.advance(year)
-		d.wantOpen(true, "after a power loss before the first use")
-		d.advance(10 * time.Minute)
+	d := newPlainDevice(t, generatedKey)
+	d.wantOpen(true, "at first")
+	d.advance(year)
+	d.wantOpen(true, "after a power loss before the first use")
+	d.advance(10 * time.Minute)
+	d.connects()
+	d.advance(50 * time.Second)
+	d.wantOpen(true, "within the minute")
+	d.advance(10 * time.Second)
+	d.wantOpen(false, "after the minute")
+	for _, pause := range []time.Duration{time.Second, 5 * time.Minute, year} {
+		d.advance(pause)
 		d.connects()
-		d.advance(50 * time.Second)
-		d.wantOpen(true, "within the minute")
-		d.advance(10 * time.Second)
-		d.wantOpen(false, "after the minute")
-		for _, pause := range []time.Duration{time.Second, 5 * time.Minute, year} {
-			d.advance(pause)
-			d.connects()
-			d.wantOpen(false, "after another handshake")
-		}
-		if version := d.record(wire.ClassProvision)[0]; level == format.Seventh && version != 1 {
-			t.Errorf("at level 7, the device configuration has version %d", version)
-		}
+		d.wantOpen(false, "after another handshake")
 	}
 }
 
 func TestKeyThatWasUsedBeforeTheUpgradeCountsAsUsed(t *testing.T) {
 	for _, hasHandshakes := range []bool{false, true} {
-		d := newPlainDevice(t, format.Seventh, generatedKey)
+		d := newPlainDevice(t, generatedKey)
 		d.wantOpen(true, "at first")
 		d.connects()
 		d.advance(2 * time.Minute)
 		if !hasHandshakes { // format levels 1 to 4 did not record them
 			d.store.Delete(d.env.Shards.Of(d.id), wire.ClassHandshakes, wire.EndpointKey(d.id))
 		}
-		d.env.Level = func() format.Level { return format.Eighth }
+		d.forgetGate()
 		d.wantOpen(false, "after the upgrade")
 	}
 }
@@ -224,7 +217,7 @@ func TestPlainBootstrapProtectsTheKeysOfOtherServers(t *testing.T) {
 		{"not yet registered", []provision.Server{{URI: "coap://h:5783"}, other}, false, true},
 		{"only another server", []provision.Server{other}, false, false},
 	} {
-		d := newPlainDevice(t, format.Eighth, provision.Device{Mode: provision.NoSec, Servers: c.servers})
+		d := newPlainDevice(t, provision.Device{Mode: provision.NoSec, Servers: c.servers})
 		d.wantOpen(true, c.name)
 		d.advance(time.Second)
 		if c.registers {
@@ -237,7 +230,7 @@ func TestPlainBootstrapProtectsTheKeysOfOtherServers(t *testing.T) {
 }
 
 func TestOnlyABootstrapThatStaysOpenNeedsNoPermission(t *testing.T) {
-	d := newPlainDevice(t, format.Eighth, generatedKey)
+	d := newPlainDevice(t, generatedKey)
 	want := func(want error, when string) {
 		t.Helper()
 		got := endpoint.ErrBusy

@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
@@ -27,7 +26,7 @@ func (d *plainDevice) isExportedAsUsed() bool {
 func (d *plainDevice) restore() bool {
 	var b wire.Batch
 	shard := d.env.Shards.Of(d.id)
-	closes, err := endpoint.RestorePlainBootstrap(d.store, shard, wire.EndpointKey(d.id), d.record(wire.ClassProvision), d.env.FormatLevel(), d.now, &b)
+	closes, err := endpoint.RestorePlainBootstrap(d.store, shard, wire.EndpointKey(d.id), d.record(wire.ClassProvision), d.now, &b)
 	d.check(err)
 	d.check(b.Each(func(w wire.Write) error {
 		d.store.Put(shard, w.Class, w.Key, w.Value)
@@ -49,29 +48,27 @@ func TestPlainBootstrapClosesADayAfterADeliveryWhoseUseMayStayUnseen(t *testing.
 		{"another port", "coaps://h", true, true},
 		{"no public host", "coaps://h:5784", false, true},
 	} {
-		for _, level := range []format.Level{format.Seventh, format.Eighth} {
-			configuration := generatedKey
-			configuration.ServerURI = c.uri
-			d := newPlainDevice(t, level, configuration)
-			if !c.hasPublicHost {
-				unknown := func(bool) string { return "" }
-				d.boot.Configs = &Configs{Env: d.env, Server: unknown, Bootstrap: unknown}
-			}
-			d.advance(year)
-			d.wantOpen(true, c.name+", after a year in the warehouse")
-			if level == format.Eighth && d.isExportedAsUsed() != c.closes {
-				t.Errorf("%s: the export marks the key as used: %v", c.name, !c.closes)
-			}
-			d.advance(keyring.UnseenUseTime)
-			d.wantOpen(!c.closes, c.name+", a day after the bootstrap")
+		configuration := generatedKey
+		configuration.ServerURI = c.uri
+		d := newPlainDevice(t, configuration)
+		if !c.hasPublicHost {
+			unknown := func(bool) string { return "" }
+			d.boot.Configs = &Configs{Env: d.env, Server: unknown, Bootstrap: unknown}
 		}
+		d.advance(year)
+		d.wantOpen(true, c.name+", after a year in the warehouse")
+		if d.isExportedAsUsed() != c.closes {
+			t.Errorf("%s: the export marks the key as used: %v", c.name, !c.closes)
+		}
+		d.advance(keyring.UnseenUseTime)
+		d.wantOpen(!c.closes, c.name+", a day after the bootstrap")
 	}
 }
 
 func TestRepeatedBootstrapsDoNotKeepTheKeyOfAnotherServerAvailable(t *testing.T) {
 	configuration := generatedKey
 	configuration.ServerURI = "coaps://other"
-	d := newPlainDevice(t, format.Eighth, configuration)
+	d := newPlainDevice(t, configuration)
 	for range 2 {
 		d.wantOpen(true, "at first")
 		d.advance(keyring.UnseenUseTime - time.Hour)
@@ -118,25 +115,21 @@ func (d *plainDevice) beginsBootstrapUntil(method coap.Code, prefix string) {
 func TestTheDayOfAnUnseenKeyBeginsWhenTheKeyIsSent(t *testing.T) {
 	for _, c := range []struct {
 		name   string
-		level  format.Level
 		uri    string
 		method coap.Code
 		path   string
 		closes bool
 	}{
-		{"no response to Discover", format.Eighth, "coaps://other", coap.GET, "", false},
-		{"no response to the key", format.Eighth, "coaps://other", coap.PUT, "0/", true},
-		{"no response to Finish", format.Eighth, "coaps://other", coap.POST, "bs", true},
-		{"no response to Discover at level 7", format.Seventh, "coaps://other", coap.GET, "", false},
-		{"no response to the key at level 7", format.Seventh, "coaps://other", coap.PUT, "0/", true},
-		{"no response to Finish at level 7", format.Seventh, "coaps://other", coap.POST, "bs", true},
-		{"no response to the key of this server", format.Eighth, "coaps://h:5784", coap.PUT, "0/", false},
-		{"no response to Finish for this server", format.Eighth, "coaps://h:5784", coap.POST, "bs", false},
+		{"no response to Discover", "coaps://other", coap.GET, "", false},
+		{"no response to the key", "coaps://other", coap.PUT, "0/", true},
+		{"no response to Finish", "coaps://other", coap.POST, "bs", true},
+		{"no response to the key of this server", "coaps://h:5784", coap.PUT, "0/", false},
+		{"no response to Finish for this server", "coaps://h:5784", coap.POST, "bs", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			configuration := generatedKey
 			configuration.ServerURI = c.uri
-			d := newPlainDevice(t, c.level, configuration)
+			d := newPlainDevice(t, configuration)
 			d.bootstrapsUntil(c.method, c.path)
 			d.advance(keyring.UnseenUseTime)
 			d.wantOpen(!c.closes, "a day later")
@@ -147,7 +140,7 @@ func TestTheDayOfAnUnseenKeyBeginsWhenTheKeyIsSent(t *testing.T) {
 func TestAllowedBootstrapThatFailsEarlyDoesNotLeaveAnUnseenKeyAvailable(t *testing.T) {
 	configuration := generatedKey
 	configuration.ServerURI = "coaps://other"
-	d := newPlainDevice(t, format.Eighth, configuration)
+	d := newPlainDevice(t, configuration)
 	d.wantOpen(true, "at first")
 	d.advance(year)
 	d.permit(keyring.PlainOnce)
@@ -159,7 +152,7 @@ func TestAllowedBootstrapThatFailsEarlyDoesNotLeaveAnUnseenKeyAvailable(t *testi
 func TestBootstrapPackBeginsTheDayOfAnUnseenKey(t *testing.T) {
 	configuration := generatedKey
 	configuration.ServerURI = "coaps://other"
-	d := newPlainDevice(t, format.Eighth, configuration)
+	d := newPlainDevice(t, configuration)
 	d.path.Listener = wire.BootstrapListener
 	m := &coap.Message{Code: coap.GET, MessageID: 1000, Token: []byte{1}}
 	m.AddPath("bspack")
@@ -176,11 +169,11 @@ func TestBootstrapPackBeginsTheDayOfAnUnseenKey(t *testing.T) {
 }
 
 func TestImportedKeyThatWasUsedKeepsPlainBootstrapClosed(t *testing.T) {
-	d := newPlainDevice(t, format.Eighth, generatedKey)
+	d := newPlainDevice(t, generatedKey)
 	if d.isExportedAsUsed() || !newDeviceInService(t).isExportedAsUsed() {
 		t.Fatal("the export does not tell a used key from an unused one")
 	}
-	d = newPlainDevice(t, format.Eighth, provision.Device{
+	d = newPlainDevice(t, provision.Device{
 		Mode: provision.PSK, PSKID: testName, PSKKey: generatedKey.PSKKey, BootstrapMode: provision.NoSec, HasUsedKey: true,
 	})
 	d.wantOpen(false, "after the import")
@@ -192,7 +185,7 @@ func TestImportedKeyThatWasUsedKeepsPlainBootstrapClosed(t *testing.T) {
 }
 
 func TestRestoreClosesPlainBootstrapUntilTheDeviceIsDeclaredUnused(t *testing.T) {
-	d := newPlainDevice(t, format.Eighth, generatedKey)
+	d := newPlainDevice(t, generatedKey)
 	if !d.restore() {
 		t.Error("the restore does not count a device that had not used its key")
 	}
@@ -213,26 +206,22 @@ func TestRestoreClosesPlainBootstrapUntilTheDeviceIsDeclaredUnused(t *testing.T)
 	d.wantOpen(false, "with a permission that may have been used after the backup")
 }
 
-func TestRestoreAtLevel7ClosesPlainBootstrapToo(t *testing.T) {
+func TestInterimGateOfARestoreKeepsPlainBootstrapClosed(t *testing.T) {
 	restored := func() *plainDevice {
-		d := newPlainDevice(t, format.Seventh, generatedKey)
-		if !d.restore() || !d.isExportedAsUsed() {
-			t.Error("the restore does not count the device, or the export calls its key unused")
+		d := newPlainDevice(t, generatedKey)
+		d.restore()
+		d.makeGateInterim()
+		if !d.isExportedAsUsed() {
+			t.Error("the export calls the key unused")
 		}
-		d.wantOpen(false, "after the restore")
 		edited := generatedKey
 		edited.Endpoint = testName
 		edited.Name = "another name"
 		d.check(d.edit(edited))
-		d.wantOpen(false, "after an edit")
-		if version := d.record(wire.ClassProvision)[0]; version != 1 {
-			t.Errorf("at level 7, the device configuration has version %d", version)
-		}
-		d.setLevel(format.Eighth)
 		return d
 	}
 	d := restored()
-	d.wantOpen(false, "at level 8")
+	d.wantOpen(false, "after the migration and an edit")
 	d.wantOpen(false, "after the rejection has been stored in the gate")
 	d.permit(keyring.PlainNone)
 	d.wantOpen(false, "after another decision")

@@ -66,7 +66,7 @@ type Job struct {
 	Size   uint64 // of the file, bytes
 	Pieces uint32 // of the file
 
-	Consent keyring.Consent // applies to every line of the file; from format level 8
+	Consent keyring.Consent // applies to every line of the file
 
 	Command uint32 // of a Shell: those that are done
 	Cursor  []byte // of a Migrate: where its search goes on

@@ -88,7 +88,6 @@ func (e *Endpoint) putProvision(now time.Time, serial uint64, d *provision.Devic
 	old, _ := e.provisioned() // the caller has read it
 	if old != nil {
 		p.Gate = old.Gate
-		p.interimGate = old.interimGate
 	}
 	if d.HasUsedKey {
 		p.Gate.ImportUsed()

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"dormouse/actors/keyring"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
@@ -161,7 +160,7 @@ func ParseCredentials(b []byte) (c Credentials, err error) {
 		return Credentials{}, ErrRecord
 	}
 	if version == credentialsVersion4 {
-		c.setRing(c.ring, format.Eighth)
+		c.setRing(c.ring)
 	}
 	return c, nil
 }

@@ -8,7 +8,6 @@ import (
 
 	"dormouse/actors/decoding"
 	"dormouse/actors/dropped"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/devicetype"
@@ -127,10 +126,7 @@ func isSamePayload(a, b *devicetype.DecoderJob) bool {
 
 // hold stores a payload for some of its mapping's decoders. It notes the others, so that they are never taken for successors.
 func (c *decoderChoice) hold(arrival time.Time, decoders []string, j *decoding.Job) {
-	audience := decoding.Audience{Waiting: decoders}
-	if c.e.shard.Env.FormatLevel() >= format.Eighth {
-		audience.Settled = decodersExcept(mappingAt(c.e, j.Path), decoders)
-	}
+	audience := decoding.Audience{Waiting: decoders, Settled: decodersExcept(mappingAt(c.e, j.Path), decoders)}
 	lost, err := c.e.shard.Decoding().Hold(arrival, c.e.common().Tenant, audience, j, &c.fx.Batch)
 	c.lost += lost
 	c.failOn(err)

@@ -1,7 +1,6 @@
 package endpoint
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"testing"
@@ -9,7 +8,6 @@ import (
 
 	"dormouse/actors/decoding"
 	"dormouse/actors/dropped"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
@@ -32,7 +30,6 @@ func TestChoiceOfDecoders(t *testing.T) {
 	named := func(text string) string { return `{"n":"/3/0/1","vs":"` + text + `"}` }
 	for _, c := range []struct {
 		name, decoders string
-		level          format.Level
 		isUnread       bool     // the server has not read the device's basics yet
 		messages       []string // the records of each Send
 		want           string
@@ -44,8 +41,6 @@ func TestChoiceOfDecoders(t *testing.T) {
 		{name: "the model in the same message", decoders: vendors, isUnread: true, messages: []string{payload("x") + "," + named("A")}, want: "a:x"},
 		{name: "the model comes later", decoders: vendors, isUnread: true, messages: []string{payload("x"), payload("y"), named("A"), named("A")}, want: "a:x a:y", events: 2},
 		{name: "the model never comes", decoders: vendors, isUnread: true, messages: []string{payload("x"), readsEnd, payload("y")}, want: "/a//rest:x /a//rest:y rest:x rest:y", events: 1},
-		{name: "level 7 does not store the settled decoders", decoders: vendors, level: format.Seventh, isUnread: true,
-			messages: []string{payload("x"), readsEnd, payload("y")}, want: "/a:x /a:y rest:x rest:y", events: 1},
 		{name: "the firmware comes after the model", decoders: `{"decoder":"a","filter":"hw:A"},{"decoder":"new","filter":"fw:2"}`, isUnread: true,
 			messages: []string{payload("x"), named("A"), payload("y"), `{"n":"/3/0/3","vs":"2"}`}, want: "a:x a:y new:x new:y", events: 2},
 		{name: "many payloads before the model", decoders: vendors, isUnread: true, events: 1,
@@ -78,7 +73,6 @@ func TestChoiceOfDecoders(t *testing.T) {
 		{name: "groups", decoders: `{"decoder":"in","filter":"group:North"},{"decoder":"out","filter":"group:South"}`, messages: []string{payload("x")}, want: "in:x"},
 	} {
 		m := newMeter(t, measured)
-		m.env.Level = func() format.Level { return cmp.Or(c.level, format.Eighth) }
 		o := model.Core().Object(3303, lwm2m.V1_0)
 		mapTo := func(decoders string) *devicetype.Set {
 			to, err := devicetype.ParseStoredMapping([]byte(`{"customActions":[` + decoders + `],"groups":{"North":[7],"South":[8]},"version":2}`))

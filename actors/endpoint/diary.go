@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/checkin"
@@ -74,13 +73,8 @@ func ReadShardDiary(state State, shard ids.Shard) (diary.Shard, error) {
 	return d, nil
 }
 
-func (s *Shard) keepsDiaries() bool { return s.Env.FormatLevel() >= format.Eighth }
-
 // changeDiary applies change to a device's diary, and writes the diary if it differs.
 func (s *Shard) changeDiary(now time.Time, id ids.Endpoint, fx *Effects, change func(*diary.Device)) error {
-	if !s.keepsDiaries() {
-		return nil
-	}
 	d, err := s.newestDiary(now, id)
 	if err != nil {
 		return err
@@ -106,9 +100,6 @@ func (s *Shard) newestDiary(now time.Time, id ids.Endpoint) (diary.Device, error
 
 // writeDiary stores a device's diary, or deletes it if record is nil.
 func (s *Shard) writeDiary(id ids.Endpoint, record []byte, fx *Effects) {
-	if !s.keepsDiaries() {
-		return
-	}
 	if record == nil {
 		fx.Batch.Delete(wire.ClassDiary, wire.EndpointKey(id))
 	} else {

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/diary"
 )
@@ -126,25 +125,5 @@ func TestNothingRevivesTheDiaryOfARemovedDevice(t *testing.T) {
 	c.handle(&CountRejections{Tallies: diary.Tallies{diary.Once(diary.Rejection, c.now)}, Reply: c.mustSucceed})
 	if c.store.Count(wire.ClassDiary) != 0 {
 		t.Errorf("the diary is %+v", c.storedDiary())
-	}
-}
-
-func TestNoDiaryIsWrittenBelowLevel8(t *testing.T) {
-	c := newDTLSClient(t, `{}`, "lwm2m=1.1")
-	c.env.Level = func() format.Level { return format.Seventh }
-	for _, ev := range []Event{
-		&Suspend{Suspended: true, Reply: c.mustSucceed},
-		&Move{Tenant: "north", Reply: c.mustSucceed},
-		&Remove{Reply: func(_ []string, err error) { c.mustSucceed(err) }},
-	} {
-		var fx Effects
-		c.e.Handle(c.now, ev, &fx)
-		c.mustSucceed(fx.Batch.Each(func(w wire.Write) error {
-			if w.Class == wire.ClassDiary {
-				t.Errorf("%T writes the diary", ev)
-			}
-			return nil
-		}))
-		c.commitWithReplies(&fx)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
 )
@@ -17,7 +16,7 @@ import (
 // data that the device brings along. The caller must have obtained a confirmation for that.
 func moveCutoff(e *Endpoint, now time.Time, from, to string, b *wire.Batch) error {
 	device := e.id.Object()
-	if !e.known && e.shard.Data().LatestCutoff(device) == 0 || e.shard.Env.FormatLevel() < format.Eighth {
+	if !e.known && e.shard.Data().LatestCutoff(device) == 0 {
 		return nil
 	}
 	old, oldErr := history.ReadCutoff(e.shard.state(), e.shard.ID, from, device)

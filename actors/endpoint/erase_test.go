@@ -6,11 +6,8 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 )
-
-func atLevelEight() format.Level { return format.Eighth }
 
 func failOnError(t *testing.T) func(error) {
 	return func(err error) {
@@ -33,7 +30,6 @@ func countValuesBefore(t *testing.T, e *Endpoint, until time.Time) (n int) {
 
 func TestAnErasedDeviceReturnsWithoutItsPast(t *testing.T) {
 	c := newDTLSClient(t, `{"1":{`+heatSeries+`,`+hotAlarm+`,"autoObserve":true}}`, "lwm2m=1.1")
-	c.env.Level = atLevelEight
 	c.shard.Log.Want("", ^changelog.Kinds(0))
 	c.sequence = 40
 	c.play("notify 40000/0/1; wait 5s")
@@ -61,7 +57,6 @@ func TestAnErasedDeviceReturnsWithoutItsPast(t *testing.T) {
 
 func TestHistoryFromABackupInheritsErasuresAndMoves(t *testing.T) {
 	c := newDTLSClient(t, `{"1":{`+heatSeries+`}}`, "lwm2m=1.1")
-	c.env.Level = atLevelEight
 	done := failOnError(t)
 	c.play("wait 1s")
 	origin := save(t, c.e, c.e.id).Origin()
@@ -81,7 +76,6 @@ func TestHistoryFromABackupInheritsErasuresAndMoves(t *testing.T) {
 
 func TestAMoveAppliesTheLaterCutoffOfTheNewTenant(t *testing.T) {
 	c := newDTLSClient(t, `{"1":{`+heatSeries+`,`+hotAlarm+`,"autoObserve":true}}`, "lwm2m=1.1")
-	c.env.Level = atLevelEight
 	c.sequence = 40
 	c.play("notify 40000/0/1; wait 5s")
 	done := failOnError(t)
@@ -108,7 +102,6 @@ func TestAMoveAppliesTheLaterCutoffOfTheNewTenant(t *testing.T) {
 // playErasedGateway erases a gateway and one of its end devices.
 func playErasedGateway(t *testing.T) {
 	r := newRig(t)
-	r.env.Level = atLevelEight
 	r.expectSteps("join A B", "", "register", "2.01", "send A B", "2.04")
 	until := r.now.Add(time.Millisecond)
 	r.deliver(r.idOf("B"), &Erase{Until: until, Reply: r.expectNoError})
@@ -118,7 +111,6 @@ func playErasedGateway(t *testing.T) {
 // playErasedPayloads erases a meter with decoded fields and a waiting payload, and lets it upload an erased reading.
 func playErasedPayloads(t *testing.T) {
 	m := newScriptedMeter(t)
-	m.env.Level = atLevelEight
 	times := []int64{m.now.Add(-time.Hour).UnixMilli()}
 	m.send(m.pack(1, m.now, time.Second))
 	m.decodeOldest(times, 1)

@@ -46,7 +46,7 @@ func (e *Endpoint) secureByKeyPair(now time.Time, ev *Announce, old *Credentials
 	c := Credentials{
 		Endpoint: d.Endpoint, Mode: d.Mode, Identity: d.PinnedKey(), Tenant: ev.Tenant,
 		Changed: now, Serial: nextSerial(now, old.Serial),
-		ring: old.ringWithoutKey(e.shard.Env.FormatLevel()),
+		ring: old.ringWithoutKey(),
 	}
 	unchanged := old.Mode == c.Mode && old.Identity == c.Identity
 	if unchanged && (old.Former == nil || keepFormer) {

@@ -6,7 +6,6 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/keyring"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
@@ -31,7 +30,7 @@ func (c *Credentials) Ring() keyring.Ring {
 
 // setRing stores the key rotation state r in the credentials. The former public key of a device with a key pair is
 // stored only in Former.
-func (c *Credentials) setRing(r keyring.Ring, level format.Level) {
+func (c *Credentials) setRing(r keyring.Ring) {
 	c.Former = nil
 	if older := r.Server.Older; len(older) > 0 {
 		oldest := older[len(older)-1]
@@ -41,16 +40,7 @@ func (c *Credentials) setRing(r keyring.Ring, level format.Level) {
 		r.Server.Progress = c.ring.Server.Progress
 		r.Server.Older = nil
 	}
-	c.ring = storableRing(r, level)
-}
-
-// storableRing returns r without the parts that the format level cannot store.
-func storableRing(r keyring.Ring, level format.Level) keyring.Ring {
-	if level < format.Eighth {
-		r.ForgetUnlikelyKeys()
-		r.MayRecover = false
-	}
-	return r
+	c.ring = r
 }
 
 // HasPreSharedKey reports whether c holds a pre-shared key for the LwM2M server. It is false for the zero value.
@@ -131,7 +121,7 @@ func (e *Endpoint) ChangeKeyRing(change func(*keyring.Ring), fx *Effects) {
 	}
 	if !c.Exist() {
 		p := *configuration
-		p.ring = storableRing(r, e.shard.Env.FormatLevel())
+		p.ring = r
 		e.storeProvision(&p, fx)
 		return
 	}
@@ -139,7 +129,7 @@ func (e *Endpoint) ChangeKeyRing(change func(*keyring.Ring), fx *Effects) {
 		configuration, _ = e.provisioned() // a failed read fails the event
 		describeBootstrap(&r, configuration)
 	}
-	c.setRing(r, e.shard.Env.FormatLevel())
+	c.setRing(r)
 	e.putCredentials(&c, fx)
 }
 

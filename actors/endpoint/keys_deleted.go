@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"dormouse/actors/keyring"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
@@ -108,9 +107,6 @@ func hasOpenBootstrap(d *provision.Device) bool {
 // nothing to remember. What cannot be decoded or decrypted is left out, so that a damaged device can still be deleted.
 // The alarms are those that are deleted with the device while they are open.
 func (e *Endpoint) planDeletion(alarms ...uint64) *storedDeletion {
-	if e.shard.Env.FormatLevel() < format.Eighth {
-		return nil
-	}
 	// A failed read fails the event.
 	c, _, _ := e.credentials()
 	configuration, _ := e.provisioned()
@@ -145,7 +141,7 @@ func (e *Endpoint) planDeletion(alarms ...uint64) *storedDeletion {
 // noteCauseOfSuspension is called before a request suspends or resumes a device. It lets the deletion of a gateway tell its
 // own suspension from an operator's.
 func (e *Endpoint) noteCauseOfSuspension(ev *Suspend, fx *Effects) {
-	if !e.isGateway() || ev.IsForDeletion && e.at.Suspended || e.shard.Env.FormatLevel() < format.Eighth {
+	if !e.isGateway() || ev.IsForDeletion && e.at.Suspended {
 		return
 	}
 	tenant := e.common().Tenant

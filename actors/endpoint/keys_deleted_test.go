@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"dormouse/actors/keyring"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
@@ -23,9 +22,8 @@ type rekeyedDevice struct {
 	test *testing.T
 }
 
-func newRekeyedDevice(t *testing.T, level format.Level) rekeyedDevice {
+func newRekeyedDevice(t *testing.T) rekeyedDevice {
 	d := rekeyedDevice{newSessionModel(t, 1), t}
-	d.env.Level = func() format.Level { return level }
 	d.succeeds(nil, d.add(leakedKey))
 	d.succeeds(nil, d.add(lastKey))
 	return d
@@ -81,13 +79,13 @@ func TestEndedKeysSurviveEveryDeletion(t *testing.T) {
 	for name, deletion := range deletions {
 		t.Run(name, func(t *testing.T) {
 			for _, set := range []func(rekeyedDevice, string) error{rekeyedDevice.add, rekeyedDevice.importKey} {
-				d := newRekeyedDevice(t, format.Eighth)
+				d := newRekeyedDevice(t)
 				deletion(d)
 				d.rejects(set(d, leakedKey))
 				d.succeeds(nil, set(d, lastKey))
 				d.rejects(d.add(leakedKey))
 
-				d = newRekeyedDevice(t, format.Eighth)
+				d = newRekeyedDevice(t)
 				deletion(d)
 				d.succeeds(nil, set(d, freshKey))
 				d.rejects(d.add(lastKey))
@@ -101,7 +99,7 @@ func TestEndedKeysSurviveEveryDeletion(t *testing.T) {
 }
 
 func TestANameThatNeverRegisteredRemembersItsKeys(t *testing.T) {
-	d := newRekeyedDevice(t, format.Eighth)
+	d := newRekeyedDevice(t)
 	d.delete(&Remove{Reply: d.succeeds})
 	d.succeeds(nil, d.add(freshKey))
 	d.succeeds(nil, d.add("the fourth key.."))
@@ -115,7 +113,7 @@ func TestANameThatNeverRegisteredRemembersItsKeys(t *testing.T) {
 }
 
 func TestAReplacedBootstrapKeySurvivesTheDeletion(t *testing.T) {
-	d := newRekeyedDevice(t, format.Eighth)
+	d := newRekeyedDevice(t)
 	announce := func(key string, before uint64) (result error) {
 		device := provision.Device{Endpoint: testName, Mode: provision.PSK, PSKID: "psk-1", PSKKey: provision.NewKey([]byte(lastKey)),
 			BootstrapMode: provision.PSK, BootstrapPSKID: "boot-1", BootstrapPSKKey: provision.NewKey([]byte(key))}
@@ -129,13 +127,8 @@ func TestAReplacedBootstrapKeySurvivesTheDeletion(t *testing.T) {
 	d.succeeds(nil, announce("second bootstrap", 0))
 }
 
-func TestADeletionIsRecordedForItsTenantFromLevel8On(t *testing.T) {
-	d := newRekeyedDevice(t, format.Seventh)
-	d.delete(&Remove{Reply: d.succeeds})
-	if d.record() != nil {
-		t.Error("the record exists at format level 7")
-	}
-	d = newRekeyedDevice(t, format.Eighth)
+func TestADeletionIsRecordedForItsTenant(t *testing.T) {
+	d := newRekeyedDevice(t)
 	c, _, _ := d.e.credentials()
 	d.e.at.Suspended = true
 	d.delete(&Remove{Reply: d.succeeds})

@@ -6,17 +6,12 @@ import (
 	"slices"
 
 	"dormouse/actors/keyring"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
 
 // This file decides what an edit of the device configuration does to the key ring. The ring survives every change of the
 // security mode, so that no sequence of edits makes the server forget a leaked key.
-
-// ErrRotating is returned for an attempt to switch a device away from pre-shared keys while its bootstrap key is being
-// rotated below format level 8, at which only a device with a key for the LwM2M server can finish a rotation.
-var ErrRotating = errors.New("endpoint: the bootstrap key is being rotated")
 
 // ErrSupersededKey is returned when a change would bring back a key that has been replaced, and the operator has not
 // confirmed that. This keeps an old device list from making a leaked key valid again.
@@ -35,9 +30,9 @@ func (c *Credentials) AdoptRing(p *Provision) {
 }
 
 // ringWithoutKey returns the ring of a device that gets a security mode without a pre-shared key, and had the credentials c.
-func (c *Credentials) ringWithoutKey(level format.Level) keyring.Ring {
+func (c *Credentials) ringWithoutKey() keyring.Ring {
 	r, _ := ringAfter(c, false) // a replacement cannot fail
-	return storableRing(r, level)
+	return r
 }
 
 // planRingForEdit returns a function that updates the key rotation state to match an edited device configuration. It
@@ -51,9 +46,6 @@ func (e *Endpoint) planRingForEdit(c *Credentials, old *Provision, ev *Announce)
 	}
 	isSameKey := bytes.Equal(previous.BootstrapPSKKey.Bytes(), edited.BootstrapPSKKey.Bytes())
 	isSame := isSameKey && previous.BootstrapIdentity() == edited.BootstrapIdentity()
-	if isSame && edited.Identity() == "" && len(c.ring.Bootstrap.Older) > 0 && e.shard.Env.FormatLevel() < format.Eighth {
-		return nil, ErrRotating
-	}
 	serverKey := edited.PSKKey.Bytes()
 	bootstrapKey := edited.BootstrapPSKKey.Bytes()
 	keepsServerKey := c.HasKey(e.shard.Env.Seal, wire.EndpointKey(e.id), serverKey)
@@ -136,11 +128,10 @@ func (c *Credentials) HasSuperseded(s Sealer, place, key []byte) bool {
 // keepRingInConfiguration stores the ring of a device that an edit has left without credentials. The parameter old holds
 // the ring before the edit, and change is the result of planRingForEdit.
 func (e *Endpoint) keepRingInConfiguration(old *Credentials, change func(*keyring.Ring), fx *Effects) {
-	level := e.shard.Env.FormatLevel()
-	r := old.ringWithoutKey(level)
+	r := old.ringWithoutKey()
 	change(&r)
 	p := *e.said
-	p.ring = storableRing(r, level)
+	p.ring = r
 	if !p.ring.IsZero() {
 		e.storeProvision(&p, fx)
 	}

@@ -5,14 +5,10 @@ import (
 	"time"
 
 	"dormouse/actors/keyring"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 	"dormouse/internal/util/timing"
 )
-
-// ErrRotationNeedsLevel is returned below format level 8 for a device whose only pre-shared key is its bootstrap key.
-var ErrRotationNeedsLevel = errors.New("a device with only a bootstrap key can be rotated after you have run dormouse members finalize")
 
 // RotateKeys is the event that assigns new pre-shared keys to a device. The device receives them at its next bootstrap.
 // The event fails with ErrNotFound unless the device belongs to Tenant and has a pre-shared key that the event replaces.
@@ -21,7 +17,6 @@ type RotateKeys struct {
 	Key          []byte // it is ignored if the device has no pre-shared key for the LwM2M server
 	BootstrapKey []byte // nil keeps the bootstrap key; it is ignored if the device has none
 
-	// These fields require format level 8.
 	WaitsForBackup      bool // no key is delivered until a backup contains the new bootstrap key
 	OpensPlainBootstrap bool // the command deliverkeys may open plain bootstrap
 
@@ -52,12 +47,8 @@ func (ev *RotateKeys) apply(e *Endpoint, now time.Time, fx *Effects) (result Rot
 		return result, err
 	}
 	keys := e.keysIn(ev.Tenant)
-	switch {
-	case keys.HasServerKey:
-	case !keys.HasKey, ev.BootstrapKey == nil:
+	if !keys.HasServerKey && (!keys.HasKey || ev.BootstrapKey == nil) {
 		return result, ErrNotFound
-	case e.shard.Env.FormatLevel() < format.Eighth:
-		return result, ErrRotationNeedsLevel
 	}
 	r := e.KeyRing()
 	r.Delivery = keyring.Delivery{}

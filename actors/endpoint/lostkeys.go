@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"dormouse/actors/keyring"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
@@ -16,7 +15,6 @@ type LostKeys struct {
 	Seal   Sealer
 	IsLost func(sealed []byte) bool // reports whether the seal key of an encrypted text is missing
 	NewKey func() []byte            // returns a random pre-shared key
-	Level  format.Level
 }
 
 // Replace adds the changes for one device of a restored shard to b. It reports whether the device has lost a key.
@@ -107,7 +105,7 @@ func (l LostKeys) replaceInCredentials(c *Credentials, place, serverKey []byte) 
 	l.replaceKey(&c.Key, place, serverKey)
 	ring := c.Ring()
 	l.replaceInRing(&ring, place)
-	c.setRing(ring, l.Level)
+	c.setRing(ring)
 }
 
 func (l LostKeys) replaceInRing(r *keyring.Ring, place []byte) {

@@ -52,13 +52,13 @@ func TestMigrate(t *testing.T) {
 		written     int
 		old, wanted map[wire.Class]string
 	}{
-		{"a contact of version 2 that needs none, and sections in another order", false, format.Eighth, 2,
+		{"a contact of version 2 that needs none, and sections in another order", false, format.LowestInForce, 2,
 			map[wire.Class]string{'c': "01" + registration + identity, 'h': "020000" + contact},
 			map[wire.Class]string{'c': "01" + identity + registration, 'h': "0100" + contact}},
-		{"credentials of management that name no tenant", false, format.Eighth, 1,
+		{"credentials of management that name no tenant", false, format.LowestInForce, 1,
 			map[wire.Class]string{'h': "020002" + contact, 'k': "02" + credentials + "0000" + sealed},
 			map[wire.Class]string{'h': "020002" + contact, 'k': "01" + credentials + sealed}},
-		{"registrations are left alone", true, format.Eighth, 1,
+		{"registrations are left alone", true, format.LowestInForce, 1,
 			map[wire.Class]string{'c': "01" + registration + identity, 'h': "020002" + contact, 'k': "02" + credentials + "0000" + sealed},
 			map[wire.Class]string{'c': "01" + registration + identity, 'h': "020002" + contact, 'k': "01" + credentials + sealed}},
 		{"the next format level", false, format.Synthetic, 1,

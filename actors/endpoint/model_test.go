@@ -91,7 +91,7 @@ func runModel(t *testing.T, seed uint64, steps int, pool *contactcache.Pool) uin
 		twice: map[string]bool{"delete 1/0": true}, before: map[ids.Operation]operations.Operation{}}
 	m.env.Random, m.pool = random.Uint32, pool
 	m.loss = random.IntN(40)
-	m.env.Level = func() format.Level { return format.Seventh + format.Level(seed/6%2) }
+	m.env.Level = func() format.Level { return format.LowestInForce + format.Level(seed/6%2) }
 	if seed%6 != 0 {
 		m.allowOwnWork()
 	}

@@ -17,8 +17,7 @@ import (
 const whyNotTriggered = "the device was not asked to bootstrap, because plain bootstrap is closed for it; " +
 	"run dormouse credentials allow-bootstrap, and send the command again"
 
-// PermitPlainBootstrap is the event that records an operator's decision about a device's plain bootstrap. It requires
-// format level 8.
+// PermitPlainBootstrap is the event that records an operator's decision about a device's plain bootstrap.
 type PermitPlainBootstrap struct {
 	Permission keyring.PlainPermission
 	Reply      func(error)
@@ -86,11 +85,12 @@ func (e *Endpoint) changeGate(change func(*keyring.PlainGate), fx *Effects) {
 	before := e.gateOf(old)
 	after := before
 	change(&after)
-	p := *old
-	isStored := p.putGate(e.gatePlace(), before, after, e.shard.Env.FormatLevel(), &fx.Batch)
-	if isStored {
-		e.said = &p
+	if after == before {
+		return
 	}
+	p := *old
+	p.Gate = after
+	e.storeProvision(&p, fx)
 }
 
 // IsPlainBootstrapOpen reports whether a client that has not authenticated may bootstrap as this device. For delivered,

@@ -5,15 +5,14 @@ import (
 	"time"
 
 	"dormouse/actors/keyring"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
 
-// Below format level 8, a device configuration cannot hold a gate. The part of the gate that closes it is therefore stored
-// as the interim gate, in a record of wire.ClassMeta that earlier releases ignore. That record counts only until the
-// configuration holds a gate. An earlier release leaves it behind when it deletes the device, so the record names the
-// device's time of creation, and does not apply to another device with the same name.
+// Release 0.7.0 could not store a gate in a device configuration until its upgrade was finalized. It stored the part of
+// the gate that closes it as the interim gate, in a record of wire.ClassMeta. That record counts only until the
+// configuration holds a gate. Release 0.6.0 left it behind when it deleted the device, so the record names the device's
+// time of creation, and does not apply to another device with the same name.
 
 func interimGateKey(endpointKey []byte) []byte { return append([]byte("plain gate "), endpointKey...) }
 
@@ -32,9 +31,6 @@ func (e *Endpoint) gatePlace() gatePlace {
 func (p *Provision) readGate(s State, at gatePlace) (keyring.PlainGate, error) {
 	if !p.Gate.IsZero() {
 		return p.Gate, nil
-	}
-	if !p.interimGate.IsZero() {
-		return p.interimGate, nil
 	}
 	record, _, err := s.Get(at.shard, wire.ClassMeta, interimGateKey(at.key), nil)
 	encoded, isOfDevice := bytes.CutPrefix(record, wire.AppendTime(nil, at.created))
@@ -55,31 +51,11 @@ func (e *Endpoint) gateOf(p *Provision) keyring.PlainGate {
 	return g
 }
 
-// putGate stores as much of a change of the gate as the format level allows, and reports whether it has written anything.
-// The argument before is the result of readGate.
-func (p *Provision) putGate(at gatePlace, before, after keyring.PlainGate, level format.Level, b *wire.Batch) bool {
-	isInterim := level < format.Eighth && p.Gate.IsZero() // a new leader may not know the level yet
-	if isInterim {
-		after = keyring.PlainGate{IsInDoubt: after.IsInDoubt, UsedFrom: after.UsedFrom}
-	}
-	switch {
-	case after == before:
-		return false
-	case isInterim:
-		p.interimGate = after
-		b.Put(wire.ClassMeta, interimGateKey(at.key), after.Append(wire.AppendTime(nil, at.created)))
-	default:
-		p.Gate = after
-		b.Put(wire.ClassProvision, at.key, p.Append(nil))
-	}
-	return true
-}
-
 // deleteInterimGate is called when the device configuration is deleted.
 func (e *Endpoint) deleteInterimGate(fx *Effects) {
 	key := interimGateKey(wire.EndpointKey(e.id))
 	_, found, _ := e.shard.state().Get(e.shard.ID, wire.ClassMeta, key, nil) // a failed read fails the event
-	if found || e.said != nil && !e.said.interimGate.IsZero() {
+	if found {
 		fx.Batch.Delete(wire.ClassMeta, key)
 	}
 }

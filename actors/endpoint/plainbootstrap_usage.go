@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"dormouse/actors/keyring"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/traffic"
@@ -117,9 +116,7 @@ func (p *Provision) readPlainBootstrap(s State, shard ids.Shard, id ids.Endpoint
 
 // RestorePlainBootstrap applies keyring.PlainGate.Restored to a device configuration from a backup, and returns its
 // result.
-func RestorePlainBootstrap(
-	s State, shard ids.Shard, key, record []byte, level format.Level, now time.Time, b *wire.Batch,
-) (closes bool, err error) {
+func RestorePlainBootstrap(s State, shard ids.Shard, key, record []byte, now time.Time, b *wire.Batch) (closes bool, err error) {
 	p, err := ParseProvision(record)
 	if err != nil || !keyring.ExposesSecrets(&p.Device) {
 		return false, err
@@ -136,8 +133,10 @@ func RestorePlainBootstrap(
 	if err != nil {
 		return false, err
 	}
-	after := before
-	closes = after.Restored(now, u)
-	p.putGate(at, before, after, level, b)
+	p.Gate = before
+	closes = p.Gate.Restored(now, u)
+	if p.Gate != before {
+		b.Put(wire.ClassProvision, key, p.Append(nil))
+	}
 	return closes, nil
 }

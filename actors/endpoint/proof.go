@@ -128,7 +128,7 @@ func (e *Endpoint) prove(now time.Time, ev *SetCredentials, old *Credentials, ri
 			ring.Server.NoteSupplied(hasOnlyNewIdentity || isFromDeletion || e.isSuperseded(*old, ev.Key))
 		}
 		c.ring = old.ring
-		c.setRing(ring, e.shard.Env.FormatLevel())
+		c.setRing(ring)
 	}
 	e.installCredentials(now, &c, fx)
 }

@@ -21,8 +21,6 @@ type Provision struct {
 
 	Gate keyring.PlainGate // from format level 8 on; its changes leave Serial as it is
 
-	interimGate keyring.PlainGate // set by Provision.putGate, because the record of its own may not be committed yet
-
 	ring keyring.Ring // the ring of a device without Credentials, with its keys, encrypted as they would be there
 }
 

@@ -22,7 +22,7 @@ var ErrUnverifiedKey = errors.New("endpoint: a key may have been replaced after 
 // all, so that a gateway cannot create its end devices anew before they have returned. If the device exists, only the
 // missing end devices return. An end device for which there is no room is left out.
 //
-// The caller must have reserved the device's identities. The event requires format level 8.
+// The caller must have reserved the device's identities.
 type Recover struct {
 	Tenant     string
 	Device     *Returning // nil if only end devices return

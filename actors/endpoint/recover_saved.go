@@ -13,7 +13,6 @@ import (
 	"dormouse/actors/lifecycle"
 	"dormouse/actors/observe"
 	"dormouse/actors/replacement"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
@@ -250,7 +249,7 @@ func (d *Returning) sealKeys(from, to Sealer) error {
 
 // setRing puts a ring into the record that holds it.
 func (d *Returning) setRing(ring keyring.Ring) {
-	d.credentials.setRing(ring, format.Eighth)
+	d.credentials.setRing(ring)
 	switch {
 	case d.configuration == nil:
 	case d.credentials.Exist():

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/keyring"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -36,7 +35,6 @@ func (r *rig) expectSteps(steps ...string) {
 func TestAGatewayReturnsWithItsEndDevices(t *testing.T) {
 	for wasSuspended, want := range map[bool]string{false: "2.01", true: "4.03"} {
 		r := newRig(t)
-		r.env.Level = func() format.Level { return format.Eighth }
 		succeeds := func(_ []string, err error) { r.expectNoError(err) }
 		r.expectSteps("join A B", "", "register", "2.01")
 		name := storedFragments(`{"name":"Cellar"}`)
@@ -69,7 +67,6 @@ func TestAGatewayReturnsWithItsEndDevices(t *testing.T) {
 
 func TestADeviceReturnsWithoutItsSession(t *testing.T) {
 	c := newDTLSClient(t, `{"1":{`+heatSeries+`,`+hotAlarm+`,"autoObserve":true}}`, "lwm2m=1.1")
-	c.env.Level = func() format.Level { return format.Eighth }
 	c.sequence = 40
 	c.play("notify 40000/0/1; submit read /40000/0/2")
 	saved := save(t, c.e, c.e.id)

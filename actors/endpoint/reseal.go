@@ -84,7 +84,7 @@ func (e *Endpoint) resealCredentials(fx *Effects) error {
 	ring := c.Ring()
 	changed, err := e.resealKeys(append(ring.SealedKeys(), &c.Key))
 	if changed {
-		c.setRing(ring, e.shard.Env.FormatLevel())
+		c.setRing(ring)
 		e.putCredentials(&c, fx)
 	}
 	return err

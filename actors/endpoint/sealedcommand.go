@@ -6,7 +6,6 @@ import (
 	"dormouse/actors/changelog"
 	"dormouse/actors/command"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
 )
@@ -18,7 +17,7 @@ import (
 const unreadableCommand = "the command contains a secret that cannot be decrypted, because its seal key is missing; send the command again"
 
 // SealsCommands reports whether commands with secrets are encrypted when they are stored.
-func (env *Env) SealsCommands() bool { return env.Seal != nil && env.FormatLevel() >= format.Eighth }
+func (env *Env) SealsCommands() bool { return env.Seal != nil }
 
 func commandPlace(op *operations.Operation) []byte {
 	return SealPlace(wire.ClassOperation, wire.OperationKey(op.ID))

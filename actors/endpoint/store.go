@@ -8,7 +8,6 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/actors/firmware"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -159,8 +158,5 @@ func (e *Endpoint) storeOne(arrival time.Time, n lwm2m.Node, from *origin, fx *E
 		e.values[n.Path] = newKnownValue(&v)
 	}
 	e.countValues()
-	if v.doubt == reading.Still && e.shard.Env.FormatLevel() < format.Eighth {
-		v.doubt = reading.Vague
-	}
 	fx.Batch.Put(wire.ClassValue, wire.ValueKey(e.id, n.Path), v.Append(make([]byte, 0, 64)))
 }

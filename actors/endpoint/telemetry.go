@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
@@ -49,7 +48,6 @@ func (e *Endpoint) report(arrival time.Time, nodes []lwm2m.Node, from *origin, f
 	if oldest := e.shard.Env.Oldest; oldest != nil && slices.ContainsFunc(nodes, isTimed) {
 		d.Oldest = oldest(e.common().Tenant)
 	}
-	d.ForgetsUnits = !e.keepsUnits()
 	out := &e.shard.mapped
 	if b := e.shard.storing; b != nil {
 		d.Whole = b.counts
@@ -75,14 +73,9 @@ func (e *Endpoint) report(arrival time.Time, nodes []lwm2m.Node, from *origin, f
 	return nodes, units
 }
 
-// keepsUnits reports whether the units that the device states can be stored.
-func (e *Endpoint) keepsUnits() bool {
-	return e.shard.Env.FormatLevel() >= format.Eighth || len(e.common().StatedUnits()) > 0 // a new leader may not know the level yet
-}
-
 // keepUnits saves the units of the device's last known values, if they have changed.
 func (e *Endpoint) keepUnits(units devicetype.Units) {
-	if !slices.Equal(units, e.common().StatedUnits()) && e.keepsUnits() {
+	if !slices.Equal(units, e.common().StatedUnits()) {
 		e.reg().learn().units = units
 		e.saveRegistration = true
 	}

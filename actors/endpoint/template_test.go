@@ -12,7 +12,6 @@ import (
 	"dormouse/actors/changelog"
 	"dormouse/actors/contactcache"
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
@@ -82,13 +81,7 @@ func (w *world) sleep(newLeader bool) {
 }
 
 func TestSendFromSleepReadsOnlyTheContact(t *testing.T) {
-	sendFromSleep(t, format.Seventh, 0)
-	sendFromSleep(t, format.Eighth, 1) // the registration stores the unit of a new resource
-}
-
-func sendFromSleep(t *testing.T, level format.Level, readsForNewResource int) {
 	m := newMeter(t, `"measurement":{"type":"t","series":"a.b","unitFromDevice":true}`)
-	m.env.Level = func() format.Level { return level }
 	send := func(pack string) {
 		m.e = reloaded(t, m.e, true)
 		m.store.reads = 0
@@ -97,8 +90,8 @@ func sendFromSleep(t *testing.T, level format.Level, readsForNewResource int) {
 	send(`[{"n":"/3303/0/5700","v":1},{"n":"/3303/0/5701","vs":"Cel"}]`)
 	for _, pack := range []string{`[{"n":"/3303/0/5700","v":2}]`, `[{"n":"/3303/0/5700","v":3},{"n":"/3303/0/5601","v":1}]`, `[{"n":"/3303/0/5700","v":4}]`} {
 		send(pack)
-		if want := readsForNewResource * strings.Count(pack, "5601"); m.store.reads != want {
-			t.Errorf("level %d, %s: %d reads, want %d", level, pack, m.store.reads, want)
+		if want := strings.Count(pack, "5601"); m.store.reads != want { // the registration stores the unit of a new resource
+			t.Errorf("%s: %d reads, want %d", pack, m.store.reads, want)
 		}
 	}
 	if got := m.answers(); got != strings.Repeat("2.04 ", 4) || m.e.at.Values != 3 {

@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/alarmrule"
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 )
 
@@ -20,24 +19,19 @@ func (r *reporter) sendInUnit(value string) {
 }
 
 func TestStatedUnitIsRemembered(t *testing.T) {
-	for level, want := range map[format.Level]string{format.Seventh: "C °F C K K", format.Eighth: "C °F °F K K"} {
-		r := newReporter(t, `{"1":{`+celsiusSeries+`}}`)
-		r.env.Level = func() format.Level { return level }
-		for _, value := range []string{`20`, `70,"u":"degF"`, `71`, `290},{"n":"/40000/0/5701","vs":"K"`, `291`} {
-			r.sendInUnit(value)
-		}
-		p := history.Place{State: r.store, Shard: r.shard.ID, Device: r.e.id.Object()}
-		shapes, _ := p.Shapes()
-		var units []string
-		for m := range p.Points(0, r.now.AddDate(0, 0, 1).UnixMilli(), false, nil) {
-			units = append(units, shapes[m.Shape-1].Series[0].Unit)
-		}
-		if got := strings.Join(units, " "); got != want {
-			t.Errorf("level %v: %s, want %s", level, got, want)
-		}
-		if level < format.Eighth && len(r.e.reg().StatedUnits()) > 0 {
-			t.Errorf("level %v stores %v", level, r.e.reg().StatedUnits())
-		}
+	const want = "C °F °F K K"
+	r := newReporter(t, `{"1":{`+celsiusSeries+`}}`)
+	for _, value := range []string{`20`, `70,"u":"degF"`, `71`, `290},{"n":"/40000/0/5701","vs":"K"`, `291`} {
+		r.sendInUnit(value)
+	}
+	p := history.Place{State: r.store, Shard: r.shard.ID, Device: r.e.id.Object()}
+	shapes, _ := p.Shapes()
+	var units []string
+	for m := range p.Points(0, r.now.AddDate(0, 0, 1).UnixMilli(), false, nil) {
+		units = append(units, shapes[m.Shape-1].Series[0].Unit)
+	}
+	if got := strings.Join(units, " "); got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 

@@ -36,7 +36,7 @@ func (k *Keeper) IsArchived() (bool, error) {
 	return newest > 0, err
 }
 
-// Retract adds an entry to the log of retractions, and thereby starts that log. It needs format level 8. If the field At
+// Retract adds an entry to the log of retractions, and thereby starts that log. If the field At
 // is 0, it is set to now.
 func (k *Keeper) Retract(now time.Time, e retraction.Entry, b *wire.Batch) error {
 	if _, err := k.IsArchived(); err != nil {
@@ -50,7 +50,7 @@ func (k *Keeper) Retract(now time.Time, e retraction.Entry, b *wire.Batch) error
 	return nil
 }
 
-// RetractEverything tells archives to remove all readings of the device. It needs format level 8.
+// RetractEverything tells archives to remove all readings of the device.
 func (r *Recorder) RetractEverything(now time.Time, b *wire.Batch) error {
 	e := retraction.Everything(r.place.Device)
 	e.Tenant = r.guard.tenant
@@ -58,7 +58,7 @@ func (r *Recorder) RetractEverything(now time.Time, b *wire.Batch) error {
 }
 
 // Retract adds entries of one kind with marks of the device's readings. It writes nothing in a cluster that has never had
-// an archive, and therefore nothing below format level 8.
+// an archive.
 func (r *Recorder) Retract(now time.Time, kind retraction.Kind, marks []retraction.Mark, b *wire.Batch) error {
 	if len(marks) == 0 {
 		return nil

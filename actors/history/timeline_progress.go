@@ -7,15 +7,15 @@ import (
 
 const progressVersion = 1
 
-// startedKey is the key of the record that says that a shard keeps the index.
-var startedKey = []byte{0}
+// barrierKey is the key of a record that nothing reads.
+var barrierKey = []byte{0}
 
 func completeKey(class wire.Class) []byte { return []byte{0, byte(class)} }
 
-// MarkTimelineStarted writes to b that the shard keeps the index. Only release 0.6.0 reads the record: its leaders then keep
-// the index even before they have learned the cluster's format level.
-func MarkTimelineStarted(b *wire.Batch) {
-	b.Put(wire.ClassTimeline, startedKey, []byte{progressVersion})
+// PutTimelineBarrier adds a write without meaning to b. The commit of b then waits for all earlier batches, whereas that
+// of an empty batch would not.
+func PutTimelineBarrier(b *wire.Batch) {
+	b.Put(wire.ClassTimeline, barrierKey, []byte{progressVersion})
 }
 
 // MarkTimelineComplete writes to b that all of the shard's records of a class, wire.ClassReport or wire.ClassEvent, have entries.

@@ -65,7 +65,6 @@ func (w *TimelineWriter) markCompleteIfEmpty(b *wire.Batch, class wire.Class) {
 	}
 	first, err := firstKey(w.State, w.Shard, class, nil, nil)
 	if err == nil && first == nil {
-		MarkTimelineStarted(b)
 		MarkTimelineComplete(b, class)
 	}
 }
@@ -124,7 +123,7 @@ func deleteBuckets(b *wire.Batch, write *wire.Write) bool {
 // up again, and passes the entries that still have none to [TimelineWriter.DeleteWatched]. A record that is written
 // before b is found by that lookup, and a record that is written later is noticed by the TimelineWriter.
 func (w *TimelineWriter) Watch(b *wire.Batch, entries []TimelineEntry) {
-	MarkTimelineStarted(b) // the commit of an empty batch would not wait for earlier batches
+	PutTimelineBarrier(b)
 	w.watched = map[TimelineEntry]bool{}
 	for _, e := range entries {
 		w.watched[e] = true

@@ -44,7 +44,7 @@ func (s *indexedShard) entries() (all []TimelineEntry) {
 
 func TestGoldenBytes(t *testing.T) {
 	var b wire.Batch
-	MarkTimelineStarted(&b)
+	PutTimelineBarrier(&b)
 	MarkTimelineComplete(&b, wire.ClassReport)
 	PutTimelineEntry(&b, wire.ClassReport, series.Key{Device: 7, Time: 0x0102030405, N: 9}.Append(nil, 3), new(series.Alarm).Append(nil))
 	want := "015b01000101" + "015b0200560101" + "015b13" + "61" + "0003" + "000102030405" + "0000000000000007" + "0009" + "00"

@@ -5,7 +5,7 @@ import "slices"
 const (
 	// maxEnded limits the ended keys that an account remembers.
 	maxEnded = 32
-	// fewEnded limits the ended keys that a failed handshake tries, and those that format level 7 can store.
+	// fewEnded limits the ended keys that a failed handshake tries.
 	fewEnded = MaxOlder
 )
 
@@ -20,9 +20,3 @@ func shorten[K any](ended []K, limit int) []K {
 
 // LikelyEnded returns the few ended keys that a rejected handshake has most likely used: the latest ones and the first.
 func (a *Account) LikelyEnded() []Key { return shorten(a.Ended, fewEnded) }
-
-// ForgetUnlikelyKeys reduces the ended keys of both accounts to those of [Account.LikelyEnded].
-func (r *Ring) ForgetUnlikelyKeys() {
-	r.Server.Ended = r.Server.LikelyEnded()
-	r.Bootstrap.Ended = r.Bootstrap.LikelyEnded()
-}

@@ -33,8 +33,6 @@ type Member struct {
 type Cluster struct {
 	Members []Member // ordered by ID, without the nodes that were removed
 	Outages Outages  // as stored in the system group
-	// MovesPairs is true if two members of a group can change their roles in one step, which needs format level 8.
-	MovesPairs bool
 }
 
 // member returns the member with an ID. For a node that was removed, it returns the zero Member, which is down.

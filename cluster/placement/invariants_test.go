@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/cluster/shards"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -34,10 +33,10 @@ func (w *world) checkStep(s shards.Status) {
 	if !w.checksSteps {
 		return
 	}
-	if len(s.Voters) < 3 && w.level >= format.Eighth {
+	if len(s.Voters) < 3 {
 		w.Fatalf("shard %d has only the voters %d\n%s", s.Shard, s.Voters, w.describe())
 	}
-	if len(s.Voters)%2 == 0 && len(s.NewVoters) == 0 && w.level >= format.Eighth {
+	if len(s.Voters)%2 == 0 && len(s.NewVoters) == 0 {
 		w.Fatalf("shard %d has an even number of voters: %d\n%s", s.Shard, s.Voters, w.describe())
 	}
 	zones := w.zones()

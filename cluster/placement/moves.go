@@ -75,7 +75,7 @@ func (c Cluster) groupsOf(t ring.Topology, l Leader) (groups []group) {
 		switch holders := t.Of(s.Shard); {
 		case s.Shard == ids.System:
 			g.want = c.SystemWanted(s)
-		case c.keepsTwoVotes(len(holders), s.Voters):
+		case keepsTwoVotes(len(holders), s.Voters):
 			g.want = ring.Wanted{Voters: holders}
 		case len(holders) > 0:
 			g.want = ring.Wanted{Voters: holders.Voters(), Learners: holders.Learners()}

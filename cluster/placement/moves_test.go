@@ -79,30 +79,27 @@ func TestNextMove(t *testing.T) {
 }
 
 func TestMovesOfVotes(t *testing.T) {
-	for name, tc := range map[string]struct{ zones, voters, learners, wanted, inPairs, singly string }{
-		"a failed voter is replaced":   {"aaAa", "123", "4", "124", "replace 4 3", "demote 3 0"},
-		"a running voter is replaced":  {"abcc", "123", "4", "124", "replace 4 3", "promote 4 0"},
-		"the leader hands over first":  {"aaaa", "123", "4", "234", "lead by 2 0", "lead by 2 0"},
-		"the only vote moves":          {"aa", "1", "2", "2", "replace 2 1", "promote 2 0"},
-		"a group grows by two":         {"aaa", "1", "23", "123", "promote 2 3", "promote 2 0"},
-		"and waits for both":           {"aaA", "1", "23", "123", "", ""},
-		"a group shrinks by two":       {"aaaaa", "12345", "", "123", "demote 4 5", "demote 4 0"},
-		"but keeps its spare vote":     {"aaAaa", "12345", "", "123", "", ""},
-		"two replicas keep both votes": {"aaA", "123", "", "12", "demote 3 0", "demote 3 0"},
-		"also afterwards":              {"aa", "12", "", "12", "", "demote 2 0"},
-		"a zone stays dispensable":     {"aabbA", "123", "45", "145", "replace 4 3", "promote 4 0"},
+	for name, tc := range map[string]struct{ zones, voters, learners, wanted, move string }{
+		"a failed voter is replaced":   {"aaAa", "123", "4", "124", "replace 4 3"},
+		"a running voter is replaced":  {"abcc", "123", "4", "124", "replace 4 3"},
+		"the leader hands over first":  {"aaaa", "123", "4", "234", "lead by 2 0"},
+		"the only vote moves":          {"aa", "1", "2", "2", "replace 2 1"},
+		"a group grows by two":         {"aaa", "1", "23", "123", "promote 2 3"},
+		"and waits for both":           {"aaA", "1", "23", "123", ""},
+		"a group shrinks by two":       {"aaaaa", "12345", "", "123", "demote 4 5"},
+		"but keeps its spare vote":     {"aaAaa", "12345", "", "123", ""},
+		"two replicas keep both votes": {"aaA", "123", "", "12", "demote 3 0"},
+		"also afterwards":              {"aa", "12", "", "12", ""},
+		"a zone stays dispensable":     {"aabbA", "123", "45", "145", "replace 4 3"},
 	} {
-		for movesPairs, want := range map[bool]string{true: tc.inPairs, false: tc.singly} {
-			c := clusterOf(tc.zones)
-			c.MovesPairs = movesPairs
-			s := shards.Status{Leader: 1, Voters: nodesOf(tc.voters), Learners: nodesOf(tc.learners)}
-			got := ""
-			for _, m := range c.Moves(ring.Topology{Shards: []ring.Holders{nodesOf(tc.wanted)}}, Leader{Groups: []shards.Status{s}}) {
-				got += fmt.Sprintf("%v %d %d", m.Kind, m.Node, m.Other)
-			}
-			if got != want {
-				t.Errorf("%s, in pairs %v: got %q, want %q", name, movesPairs, got, want)
-			}
+		c := clusterOf(tc.zones)
+		s := shards.Status{Leader: 1, Voters: nodesOf(tc.voters), Learners: nodesOf(tc.learners)}
+		got := ""
+		for _, m := range c.Moves(ring.Topology{Shards: []ring.Holders{nodesOf(tc.wanted)}}, Leader{Groups: []shards.Status{s}}) {
+			got += fmt.Sprintf("%v %d %d", m.Kind, m.Node, m.Other)
+		}
+		if got != tc.move {
+			t.Errorf("%s: got %q, want %q", name, got, tc.move)
 		}
 	}
 }

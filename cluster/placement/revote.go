@@ -91,7 +91,7 @@ func spareVotes(voters []ids.Node, isAvailable func(ids.Node) bool) int {
 	return count(voters, isAvailable) - len(voters)/2 - 1
 }
 
-// begin returns the move that carries out a step, or the first part of it. It returns no move if the step has to wait
+// begin returns the move that carries out a step. It returns no move if the step has to wait
 // for a node that can take over from the leader.
 func (g group) begin(r revote) ring.Move {
 	if slices.Contains(r.demoted, g.Leader) {
@@ -108,21 +108,10 @@ func (g group) begin(r revote) ring.Move {
 	case len(r.promoted) == 0:
 		m.Kind = ring.Demote
 	}
-	if g.MovesPairs && len(nodes) == 2 {
+	if len(nodes) == 2 {
 		m.Other = nodes[1]
-	} else if m.Kind == ring.Replace {
-		return g.replaceSingly(nodes[0], nodes[1])
 	}
 	return m
-}
-
-// replaceSingly returns the first half of a replacement that has to be made in two moves. A voter that is down goes
-// first. Otherwise its vote would enlarge the majority, and the group would depend on the new voter.
-func (g group) replaceSingly(promoted, demoted ids.Node) ring.Move {
-	if !g.isUp(demoted) {
-		return ring.Move{Kind: ring.Demote, Node: demoted}
-	}
-	return ring.Move{Kind: ring.Promote, Node: promoted}
 }
 
 // couldLead reports whether a learner could take over from the leader once it votes.
@@ -140,6 +129,6 @@ func (g group) finishPair() ring.Move {
 
 // keepsTwoVotes reports whether both replicas of a group that is planned with two should vote. They do if the group
 // has had more, because an acknowledged write would otherwise be on only one disk from then on.
-func (c Cluster) keepsTwoVotes(replicas int, voters []ids.Node) bool {
-	return c.MovesPairs && replicas == 2 && len(voters) > 1
+func keepsTwoVotes(replicas int, voters []ids.Node) bool {
+	return replicas == 2 && len(voters) > 1
 }

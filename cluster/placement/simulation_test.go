@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 )
 
@@ -37,11 +36,7 @@ func numberFromEnv(t *testing.T, name, otherwise string) uint64 {
 }
 
 func simulate(t *testing.T, seed uint64) {
-	level := format.Eighth
-	if seed%3 == 2 {
-		level = format.Seventh
-	}
-	w := newWorldAt(t, level, seed, "abc", ids.Shards(4+seed%9))
+	w := newWorld(t, seed, "abc", ids.Shards(4+seed%9))
 	for range seed * 9 % (maxSimulatedNodes - 2) {
 		w.join(w.anyZone())
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/testkit/suite"
 )
@@ -17,7 +16,6 @@ type membershipChange struct {
 	begin func(*world)
 	// failures lists the sets of nodes, as digits, that the cluster can lose both before and after the change.
 	failures []string
-	since    format.Level
 }
 
 func removeThird(w *world) {
@@ -37,15 +35,15 @@ func joinTwo(w *world) {
 }
 
 var membershipChanges = []membershipChange{
-	{"a rebuild", "aaa", rebuildThird, []string{"4"}, format.Seventh},
-	{"a repair", "abcc", func(w *world) { w.kill(w.node(3)) }, []string{"4"}, format.Seventh},
-	{"a join", "abc", func(w *world) { w.join("a") }, []string{"14", "2", "3"}, format.Eighth},
-	{"a drain", "abcc", func(w *world) { w.node(3).Draining = true }, []string{"1", "2", "34"}, format.Eighth},
-	{"a drain of the leader", "abca", func(w *world) { w.node(1).Draining = true }, []string{"14", "2"}, format.Eighth},
-	{"a growth to five votes", "abc", joinTwo, []string{"14", "25", "3"}, format.Eighth},
-	{"a shrinking to three votes", "abcab", func(w *world) { w.node(5).Draining = true }, []string{"14", "25", "3"}, format.Eighth},
-	{"a change of zones", "abcc", func(w *world) { w.node(4).Zone = "a" }, []string{"1", "2", "3", "4"}, format.Eighth},
-	{"a removal", "abcc", removeThird, []string{"4"}, format.Seventh},
+	{"a rebuild", "aaa", rebuildThird, []string{"4"}},
+	{"a repair", "abcc", func(w *world) { w.kill(w.node(3)) }, []string{"4"}},
+	{"a join", "abc", func(w *world) { w.join("a") }, []string{"14", "2", "3"}},
+	{"a drain", "abcc", func(w *world) { w.node(3).Draining = true }, []string{"1", "2", "34"}},
+	{"a drain of the leader", "abca", func(w *world) { w.node(1).Draining = true }, []string{"14", "2"}},
+	{"a growth to five votes", "abc", joinTwo, []string{"14", "25", "3"}},
+	{"a shrinking to three votes", "abcab", func(w *world) { w.node(5).Draining = true }, []string{"14", "25", "3"}},
+	{"a change of zones", "abcc", func(w *world) { w.node(4).Zone = "a" }, []string{"1", "2", "3", "4"}},
+	{"a removal", "abcc", removeThird, []string{"4"}},
 }
 
 // roles describes what all replicas take to be the members of their groups. A step is any change of that.
@@ -84,26 +82,24 @@ func (w *world) failAtStep(step int, fail func()) (hasFailed bool) {
 func TestNoStepToleratesFewerFailures(t *testing.T) {
 	suite.Integration(t)
 	for _, c := range membershipChanges {
-		for level := c.since; level <= format.Eighth; level++ {
-			for _, failure := range c.failures {
-				for _, pauses := range []bool{false, true} {
-					t.Run(fmt.Sprintf("%s at level %d without %s, pause %v", c.name, level, failure, pauses), func(t *testing.T) {
-						step := 1
-						for interruptChange(t, c, level, nodesOf(failure), pauses, step) {
-							step++
-						}
-						if step == 1 {
-							t.Error("the change has no steps")
-						}
-					})
-				}
+		for _, failure := range c.failures {
+			for _, pauses := range []bool{false, true} {
+				t.Run(fmt.Sprintf("%s without %s, pause %v", c.name, failure, pauses), func(t *testing.T) {
+					step := 1
+					for interruptChange(t, c, nodesOf(failure), pauses, step) {
+						step++
+					}
+					if step == 1 {
+						t.Error("the change has no steps")
+					}
+				})
 			}
 		}
 	}
 }
 
-func interruptChange(t *testing.T, c membershipChange, level format.Level, victims []ids.Node, pauses bool, step int) (hasFailed bool) {
-	w := newWorldAt(t, level, 1, c.zones, 2)
+func interruptChange(t *testing.T, c membershipChange, victims []ids.Node, pauses bool, step int) (hasFailed bool) {
+	w := newWorld(t, 1, c.zones, 2)
 	w.checksSteps = false
 	c.begin(w)
 	failed := filter(w.machines, func(m *machine) bool { return slices.Contains(victims, m.ID) })

@@ -26,7 +26,7 @@ func (c Cluster) chooseVoters(s shards.Status) []ids.Node {
 	staying := idsOf(c.staying())
 	votes := in(s.Voters)
 	sizes := []int{5, 3}
-	if c.keepsTwoVotes(len(staying), s.Voters) {
+	if keepsTwoVotes(len(staying), s.Voters) {
 		sizes = []int{2}
 	} else if len(staying) < 3 {
 		sizes = []int{1}

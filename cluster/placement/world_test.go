@@ -14,7 +14,6 @@ import (
 	"dormouse/cluster/ring"
 	"dormouse/cluster/shards"
 	"dormouse/cluster/sim/disk"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -43,7 +42,6 @@ type world struct {
 	rand        *rand.Rand
 	now         time.Duration
 	shards      ids.Shards
-	level       format.Level
 	repairAfter time.Duration
 	machines    []*machine // the ID of each is its index plus 1
 
@@ -81,12 +79,8 @@ type process struct {
 
 // newWorld returns a settled cluster with one node for each letter, which names the node's zone.
 func newWorld(t *testing.T, seed uint64, zones string, count ids.Shards) *world {
-	return newWorldAt(t, format.Eighth, seed, zones, count)
-}
-
-func newWorldAt(t *testing.T, level format.Level, seed uint64, zones string, count ids.Shards) *world {
 	cryptotest.SetGlobalRandom(t, seed) // Raft draws its timeouts from crypto/rand
-	w := &world{T: t, rand: rand.New(rand.NewPCG(seed, 0)), shards: count, level: level, repairAfter: 10 * time.Second, acknowledged: map[ids.Shard][][]byte{}}
+	w := &world{T: t, rand: rand.New(rand.NewPCG(seed, 0)), shards: count, repairAfter: 10 * time.Second, acknowledged: map[ids.Shard][][]byte{}}
 	for _, zone := range zones {
 		w.join(string(zone))
 	}
@@ -122,7 +116,6 @@ func (w *world) start(m *machine) {
 	p.engine, err = shards.Open(shards.Options{
 		Self: m.ID, Run: w.rand.Uint64() | 1, Shards: w.shards, Found: len(w.machines) == 1, Storage: m.disk, FetchBytes: -1, Linger: -1,
 		Events: shards.Events{Fatal: w.must, Led: func(shard ids.Shard, _ uint64) { w.checkData(m, shard) }},
-		Level:  func() format.Level { return w.level },
 		Go:     func(job func()) { p.jobs = append(p.jobs, job) },
 		Others: func() []ids.Node { return idsOf(w.membersSeenBy(m)) },
 		Fetch: func(_ context.Context, from ids.Node, request []byte) ([]byte, error) {
@@ -291,7 +284,7 @@ func (w *world) place(m *machine) {
 		return
 	}
 	t, outages := w.stored(m)
-	c := Cluster{Members: w.membersSeenBy(m), Outages: outages, MovesPairs: w.level >= format.Eighth}
+	c := Cluster{Members: w.membersSeenBy(m), Outages: outages}
 	if system, _ := m.engine.Status(ids.System); !system.Leads {
 		m.survey = nil
 	} else if !m.isWriting {

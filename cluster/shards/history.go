@@ -9,7 +9,6 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -173,7 +172,7 @@ func (g *group) needsLineage(m *pb.Message) bool {
 	case pb.MsgPreVote, pb.MsgVote, pb.MsgSnap:
 		return true
 	case pb.MsgPreVoteResp: // see learnMembership
-		return m.Reject && g.engine.o.Level() >= format.Eighth
+		return m.Reject
 	case pb.MsgApp, pb.MsgHeartbeat:
 		// It is needed until the receiver follows this leader in the current term, and while the receiver lags.
 		return g.followedIn[ids.Node(m.To)] != m.Term || slices.Contains(g.behind, ids.Node(m.To))

@@ -1,18 +1,16 @@
 package shards
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 )
 
-// A group with an even number of voters tolerates fewer failures than the groups before and after it. From format
-// level 8 on, two members therefore change their roles in one step, by Raft's joint consensus:
+// A group with an even number of voters tolerates fewer failures than the groups before and after it. Two members
+// therefore change their roles in one step, by Raft's joint consensus:
 //
 //	voters A B C ─ ChangePair ─▶ a majority of A B C, and one of A B D ─ leaveJoint ─▶ voters A B D
 //
@@ -24,8 +22,6 @@ func (g *group) pairChange(c Change, first, second ids.Node) (pb.ConfChangeV2, e
 	change := pb.ConfChangeV2{Transition: pb.ConfChangeTransitionJointExplicit}
 	var promoted, demoted []ids.Node
 	switch {
-	case g.engine.o.Level() < format.Eighth:
-		return change, errors.New("a change of two members needs format level 8")
 	case c == Promote:
 		promoted = []ids.Node{first, second}
 	case c == Replace:

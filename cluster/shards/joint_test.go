@@ -9,7 +9,6 @@ import (
 
 	"dormouse/cluster/shards"
 	"dormouse/cluster/sim/disk"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -47,7 +46,6 @@ func (w *net) startInChange(id ids.Node, last, committed byte) {
 	}
 	w.start(id, d, false, func(o *shards.Options) {
 		o.Run = uint64(id)
-		o.Level = func() format.Level { return format.Eighth }
 	})
 }
 

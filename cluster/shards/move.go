@@ -35,8 +35,8 @@ func (e *Engine) Change(shard ids.Shard, c Change, n ids.Node, done func(error))
 }
 
 // ChangePair is like Change, but promotes or demotes two members in one step. Replace promotes n and demotes other.
-// It needs format level 8, unless other is 0. When done is called, the group is in a joint configuration, which the
-// leader ends automatically. If the leader is being demoted, the caller must first transfer the group.
+// If other is 0, it is the same as Change. Otherwise the group is in a joint configuration when done is called, and the
+// leader ends that automatically. If the leader is being demoted, the caller must first transfer the group.
 func (e *Engine) ChangePair(shard ids.Shard, c Change, n, other ids.Node, done func(error)) {
 	if !e.inbox.ask(func() {
 		g := e.groups[shard]

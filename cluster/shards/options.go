@@ -8,7 +8,6 @@ import (
 	"math"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -93,9 +92,6 @@ type Options struct {
 	// belongs to no group any more, and knows only of members that do not either,
 	// asks them. It must be quick. Default: nobody.
 	Others func() []ids.Node
-	// Level is the format level in force, at which what is stored is written. Default:
-	// format.LowestInForce.
-	Level func() format.Level
 	// Fetch asks another node's Serve; see fetch.go. The text of an error that Serve
 	// returned is a part of the one that Fetch returns.
 	Fetch func(ctx context.Context, from ids.Node, request []byte) (answer []byte, err error)
@@ -234,9 +230,6 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	if o.Send == nil {
 		o.Send = func(ids.Node, []byte) {}
-	}
-	if o.Level == nil {
-		o.Level = func() format.Level { return format.LowestInForce }
 	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)

@@ -14,7 +14,7 @@ import (
 
 const shortLog = 64 << 10
 
-// withShortLog keeps little of the log in memory, at the format level at which followers retain it too.
+// withShortLog keeps little of the log in memory.
 func withShortLog(o *shards.Options) {
 	o.LogBytes = shortLog
 }

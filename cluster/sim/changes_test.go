@@ -1,12 +1,10 @@
 package sim
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 
 	"dormouse/cluster/ring"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/suite"
@@ -18,22 +16,21 @@ type change struct {
 	from, to ring.Holders
 	lost     ids.Node // fails for good before the change, or 0
 	victims  []ids.Node
-	since    format.Level // the lowest level at which all these failures are tolerated
 }
 
 var changes = []change{
-	{"a rebuild", ring.Holders{1, 2, 3}, ring.Holders{1, 2, 4}, 3, []ids.Node{4}, format.Seventh},
-	{"a drain", ring.Holders{1, 2, 3}, ring.Holders{1, 2, 4}, 0, []ids.Node{1, 2, 3, 4}, format.Eighth},
-	{"a drain of the leader", ring.Holders{1, 2, 3}, ring.Holders{4, 2, 3}, 0, []ids.Node{1, 2, 4}, format.Eighth},
-	{"the growth of a single node", ring.Holders{1}, ring.Holders{1, 2, 3}, 0, []ids.Node{2, 3}, format.Eighth},
-	{"a growth to five", ring.Holders{1, 2, 3}, ring.Holders{1, 2, 3, 4, 5}, 0, []ids.Node{1, 4}, format.Eighth},
-	{"a shrinking to three", ring.Holders{1, 2, 3, 4, 5}, ring.Holders{1, 2, 3}, 0, []ids.Node{1, 2, 5}, format.Eighth},
+	{"a rebuild", ring.Holders{1, 2, 3}, ring.Holders{1, 2, 4}, 3, []ids.Node{4}},
+	{"a drain", ring.Holders{1, 2, 3}, ring.Holders{1, 2, 4}, 0, []ids.Node{1, 2, 3, 4}},
+	{"a drain of the leader", ring.Holders{1, 2, 3}, ring.Holders{4, 2, 3}, 0, []ids.Node{1, 2, 4}},
+	{"the growth of a single node", ring.Holders{1}, ring.Holders{1, 2, 3}, 0, []ids.Node{2, 3}},
+	{"a growth to five", ring.Holders{1, 2, 3}, ring.Holders{1, 2, 3, 4, 5}, 0, []ids.Node{1, 4}},
+	{"a shrinking to three", ring.Holders{1, 2, 3, 4, 5}, ring.Holders{1, 2, 3}, 0, []ids.Node{1, 2, 5}},
 }
 
 // foundCalmly makes a cluster without random faults, and waits until its groups are on the given nodes.
-func (w *world) foundCalmly(level format.Level, holders ring.Holders, hasSlowDisks bool) {
+func (w *world) foundCalmly(holders ring.Holders, hasSlowDisks bool) {
 	w.profile = profile{
-		think: 30 * millisecond, nodes: 5, shards: 1, clients: 1, keys: 4, level: level, ordered: true, hasSlowDisks: hasSlowDisks,
+		think: 30 * millisecond, nodes: 5, shards: 1, clients: 1, keys: 4, ordered: true, hasSlowDisks: hasSlowDisks,
 		logBytes: 4 << 20, partBytes: 1 << 20, holdBytes: 4 << 10, entryBytes: 1 << 20, maxPending: 1000, valueBytes: 10,
 	}
 	w.quiet = true
@@ -115,22 +112,20 @@ func TestANodeFailsAtEveryPointOfAChange(t *testing.T) {
 		stride *= 5
 	}
 	for _, c := range changes {
-		for level := c.since; level <= format.Eighth; level++ {
-			t.Run(fmt.Sprintf("%s at level %d", c.name, level), func(t *testing.T) {
-				for _, victim := range c.victims {
-					for _, pauses := range []bool{false, true} {
-						failEverywhere(t, c, level, victim, pauses, stride)
-					}
+		t.Run(c.name, func(t *testing.T) {
+			for _, victim := range c.victims {
+				for _, pauses := range []bool{false, true} {
+					failEverywhere(t, c, victim, pauses, stride)
 				}
-			})
-		}
+			}
+		})
 	}
 }
 
-func failEverywhere(t *testing.T, c change, level format.Level, victim ids.Node, pauses bool, stride int) {
+func failEverywhere(t *testing.T, c change, victim ids.Node, pauses bool, stride int) {
 	for point, hasFailed := 1, true; hasFailed; point += stride {
 		r := simulateScript(1, none, false, func(w *world) {
-			w.foundCalmly(level, c.from, false)
+			w.foundCalmly(c.from, false)
 			hasFailed = w.interrupt(c, victim, point, pauses)
 			w.finish()
 		})
@@ -149,7 +144,7 @@ func TestEquallySlowDisks(t *testing.T) {
 	for _, syncTime := range []int64{300 * millisecond, 700 * millisecond, second, 2 * second, 2900 * millisecond} {
 		for seed := uint64(1); seed <= 3; seed++ {
 			r := simulateScript(seed, none, false, func(w *world) {
-				w.foundCalmly(format.Eighth, ring.Holders{1, 2, 3}, true)
+				w.foundCalmly(ring.Holders{1, 2, 3}, true)
 				w.profile.syncTime = syncTime
 				w.profile.think = 300 * millisecond
 				before, _ := w.machine(1).life.engine.Status(ids.System)

@@ -7,7 +7,6 @@ import (
 	"dormouse/cluster/ring"
 	"dormouse/cluster/shards"
 	"dormouse/cluster/sim/disk"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 )
 
@@ -22,7 +21,6 @@ type profile struct {
 	shards               ids.Shards
 	logBytes, partBytes  int
 	holdBytes            int
-	level                format.Level
 	entryBytes           int
 	maxPending           int
 	valueBytes           int
@@ -48,7 +46,6 @@ func (w *world) newProfile() profile {
 		crash: often(), points: often(), cuts: often(), parts: often(), pauses: often(), slow: often(), full: w.chance(3),
 		moves: often(), suspicion: w.chance(3), breaks: often(),
 	}
-	p.level = format.Level(pick(7, 7, 8, 8, 8))
 	return p
 }
 
@@ -127,7 +124,7 @@ func (w *world) place() {
 // nextMove asks the server's planner. The system group is presented as a shard of devices, so that it moves as
 // freely as the others; the tests of package placement cover the choice of its voters.
 func (w *world) nextMove(st shards.Status) (ring.Move, bool) {
-	c := placement.Cluster{MovesPairs: w.profile.level >= format.Eighth}
+	var c placement.Cluster
 	for _, m := range w.machines {
 		c.Members = append(c.Members, placement.Member{ID: m.id, Up: m.isUp(), Settled: m.isUp()})
 	}

@@ -8,7 +8,6 @@ import (
 
 	"dormouse/cluster/shards"
 	"dormouse/cluster/sim/disk"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -74,7 +73,7 @@ func (m *machine) start(found bool) {
 		AsyncLog: !w.chance(5) || p.hasSlowDisks, Workers: w.r.IntN(4), Schedule: l.schedule,
 		SyncTime:   func() time.Duration { return time.Duration(p.syncTime) * time.Microsecond },
 		NewLoader:  func(s ids.Shard) shards.Loader { return &loader{l: l, shard: s} },
-		FetchBytes: -1, Linger: -1, Log: w.log(m.id), Level: func() format.Level { return p.level },
+		FetchBytes: -1, Linger: -1, Log: w.log(m.id),
 	})
 	l.engine = e
 	switch {

@@ -11,10 +11,10 @@ import "fmt"
 type Level uint8
 
 const (
-	// Seventh is the level of release 0.6.0. The pages in docs/formats say what it adds.
-	Seventh Level = 7
 	// Eighth is the level of release 0.7.0. The pages in docs/formats say what it adds.
 	Eighth Level = 8
+	// Ninth is the level of release 0.8.0.
+	Ninth Level = 9
 )
 
 const (
@@ -22,11 +22,11 @@ const (
 	OldestOpened Level = 1
 	// LowestInForce is the lowest level at which this program runs. Data of an older level is migrated to it, which
 	// only raises the number.
-	LowestInForce = Seventh
+	LowestInForce = Eighth
 )
 
 // newest is the highest level of this source.
-const newest = Eighth
+const newest = Ninth
 
 // Synthetic is the level behind the newest. No release has it: it stands for the
 // next one in tests of upgrades, and is read and written by programs that were linked

@@ -25,7 +25,7 @@ func TestRange(t *testing.T) {
 
 // A program that nobody linked for a test knows nothing of the synthetic level.
 func TestProgram(t *testing.T) {
-	if synthetic == "" && Program() != (Range{OldestOpened, Eighth}) {
+	if synthetic == "" && Program() != (Range{OldestOpened, Ninth}) {
 		t.Errorf("this program reads %v", Program())
 	}
 }
@@ -34,7 +34,7 @@ func TestRequire(t *testing.T) {
 	if err := errors.Join(Require(Eighth, Eighth, "x"), Require(Synthetic, Eighth, "x")); err != nil {
 		t.Error(err)
 	}
-	err := fmt.Errorf("fleet: %w", Require(LowestInForce, Eighth, "keep two names"))
+	err := fmt.Errorf("fleet: %w", Require(LowestInForce, Ninth, "keep two names"))
 	refusal, ok := errors.AsType[*UpgradeError](err)
 	if !ok || refusal.Error() != `The cluster cannot keep two names until its upgrade is finalized. When every node runs the new release, run "dormouse members finalize".` {
 		t.Error(err)

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/actors/alarmrule"
-	"dormouse/codec/format"
 	"dormouse/codec/model"
 	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
@@ -22,7 +21,7 @@ func init() {
 		declared: admin.AlarmRuleRoutes(nil),
 		serve: func(_ *testing.T, group *system.Group) admin.RouteSet { // without shards; the tests of node/app have devices
 			door, _ := group.Door()
-			door.Env.Model, door.Env.Level = model.Core(), func() format.Level { return format.Eighth }
+			door.Env.Model = model.Core()
 			door.Env.ProtocolsChanged = func(now time.Time) time.Time { return now }
 			noGroups := func(context.Context, string, ...search.Search) ([]search.Groups, error) {
 				return []search.Groups{nil}, nil

@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/desired"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
@@ -44,7 +43,7 @@ func init() {
 	features["DesiredStateRoutes"] = feature{
 		declared: admin.DesiredStateRoutes(nil, nil),
 		serve: func(_ *testing.T, group *system.Group) admin.RouteSet {
-			env := &endpoint.Env{Model: model.Core(), Level: func() format.Level { return format.Eighth }}
+			env := &endpoint.Env{Model: model.Core()}
 			k := &oneKeeper{}
 			_ = k.KeepProfile(context.Background(), 0, desired.Revision{Profile: "old", Number: 1}, true) // it cannot fail
 			return admin.DesiredStateRoutes(func(string) admin.KeepingDevices { return k }, &profiles.Revisions{Group: group, Env: env})

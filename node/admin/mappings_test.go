@@ -13,7 +13,7 @@ func init() {
 	features["MappingRoutes"] = feature{
 		declared: admin.MappingRoutes(nil),
 		serve: func(_ *testing.T, group *system.Group) admin.RouteSet {
-			return admin.MappingRoutes(devicetypes.New(group, group.FormatLevel, slog.New(slog.DiscardHandler)))
+			return admin.MappingRoutes(devicetypes.New(group, slog.New(slog.DiscardHandler)))
 		},
 		populate: func(*world, string) map[string]string { return nil },
 	}

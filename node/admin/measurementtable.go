@@ -14,8 +14,8 @@ import (
 	"dormouse/node/core/table"
 )
 
-// pagedColumns is the number of columns in a table that is read page by page. It lacks the last three columns of an
-// export, because the command of release 0.6.0 reads such pages, and rejects further columns.
+// pagedColumns is the number of columns in a table that is read page by page. As the manual promises, it lacks the last
+// three columns of an export.
 const pagedColumns = 6
 
 // wholeMeasurementTable returns a CSV or Excel response with one row for each value of the matching measurements. If

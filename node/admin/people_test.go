@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
@@ -16,7 +15,7 @@ const adminWord = "the password of admin"
 
 func newPeople(t *testing.T) *login.Service {
 	t.Helper()
-	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{Level: func() format.Level { return format.Eighth }}})
+	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{}})
 	group := system.New(system.Options{Store: systemtest.New(), Door: door})
 	s := login.New(login.Options{Group: group, Cost: access.Cost{Memory: 64, Time: 1, Threads: 1}})
 	door.Open(nil, s, group)

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/node/admin"
 	"dormouse/node/api/preferences"
 	"dormouse/node/core/system"
@@ -17,7 +16,7 @@ func init() {
 	features["PreferenceRoutes"] = feature{
 		declared: admin.PreferenceRoutes(nil),
 		serve: func(_ *testing.T, group *system.Group) admin.RouteSet {
-			return admin.PreferenceRoutes(settings.NewPreferences(group, func() format.Level { return format.Eighth }))
+			return admin.PreferenceRoutes(settings.NewPreferences(group))
 		},
 		populate: func(w *world, route string) map[string]string {
 			if strings.Contains(route, preferences.Path) {

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/core/system"
@@ -41,8 +40,6 @@ func init() {
 		},
 		populate: func(w *world, route string) map[string]string {
 			if strings.Contains(route, mail.ReportsPath) {
-				door, _ := w.people.System().Door()
-				door.Env.Level = func() format.Level { return format.Eighth }
 				w.want(201, "POST", mail.ReportsPath, alarmReport)
 			}
 			return map[string]string{"report": "daily"}

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/node/admin"
 	"dormouse/node/core/outbound"
 	"dormouse/node/core/system"
@@ -28,8 +27,6 @@ func init() {
 		},
 		populate: func(w *world, route string) map[string]string {
 			if strings.Contains(route, wakeup.Path) {
-				door, _ := w.people.System().Door()
-				door.Env.Level = func() format.Level { return format.Eighth }
 				w.want(200, "PUT", wakeup.Path, wakingWebhook)
 			}
 			return nil
@@ -60,10 +57,5 @@ func TestWakingRequests(t *testing.T) {
 		if got := w.want(422, "PUT", wakeup.Path, body).body; !strings.Contains(got, cause) {
 			t.Errorf("%s: %s", body, got)
 		}
-	}
-	door, _ := w.people.System().Door()
-	door.Env.Level = func() format.Level { return format.Seventh }
-	if got := w.want(409, "PUT", wakeup.Path, `{"perDay":5}`).body; !strings.Contains(got, "finalize") {
-		t.Errorf("before the upgrade is finalized: %s", got)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 
-	"dormouse/codec/format"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/retraction"
 )
@@ -97,12 +96,4 @@ func WithFromArchive(ctx context.Context, isWanted bool) context.Context {
 func IsFromArchive(ctx context.Context) bool {
 	isWanted, _ := ctx.Value(fromArchiveKey{}).(bool)
 	return isWanted
-}
-
-// CheckFromArchive returns an error if ctx asks for a removal from archives that the format level does not allow.
-func CheckFromArchive(ctx context.Context, level format.Level) error {
-	if !IsFromArchive(ctx) {
-		return nil
-	}
-	return format.Require(level, format.Eighth, "remove readings from an archive")
 }

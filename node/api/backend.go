@@ -228,7 +228,7 @@ type IdempotencyKey struct {
 }
 
 // RequestKeys remembers the idempotency keys of requests that change many items, for at least 24 hours. It ignores the
-// zero key, and all keys until format level 8 is in force.
+// zero key.
 type RequestKeys interface {
 	// BeginRequest binds a key to its body, and reports whether a request with this key has been completed. It returns
 	// ErrKeyReused if the key is bound to another body.

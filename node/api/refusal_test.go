@@ -34,7 +34,7 @@ func TestErrorsTravel(t *testing.T) {
 		}
 		names[v.name] = true
 	}
-	if kind, sentence := Describe(fmt.Errorf("fleet: %w", format.Require(format.Eighth-1, format.Eighth, "fly"))); kind != "conflict" || !strings.HasPrefix(sentence, "The cluster cannot fly until its upgrade is finalized") {
+	if kind, sentence := Describe(fmt.Errorf("fleet: %w", format.Require(format.Synthetic-1, format.Synthetic, "fly"))); kind != "conflict" || !strings.HasPrefix(sentence, "The cluster cannot fly until its upgrade is finalized") {
 		t.Errorf("what waits for an upgrade: %q, %q", kind, sentence)
 	}
 	if kind, _ := Describe(errors.New("disk")); kind != "" {

@@ -3,7 +3,6 @@ package api
 import (
 	"strings"
 
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 )
 
@@ -15,9 +14,8 @@ func RefuseWake(reason string) error {
 	return RefuseField(ErrUnprocessable, platform.WakeFragment, "%s.", reason)
 }
 
-// CheckWake rejects a request to wake a device that the server would ignore, because it is malformed or because the
-// cluster's format level is too low.
-func CheckWake(n *platform.NewOperation, level format.Level) error {
+// CheckWake rejects a request to wake a device that the server would ignore, because it is malformed.
+func CheckWake(n *platform.NewOperation) error {
 	inCommand, _ := platform.ParseFragments(n.Fragments.Get("c8y_Command")) // a missing fragment has no fields
 	if inCommand.Get(platform.WakeFragment) != nil {
 		return RefuseWake("the field belongs beside c8y_Command, not inside it")
@@ -27,9 +25,7 @@ func CheckWake(n *platform.NewOperation, level format.Level) error {
 		case !strings.EqualFold(f.Name, platform.WakeFragment):
 		case f.Name != platform.WakeFragment:
 			return RefuseWake("the field is misspelled as " + f.Name)
-		case n.Fragments.Wakes():
-			return format.Require(level, format.Eighth, "wake devices")
-		case string(f.Raw) != "false":
+		case !n.Fragments.Wakes() && string(f.Raw) != "false":
 			return RefuseWake("must be true or false")
 		}
 	}

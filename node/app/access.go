@@ -27,8 +27,8 @@ func (a *App) openAccess(given Options) error {
 	group := system.New(system.Options{Store: systemStore{a}, Door: a.door})
 	a.lastBackup = backup.NewTracker(group)
 	a.claims = claims.New(group)
-	a.preferences = settings.NewPreferences(group, a.formats.Level)
-	a.protocols = devicetypes.New(group, a.formats.Level, a.logger)
+	a.preferences = settings.NewPreferences(group)
+	a.protocols = devicetypes.New(group, a.logger)
 	if err := a.newDecoders(group); err != nil {
 		return err
 	}

@@ -30,7 +30,7 @@ func (a *App) newDecoders(group *system.Group) (err error) {
 		return fmt.Errorf("app: the setting \"decoder-targets\" or \"outbound-targets\" is not valid: %w", err)
 	}
 	a.decoders = decoders.New(decoders.Options{
-		Env: a.env, Door: a.door, Group: group, Level: a.formats.Level, Logger: a.logger,
+		Env: a.env, Door: a.door, Group: group, Logger: a.logger,
 		Guard: decoders.Guard{Targets: targets}, Uses: a.protocols.Decoded, Tenants: a.allTenants, ResolveGroups: a.resolveGroupsOfDecoders,
 	})
 	a.protocols.Decode(a.decoders.Names)

@@ -20,7 +20,7 @@ const migrateWithin = 10 * time.Second
 
 // checkMigration returns an error if the data is too old for this program, and may not be migrated now.
 func (a *App) checkMigration(records store.Records) error {
-	m, err := doctor.InspectMigration(a.config.Data, records)
+	m, err := doctor.InspectMigration(records)
 	if err != nil || !m.AffectsOthers {
 		return err
 	}
@@ -60,7 +60,7 @@ func (a *App) storeFloor() error {
 		return err
 	}
 	if a.welcome == nil && recorded < format.LowestInForce {
-		a.logger.Warn("migrating the data to a higher format level; releases before 0.6.0 cannot open it afterwards",
+		a.logger.Warn("migrating the data to a higher format level; releases before 0.7.0 cannot open it afterwards",
 			"from", int(recorded), "to", int(format.LowestInForce))
 	}
 	b := new(wire.Batch)

@@ -62,8 +62,10 @@ func setStoredLevel(t *testing.T, dir string, level format.Level) {
 		b.Delete(wire.ClassMeta, []byte("format"))
 		b.Delete(wire.ClassMeta, []byte("rise"))
 	}
+	if level == 7 { // release 0.7.0 has stored its own floor before it was finalized
+		b.Put(wire.ClassNode, []byte("floor"), []byte{1, 7})
+	}
 	inStore(t, dir, func(s *store.Store) { check(t, s.Commit([]wire.ShardBatch{{Shard: ids.System, Batch: b}}, true)) })
-	check(t, os.RemoveAll(filepath.Join(dir, "MEMBER")))
 }
 
 // wantStoredLevel checks the level record of a stopped node, and that its operations are still kept for ever.
@@ -123,7 +125,7 @@ func TestASingleNodeMigratesAtItsStart(t *testing.T) {
 	c := settings(t.TempDir())
 	c.Shards = 4
 	check(t, start(t, c, app.Options{}).Stop())
-	for _, level := range []format.Level{format.OldestOpened, 6} {
+	for _, level := range []format.Level{format.OldestOpened, 6, 7} {
 		setStoredLevel(t, c.Data, level)
 		check(t, must[*app.App](t)(app.New(c, app.Options{Store: small})).Stop()) // it ends between the two steps
 		wantStoredLevel(t, c.Data, level)
@@ -160,7 +162,7 @@ func TestSalvageMigratesOldData(t *testing.T) {
 	c.SealKey = config.Secret(strings.Repeat("5e", seal.KeySize))
 	check(t, start(t, c, app.Options{}).Stop())
 	ring := must[*seal.Ring](t)(seal.New([]byte(strings.Repeat("\x5e", seal.KeySize))))
-	for _, level := range []format.Level{format.OldestOpened, 6} {
+	for _, level := range []format.Level{format.OldestOpened, 6, 7} {
 		setStoredLevel(t, c.Data, level)
 		to := t.TempDir()
 		must[backup.Salvaged](t)(backup.Salvage(t.Context(), c.Data, backup.RestoreOptions{Dir: to, Ring: ring, Now: time.Now()}))
@@ -194,12 +196,12 @@ func stoppedCluster(t *testing.T, names ...string) (members []config.Config) {
 	return members
 }
 
-// pretendOlderRelease responds at the address of a stopped member as a node at format level 5 does, until stop is called.
+// pretendOlderRelease responds at the address of a stopped member as a node at format level 7 does, until stop is called.
 func pretendOlderRelease(t *testing.T, c config.Config) (stop func() error) {
 	t.Helper()
 	gossip := netip.MustParseAddrPort(c.Cluster)
 	listener := must[net.Listener](t)(net.Listen("tcp", netip.AddrPortFrom(gossip.Addr(), gossip.Port()+1).String()))
-	welcome := []byte("\x02\x00\x08" + strings.Repeat("k", len(ids.Key{})) + "\x00\x05")
+	welcome := []byte("\x02\x00\x08" + strings.Repeat("k", len(ids.Key{})) + "\x00\x07")
 	return must[*stream.Mesh](t)(stream.New(stream.Options{
 		Self: wire.Node{ID: 9, Incarnation: 1}, Cluster: c.ClusterName, Listener: listener, Frame: func(wire.Node, []byte) {},
 		Serve: func(context.Context, wire.Node, byte, []byte) ([]byte, error) { return welcome, nil },
@@ -211,8 +213,8 @@ func TestAClusterMigratesOnlyWhenAskedTo(t *testing.T) {
 	t.Parallel()
 	members := stoppedCluster(t, "a", "b", "c")
 	for _, c := range members {
-		setStoredLevel(t, c.Data, 5)
-		wantRefusal(t, c, "format level 5", "release 0.6.0", "dormouse members finalize", "--migrate")
+		setStoredLevel(t, c.Data, 7)
+		wantRefusal(t, c, "format level 7", "release 0.7.0", "dormouse members finalize", "--migrate")
 	}
 	a, b, c := members[0], members[1], members[2]
 	if findings := doctor.DiagnoseDirectory(a.Data, 2, 1).Findings; len(findings) != 1 || !strings.Contains(findings[0].Cure, "--migrate") {
@@ -240,7 +242,7 @@ func TestAClusterMigratesOnlyWhenAskedTo(t *testing.T) {
 		n := start(t, migrating(a), app.Options{})
 		n.wantLevelInForce(t, format.LowestInForce)
 		check(t, n.Stop())
-		wantStoredLevel(t, a.Data, 5)
+		wantStoredLevel(t, a.Data, 7)
 	}
 
 	stop = pretendOlderRelease(t, b) // the operator has gone back
@@ -254,7 +256,7 @@ func TestAClusterMigratesOnlyWhenAskedTo(t *testing.T) {
 	for _, n := range nodes {
 		check(t, apptest.Eventually(func() error {
 			r, err := n.api.Expect(http.StatusOK, http.MethodGet, "/cluster/format", "")
-			if err == nil && !strings.Contains(string(r.Body), `"next":8`) {
+			if err == nil && !strings.Contains(string(r.Body), `"next":9`) {
 				err = fmt.Errorf("the upgrade cannot be finalized: %s", r.Body)
 			}
 			return err
@@ -276,9 +278,10 @@ func TestAMemberWithoutItsLevelRecordNeedsNoMigration(t *testing.T) {
 	open() // it joins, but copies nothing
 	open()
 
-	// Release 0.6.0 stores no floor. Its record of the member shows that the cluster had been finalized.
+	// Without the floor, nothing shows that the cluster had been finalized. The record of the member exists at level 7 too.
 	setStoredLevel(t, c.Data, format.OldestOpened)
-	wantRefusal(t, c, "--migrate")
 	check(t, repair.RebuildDir(c.Data).Save(repair.RebuildMember{Node: 2, Peers: c.Join}))
+	wantRefusal(t, c, "--migrate")
+	c.Migrate = true
 	open()
 }

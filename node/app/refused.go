@@ -18,7 +18,7 @@ import (
 // newRejections connects the record of rejected devices to the inventory, which need not exist yet.
 func (a *App) newRejections() *refusals.Recorder {
 	return refusals.NewRecorder(refusals.RecorderOptions{
-		Book: a.refused, Devices: rejectedDevices{a}, Key: a.env.Key, Level: a.formats.Level, Logger: a.logger,
+		Book: a.refused, Devices: rejectedDevices{a}, Key: a.env.Key, Logger: a.logger,
 		RejectionOf: pki.RejectionOf, DescribeSession: pki.DescribeSession,
 	})
 }

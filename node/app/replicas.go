@@ -27,7 +27,6 @@ func (a *App) openEngine(given Options) (err error) {
 		Storage:  timed{a.store, a.listen.Commit, a.wrote},
 		Events:   shards.Events{Led: a.ledShard, Yielded: a.yieldedShard, Fatal: a.fail},
 		Log:      a.logger,
-		Level:    a.formats.Level,
 		Tick:     given.RaftTick,
 		Stuck:    max(stuckAfter, 30*given.RaftTick),
 		SyncTime: a.syncTime,

@@ -8,8 +8,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-
-	"dormouse/codec/format"
 )
 
 // sharedSettings returns the current values of the settings that should be the same on all nodes of a
@@ -20,9 +18,6 @@ func (a *App) sharedSettings() map[string]string {
 	values := a.again.inForce.Shared(a.digest)
 	values["cluster-key-file"] = a.again.clusterKeys
 	values["cluster-ca"] = a.again.clusterCAs
-	if a.formats.Level() < format.Eighth {
-		delete(values, "exclusive-addresses") // the nodes may still run releases with different defaults
-	}
 	return values
 }
 

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"dormouse/cluster/shards"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/ops/metrics"
@@ -86,7 +85,6 @@ func newHolder(b *testing.B, id ids.Node) *holder {
 func (h *holder) open(b *testing.B, found bool) {
 	e, err := shards.Open(shards.Options{
 		Self: h.id, Shards: 1, Found: found, Storage: timed{h.Store, func(metrics.Commit) {}, func([]wire.ShardBatch) {}}, FetchBytes: -1, LogBytes: 1 << 10, HoldBytes: 1 << 10,
-		Level: func() format.Level { return format.LowestInForce },
 		Send: func(_ ids.Node, frame []byte) {
 			if o := h.other.engine.Load(); o != nil {
 				_ = o.Receive(h.id, frame) // dropped, where it is closed

@@ -259,7 +259,7 @@ func (a *alarmsCommand) changeMatching(to series.Status, query url.Values) (chan
 		return changed, err
 	}
 	for left > 0 {
-		n, failed := a.putStatus(to, query, left)
+		n, failed := a.putStatus(to, query)
 		if failed == nil {
 			return changed + n, nil
 		}
@@ -273,18 +273,13 @@ func (a *alarmsCommand) changeMatching(to series.Status, query url.Values) (chan
 	return changed, nil
 }
 
-// putStatus sends one bulk update, and returns the number of alarms that it changed. A node before 0.6.0 does not
-// report that number, and the result is then the number of alarms that matched beforehand.
-func (a *alarmsCommand) putStatus(to series.Status, query url.Values, matched int64) (changed int64, err error) {
+// putStatus sends one bulk update, and returns the number of alarms that it changed.
+func (a *alarmsCommand) putStatus(to series.Status, query url.Values) (changed int64, err error) {
 	body := strings.NewReader(`{"status":"` + to.String() + `"}`)
 	response, err := a.api.client().Send(context.Background(), http.MethodPut, platform.AlarmsPath+"?"+query.Encode(), nil, body)
 	if err != nil {
 		return 0, a.api.explain(err)
 	}
 	defer response.Body.Close()
-	reported := response.Header.Get(api.ChangedAlarmsHeader)
-	if reported == "" {
-		return matched, nil
-	}
-	return strconv.ParseInt(reported, 10, 64)
+	return strconv.ParseInt(response.Header.Get(api.ChangedAlarmsHeader), 10, 64)
 }

@@ -95,7 +95,7 @@ func (a *askCommand) run() error {
 	if a.text, err = a.operationText(words); err != nil {
 		return err
 	}
-	a.fragments, err = a.expires.fragments(a.invocation, time.Now())
+	a.fragments, err = a.expires.fragments(time.Now())
 	if err != nil {
 		return err
 	}

@@ -174,7 +174,7 @@ func (b *bulkCommand) createWith(prototype json.RawMessage) error {
 	if err != nil {
 		return err
 	}
-	expiry, err := b.expires.fragments(b.invocation, cmp.Or(b.body.Start, time.Now()))
+	expiry, err := b.expires.fragments(cmp.Or(b.body.Start, time.Now()))
 	if err != nil {
 		return err
 	}

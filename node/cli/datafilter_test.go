@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"dormouse/codec/series"
-	"dormouse/node/api"
 )
 
 // runAgainst runs a command line against a node that handler plays.
@@ -61,26 +60,12 @@ func TestParseTimeOrAge(t *testing.T) {
 	}
 }
 
-// A node without the stream asks for smaller pages, gives one, and breaks off the second.
+// The node breaks off its response within the second row.
 func TestFailedExportNeverLooksWhole(t *testing.T) {
 	node := func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/csv")
-		switch q := r.URL.Query(); {
-		case r.URL.Path == api.MeasurementExportPath:
-			w.WriteHeader(http.StatusNotFound)
-			return
-		case q.Get("pageSize") != "7":
-			w.Header().Set("X-Max-Page-Size", "7")
-			w.WriteHeader(http.StatusUnprocessableEntity)
-			return
-		case q.Has("cursor"):
-			w.Header().Set("Content-Length", "1000")
-			fmt.Fprint(w, "\ufeffname\r\nb")
-			return
-		default:
-			w.Header().Set("Link", `</measurement/measurements?pageSize=7&cursor=c>; rel="next"`)
-		}
-		fmt.Fprint(w, "\ufeffname\r\na\x1b\r\n")
+		w.Header().Set("Content-Length", "1000")
+		fmt.Fprint(w, "\ufeffname\r\na\x1b\r\nb")
 	}
 	status, out, _ := runAgainst(t, node, "measurements", "export")
 	if _, err := csv.NewReader(strings.NewReader(out)).ReadAll(); status != Failed || out != "name\na\\u001b\n"+incompleteMark || err == nil {
@@ -114,16 +99,14 @@ func TestClearingManyAlarmsGoesOn(t *testing.T) {
 
 // Five alarms match at first, but two of them stop matching before the node changes them.
 func TestClearingAlarmsPrintsTheNumberOfTheNode(t *testing.T) {
-	for header, want := range map[string]string{"3": "3 alarms cleared.\n", "": "5 alarms cleared.\n"} {
-		status, _, told := runAgainst(t, func(w http.ResponseWriter, r *http.Request) {
-			if r.Method == http.MethodPut && header != "" {
-				w.Header().Set("Dormouse-Changed-Alarms", header)
-			}
-			fmt.Fprint(w, 5)
-		}, "alarms", "clear", "--all")
-		if status != Done || told != want {
-			t.Errorf("with the header %q: status %d, %s", header, status, told)
+	status, _, told := runAgainst(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPut {
+			w.Header().Set("Dormouse-Changed-Alarms", "3")
 		}
+		fmt.Fprint(w, 5)
+	}, "alarms", "clear", "--all")
+	if status != Done || told != "3 alarms cleared.\n" {
+		t.Errorf("status %d, %s", status, told)
 	}
 }
 

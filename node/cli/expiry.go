@@ -1,12 +1,9 @@
 package cli
 
 import (
-	"fmt"
-	"net/http"
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/util/release"
 	"dormouse/node/api"
 )
 
@@ -22,7 +19,7 @@ func (e *expiryFlag) declare(f *flagSet, counted string) {
 }
 
 // fragments returns the field that gives an operation its expiry, or nil without the flag. A duration counts from start.
-func (e *expiryFlag) fragments(inv *invocation, start time.Time) (platform.Fragments, error) {
+func (e *expiryFlag) fragments(start time.Time) (platform.Fragments, error) {
 	if e.text == nil {
 		return nil, nil
 	}
@@ -30,20 +27,5 @@ func (e *expiryFlag) fragments(inv *invocation, start time.Time) (platform.Fragm
 	if err != nil {
 		return nil, wrong("--expires: %v", err)
 	}
-	return platform.Fragments{}.WithExpiry(at), inv.checkNodeKnowsExpiry()
-}
-
-// checkNodeKnowsExpiry fails for a node of a release before 0.6.0, which would store the field and ignore it.
-func (inv *invocation) checkNodeKnowsExpiry() error {
-	var build release.Build
-	err := inv.ask(http.MethodGet, "/version", nil, &build)
-	if err != nil {
-		return err
-	}
-	var minor int
-	_, err = fmt.Sscanf(build.Version, "0.%d", &minor)
-	if err == nil && minor < 6 {
-		return fmt.Errorf("the node runs release %s, which would ignore --expires", build.Version)
-	}
-	return nil
+	return platform.Fragments{}.WithExpiry(at), nil
 }

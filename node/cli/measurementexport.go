@@ -31,7 +31,7 @@ func (m *measurementsCommand) export() error {
 		return err
 	}
 	x := measurementExport{measurementsCommand: m, node: m.api.withoutTimeout(), fileFormat: format}
-	x.selection, x.sources, err = m.selectedSources(query)
+	x.selection, err = m.selectionFilter(query)
 	if err != nil {
 		return err
 	}
@@ -100,21 +100,21 @@ func (inv *invocation) exportTo(path string, write func(ctx context.Context, to 
 	return err
 }
 
-// selectedSources returns the search filter that --group and --filter make, and the IDs of its devices. Both are empty
-// without these flags.
-func (m *measurementsCommand) selectedSources(query url.Values) (filter string, sources []string, err error) {
+// selectionFilter returns the search filter that --group and --filter make, or "" without these flags. It fails if they
+// select no device.
+func (m *measurementsCommand) selectionFilter(query url.Values) (string, error) {
 	if !m.selected.isSet() {
-		return "", nil, nil
+		return "", nil
 	}
 	if query.Has("source") {
-		return "", nil, wrong("specify either one device, or --group and --filter")
+		return "", wrong("specify either one device, or --group and --filter")
 	}
-	sources, _, err = m.selected.devices(m.invocation)
+	_, _, err := m.selected.devices(m.invocation)
 	if err != nil {
-		return "", nil, err
+		return "", err
 	}
 	parsed, err := m.selected.parse(m.invocation)
-	return parsed.String(), sources, err
+	return parsed.String(), err
 }
 
 // untilSignal returns a context that is cancelled by Ctrl-C or SIGTERM. It prompts for the password

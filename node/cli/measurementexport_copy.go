@@ -3,8 +3,6 @@ package cli
 import (
 	"bytes"
 	"context"
-	"encoding/csv"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -12,12 +10,9 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
-	"dormouse/codec/platform"
 	"dormouse/node/api"
-	"dormouse/node/client"
 	"dormouse/node/core/readingfile"
 	"dormouse/node/core/scope"
 	"dormouse/node/core/table"
@@ -35,27 +30,20 @@ type measurementExport struct {
 	node       *nodeAPI // without a time limit
 	fileFormat string   // a value of the route's parameter format
 	selection  string   // the search filter for the devices, if there is one
-	sources    []string // the IDs of those devices
 
 	to       io.Writer
 	forExcel bool          // CSV begins with a byte order mark, and uses CR LF line endings
 	progress *byteProgress // nil if none is shown
 
-	written   int64
-	hasHeader bool // the header of the CSV has been written
-	isPaged   bool // the node has no export, so the file is joined from the pages of its list
+	written int64
 }
 
 // copyAll writes the measurements that match the query.
 func (x *measurementExport) copyAll(ctx context.Context, query url.Values) error {
 	if !x.json {
-		query.Set("format", x.fileFormat)
 		query.Set("timeZone", x.zoneName)
 	}
-	_, err := x.copyResponse(ctx, api.MeasurementExportPath, x.exportQuery(query))
-	if statusOf(x.node.explain(err)) == http.StatusNotFound {
-		err = x.copyList(ctx, query)
-	}
+	err := x.copyResponse(ctx, x.exportQuery(query))
 	if err != nil {
 		return fmt.Errorf("the export failed: %w", adviseSelection(x.node.explain(err)))
 	}
@@ -83,87 +71,22 @@ func (x *measurementExport) exportQuery(query url.Values) url.Values {
 	return query
 }
 
-// copyList is like copyAll for a node that does not have the export yet, as can happen during an upgrade. If a source
-// does not exist, the list fails as well.
-func (x *measurementExport) copyList(ctx context.Context, query url.Values) error {
-	if x.fileFormat == "parquet" || x.every != "" {
-		return errors.New("the device no longer exists, or the node runs a release before 0.7.0, which exports neither Parquet nor summaries")
-	}
-	x.isPaged = true
-	query, err := x.withSeries(query)
+// copyResponse requests the export, and writes the response to the file.
+func (x *measurementExport) copyResponse(ctx context.Context, query url.Values) error {
+	response, err := x.node.client().Send(ctx, http.MethodGet, api.MeasurementExportPath+"?"+query.Encode(), nil, nil)
 	if err != nil {
 		return err
-	}
-	if x.sources == nil {
-		return x.copyPages(ctx, query)
-	}
-	for _, id := range x.sources {
-		ofSource := maps.Clone(query)
-		ofSource.Set("source", id)
-		err = x.copyPages(ctx, ofSource)
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// copyPages writes the pages of the list of measurements.
-func (x *measurementExport) copyPages(ctx context.Context, query url.Values) error {
-	query.Set("pageSize", strconv.Itoa(platform.MaxPageSize))
-	copyPage := x.copyResponse
-	if x.json {
-		copyPage = x.copyJSONPage
-	}
-	for query != nil {
-		next, err := copyPage(ctx, platform.MeasurementsPath, query)
-		if shrinkPage(query, err) {
-			continue
-		}
-		if err != nil {
-			return err
-		}
-		query = next
-	}
-	return nil
-}
-
-// copyJSONPage writes one page of a list as lines of JSON. It returns the query of the next page, or nil.
-func (x *measurementExport) copyJSONPage(ctx context.Context, path string, query url.Values) (next url.Values, err error) {
-	page, err := client.GetPage[json.RawMessage](ctx, x.node.client(), path, platform.MeasurementsList, query)
-	if err != nil {
-		return nil, err
-	}
-	var lines []byte
-	for _, item := range page.Items {
-		lines = append(append(lines, item...), '\n')
-	}
-	return page.Next, x.write(lines)
-}
-
-// copyResponse writes a response in the format of the file. It returns the query of the next page, or nil.
-func (x *measurementExport) copyResponse(ctx context.Context, path string, query url.Values) (next url.Values, err error) {
-	response, err := x.node.client().Send(ctx, http.MethodGet, path+"?"+query.Encode(), nil, nil)
-	if err != nil {
-		return nil, err
 	}
 	defer response.Body.Close()
 	wanted := exportMedia[x.fileFormat]
 	if media := response.Header.Get("Content-Type"); !strings.HasPrefix(media, wanted) {
-		return nil, fmt.Errorf("the response has the content type %q instead of %s", media, wanted)
+		return fmt.Errorf("the response has the content type %q instead of %s", media, wanted)
 	}
 	if x.fileFormat == "parquet" {
 		_, err = io.Copy(x, response.Body)
-		return nil, err
+		return err
 	}
-	err = x.copyRows(response.Body)
-	for _, link := range response.Header.Values("Link") {
-		if address, isNext := strings.CutSuffix(link, `>; rel="next"`); isNext && err == nil {
-			_, parameters, _ := strings.Cut(address, "?") // behind a proxy the host may be wrong
-			next, err = url.ParseQuery(parameters)
-		}
-	}
-	return next, err
+	return x.copyRows(response.Body)
 }
 
 // copyRows writes only complete rows, so that a broken connection leaves no shortened value in the file.
@@ -207,38 +130,15 @@ func endOfRows(text []byte, isCSV bool) int {
 	return end
 }
 
-// writeRows writes complete rows. If isFirst is true, they are the first of their response.
-func (x *measurementExport) writeRows(rows []byte, isFirst bool) (err error) {
-	if x.json {
-		return x.write(rows)
-	}
-	var header []byte
-	if isFirst {
-		end := bytes.IndexByte(rows, '\n') + 1
-		header = rows[:end]
-		rows = rows[end:]
-	}
-	if x.isPaged && x.series != "" {
-		rows, err = x.dropOtherSeries(rows)
-	}
-	if err != nil {
-		return err
-	}
-	if !x.hasHeader { // every response repeats the header
-		x.hasHeader = true
-		if !x.forExcel {
-			header = bytes.TrimPrefix(header, []byte(table.ByteOrderMark))
+// writeRows writes complete rows. If isFirst is true, they begin the file.
+func (x *measurementExport) writeRows(rows []byte, isFirst bool) error {
+	if !x.json && !x.forExcel {
+		if isFirst {
+			rows = bytes.TrimPrefix(rows, []byte(table.ByteOrderMark))
 		}
-		rows = slices.Concat(header, rows)
-	}
-	if !x.forExcel {
 		rows = bytes.ReplaceAll(rows, []byte("\r\n"), []byte("\n"))
 	}
-	return x.write(rows)
-}
-
-func (x *measurementExport) write(text []byte) error {
-	_, err := x.Write(text)
+	_, err := x.Write(rows)
 	return err
 }
 
@@ -253,24 +153,4 @@ func (x *measurementExport) Write(b []byte) (int, error) {
 		x.progress.update(x.written, 0)
 	}
 	return n, nil
-}
-
-// dropOtherSeries keeps the rows of CSV whose series matches --series.
-func (x *measurementExport) dropOtherSeries(text []byte) (kept []byte, err error) {
-	const seriesColumn = 3
-	rows := csv.NewReader(bytes.NewReader(text))
-	rows.FieldsPerRecord = 6
-	rows.ReuseRecord = true
-	for start := int64(0); ; start = rows.InputOffset() {
-		row, err := rows.Read()
-		if errors.Is(err, io.EOF) {
-			return kept, nil
-		}
-		if err != nil {
-			return nil, fmt.Errorf("cannot read the server's response: %w", err)
-		}
-		if name := row[seriesColumn]; x.wantsSeries(name) || x.wantsSeries(strings.TrimPrefix(name, "'")) {
-			kept = append(kept, text[start:rows.InputOffset()]...)
-		}
-	}
 }

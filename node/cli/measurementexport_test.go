@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/node/api"
 	"dormouse/node/core/scope"
 )
 
@@ -21,23 +20,6 @@ func TestABrokenStreamLeavesOnlyWholeRows(t *testing.T) {
 		if status != Failed || out != "name,value\n\"a\nb\",1\n"+incompleteMark {
 			t.Errorf("status %d, %q", status, out)
 		}
-	}
-}
-
-func TestExportFromANodeWithoutTheStream(t *testing.T) {
-	node := func(w http.ResponseWriter, r *http.Request) {
-		switch {
-		case r.URL.Path == api.MeasurementExportPath:
-			w.WriteHeader(http.StatusNotFound)
-		case r.URL.Query().Has("cursor"):
-			fmt.Fprint(w, `{"measurements":[{"id":"b"}]}`)
-		default:
-			fmt.Fprint(w, `{"next":"/measurement/measurements?cursor=a","measurements":[{"id":"a"}]}`)
-		}
-	}
-	status, out, told := runAgainst(t, node, "measurements", "export", "--json")
-	if status != Done || out != `{"id":"a"}`+"\n"+`{"id":"b"}`+"\n" {
-		t.Errorf("status %d, %q, %s", status, out, told)
 	}
 }
 

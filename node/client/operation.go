@@ -33,9 +33,9 @@ type Request struct {
 	Fragments map[string]any
 	// IdempotencyKey, if set, makes it safe to repeat the call: the node creates nothing twice.
 	IdempotencyKey string
-	// ExpiresAt, if set, is the time after which the server sends nothing of the operation. Nodes before 0.6.0 ignore it.
+	// ExpiresAt, if set, is the time after which the server sends nothing of the operation.
 	ExpiresAt time.Time
-	// Wake makes the server call the tenant's webhook if the device is asleep. Nodes before 0.7.0 ignore it.
+	// Wake makes the server call the tenant's webhook if the device is asleep.
 	Wake bool
 }
 

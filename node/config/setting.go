@@ -202,7 +202,7 @@ var settings = slices.Concat(
 			set: setEgress, show: showEgress},
 		setting{name: "replace", help: "replace a cluster member that has the same node name and has lost its data",
 			set: func(c *Config, s string) error { return parseBool(&c.Replace, s) }, show: func(c *Config) string { return strconv.FormatBool(c.Replace) }},
-		setting{name: "migrate", help: "migrate the data of a cluster member that was not finalized under release 0.6.0 or later; " +
+		setting{name: "migrate", help: "migrate the data of a cluster member that was not finalized under release 0.7.0 or later; " +
 			"stop all nodes first, and start each once with this flag",
 			set: func(c *Config, s string) error { return parseBool(&c.Migrate, s) }, show: func(c *Config) string { return strconv.FormatBool(c.Migrate) }},
 		setting{name: "repair-after", form: "DUR|off", help: "rebuild the replicas of a node on other nodes once it has been down for this long (at least 10s); " +

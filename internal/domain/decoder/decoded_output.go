@@ -25,17 +25,6 @@ type Output struct {
 	repeatedList error // see CheckNew
 }
 
-// ReadsTuples reports whether the settings take the time of a list's items from a position in each item, such as the
-// first number in [1767225600, 21.5]. Such settings require format level 8.
-func (o *Output) ReadsTuples() bool {
-	for scope := range o.times {
-		if o.hasTuples(scope) {
-			return true
-		}
-	}
-	return false
-}
-
 // CheckNew applies an extra check to decoder output settings that are about to be saved: it returns an error
 // if two keys of "lists" name the same array. [ParseOutput] tolerates that mistake, because settings that are
 // already stored may contain it.

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 
-	"dormouse/codec/format"
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
 )
@@ -19,12 +18,11 @@ const maxProposalRounds = 6
 // the payload p.
 //
 // The suggested settings also store the readings that the current ones omit: readings in arrays, numbers with
-// a unit, and states given as words. They name the time field of a result that has one. They use only
-// features that the given cluster format level supports.
+// a unit, and states given as words. They name the time field of a result that has one.
 //
 // An array whose times cannot be identified is left out, because its readings would all get the time of the payload.
 // The result question then asks the user about it.
-func Propose(output json.RawMessage, level format.Level, p Payload, returned []byte) (proposed json.RawMessage, question string) {
+func Propose(output json.RawMessage, p Payload, returned []byte) (proposed json.RawMessage, question string) {
 	members, _ := platform.ParseFragments(output) // nil for the default output
 	timeField := findResultTime(returned, p.Arrival())
 	if timeField != "" && members.Get("time") == nil {
@@ -35,7 +33,7 @@ func Propose(output json.RawMessage, level format.Level, p Payload, returned []b
 	for round := 0; round <= maxProposalRounds; round++ {
 		candidate := members.Append(nil)
 		o, err := ParseOutput(candidate)
-		if err != nil || o.ReadsTuples() && level < format.Eighth {
+		if err != nil {
 			break
 		}
 		r, _, err := o.Script(p, returned)

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/devicetype"
@@ -196,7 +195,7 @@ func FuzzScript(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if proposed, _ := Propose([]byte(output), format.Eighth, payloadAt(noon, 0), []byte(`{"data":`+data+`}`)); proposed != nil {
+		if proposed, _ := Propose([]byte(output), payloadAt(noon, 0), []byte(`{"data":`+data+`}`)); proposed != nil {
 			outputOf(t, string(proposed))
 		}
 		var s State

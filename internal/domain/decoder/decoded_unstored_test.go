@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"dormouse/codec/format"
 )
 
 func TestProposals(t *testing.T) {
@@ -27,7 +25,7 @@ func TestProposals(t *testing.T) {
 		{"a time with an unusual name", ``, `{"log":[{"readAt":"2026-01-01T00:00:00Z","v":1}]}`,
 			`{"lists":{"log":{"time":"readAt"}}}`, "@00:00:00 tank tank.log_v=1"},
 	} {
-		got, question := Propose([]byte(c.output), format.Eighth, payloadAt(noon, 0), []byte(`{"data":`+c.data+`}`))
+		got, question := Propose([]byte(c.output), payloadAt(noon, 0), []byte(`{"data":`+c.data+`}`))
 		if question != "" {
 			t.Errorf("%s: %s", c.name, question)
 		}
@@ -50,20 +48,10 @@ func TestAListWithoutTimesGetsAQuestion(t *testing.T) {
 		`{"log":[[1,4010],[2,4011]]}`:                         "log",
 		`{"m":[[{"type":"air","value":1}]]}`:                  "m[][]",
 	} {
-		proposed, question := Propose(nil, format.Eighth, payloadAt(noon, 0), []byte(`{"data":`+data+`}`))
+		proposed, question := Propose(nil, payloadAt(noon, 0), []byte(`{"data":`+data+`}`))
 		if proposed != nil || !strings.HasPrefix(question, "When were") || !strings.HasSuffix(question, `: "`+key+`".`) {
 			t.Errorf("%s: the proposal is %s, and the question is %q", data, proposed, question)
 		}
-	}
-}
-
-func TestPairsNeedLevel8(t *testing.T) {
-	if !outputOf(t, `{"lists":{"log":{"time":"0"}}}`).ReadsTuples() {
-		t.Error("the output does not read tuples")
-	}
-	proposed, _ := Propose(nil, format.Seventh, payloadAt(noon, 0), []byte(`{"data":{"log":[[1767225600,1]]}}`))
-	if proposed != nil {
-		t.Errorf("the proposal at level 7 is %s", proposed)
 	}
 }
 

@@ -58,8 +58,6 @@ type Device struct {
 	Units map[lwm2m.Path]lwm2m.Value
 	// StatedUnits holds the units of the last known values from before this message.
 	StatedUnits Units
-	// ForgetsUnits is true if the caller cannot store MappingResult.Units.
-	ForgetsUnits bool
 	// Cause tells why the device sent the message.
 	Cause Cause
 	// Asked lists the paths that the server read or observed.

@@ -50,8 +50,7 @@ func (u Units) With(s Stated) Units {
 	return slices.Concat(u[:i], Units{s}, u[i+1:])
 }
 
-// Append appends the encoded list to dst (docs/formats/protocols.md). An empty list appends nothing. The encoding
-// requires format level 8.
+// Append appends the encoded list to dst (docs/formats/protocols.md). An empty list appends nothing.
 func (u Units) Append(dst []byte) []byte {
 	for _, s := range u {
 		lasts := byte(0)
@@ -88,15 +87,11 @@ func (m *mapper) resolveUnit(n *lwm2m.Node) lwm2m.Unit {
 	if !m.news.old {
 		m.Units = m.Units.With(s)
 	}
-	forRules := s.Unit
-	if s.Lasts && m.device.ForgetsUnits { // a rule would later read the last known value in another unit
-		forRules = 0
-	}
-	if forRules != n.Unit && m.device.Judged != nil && m.device.Judged(n.Path.Object()) {
+	if s.Unit != n.Unit && m.device.Judged != nil && m.device.Judged(n.Path.Object()) {
 		if len(m.WithUnits) == 0 {
 			m.WithUnits = append(m.WithUnits, m.nodes...)
 		}
-		m.WithUnits[m.index].Unit = forRules
+		m.WithUnits[m.index].Unit = s.Unit
 	}
 	return s.Unit
 }

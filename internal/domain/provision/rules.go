@@ -27,8 +27,6 @@ type Rules struct {
 	Bootstrap []string
 	// HasServerCertificate reports whether serverPublicKey may be this name; nil: any name.
 	HasServerCertificate func(name string) bool
-	// LacksWaking means that the cluster's format level is too low for wakeNumber.
-	LacksWaking bool
 }
 
 // Listeners are those of the LwM2M and the bootstrap server, plain and over DTLS.

@@ -16,12 +16,9 @@ var (
 // wakeNumber is a text of digits, which may begin with a plus sign.
 func wakeNumber() ops[Device] {
 	o := text(func(d *Device) *string { return &d.WakeNumber })
-	o.parse = func(c check, d *Device, s string) string {
+	o.parse = func(_ check, d *Device, s string) string {
 		d.WakeNumber = digitSeparators.Replace(s)
-		switch {
-		case c.rules.LacksWaking:
-			return `cannot be set until the cluster's upgrade is finalized: when every node runs the new release, run "dormouse members finalize"`
-		case !wakeNumberPattern.MatchString(d.WakeNumber):
+		if !wakeNumberPattern.MatchString(d.WakeNumber) {
 			return "must have 3 to 22 digits after an optional plus sign, such as +491701234567"
 		}
 		return ""

@@ -27,9 +27,6 @@ func TestWakeNumber(t *testing.T) {
 			t.Errorf("%q is accepted", number)
 		}
 	}
-	if _, err := change("+491701234567", Rules{LacksWaking: true}); err == nil {
-		t.Error("a number is accepted before the upgrade is finalized")
-	}
 }
 
 // A program that reads the exports of release 0.6.0 by position finds the remark in column 45, and the details after it.

@@ -2,7 +2,6 @@ package search
 
 import (
 	"fmt"
-	"slices"
 
 	"dormouse/codec/format"
 )
@@ -11,7 +10,8 @@ import (
 // unknown term, but searches for the term in device names or ignores it. A filter must therefore not be
 // stored or sent to another node unless all nodes of the cluster understand all of its terms.
 //
-// A new key, value, operator or spelling needs a case in termLevel and a line in testdata/terms.txt.
+// A new key needs an entry in keyLevels, and a new value, operator or spelling needs a case in termLevel. Each also
+// needs a line in testdata/terms.txt.
 
 // RequiredLevel returns the lowest format level (cluster-wide data format version) at which every node
 // interprets the given device filter as [Parse] does in this release. It returns 0 if the previous release
@@ -37,20 +37,16 @@ func CheckLevel(typed string, inForce format.Level) error {
 	return nil
 }
 
+// keyLevels has the format level of each key that the last release does not know.
+var keyLevels = map[Key]format.Level{}
+
 // termLevel returns the format level that one term of a device filter requires, or 0 if the previous release
 // understands the term.
-func termLevel(t token) format.Level {
+func termLevel(t token) (level format.Level) {
 	var s Search
 	s.addTerm(&t)
-	isBootstrapClosed := func(v Value) bool { return !v.Open && AllCauses[v.Place] == bootstrapClosed }
-	isReplaced := func(v Value) bool { return v.isReplaced() }
 	for _, w := range s.Words {
-		if w.Key == State && slices.ContainsFunc(w.Values, isReplaced) {
-			return format.Eighth
-		}
-		if w.Key == Endpoint || w.Key == Refused && slices.ContainsFunc(w.Values, isBootstrapClosed) {
-			return format.Eighth
-		}
+		level = max(level, keyLevels[w.Key])
 	}
-	return 0
+	return level
 }

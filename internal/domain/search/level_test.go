@@ -27,25 +27,38 @@ func sampleTerms(t *testing.T) map[string]format.Level {
 
 func TestRequiredLevel(t *testing.T) {
 	for term, want := range sampleTerms(t) {
-		if want <= format.Seventh {
+		if want <= format.LowestInForce {
 			want = 0
 		}
 		s, err := Parse(term)
 		if got := RequiredLevel("pump " + term + " batery:3"); err != nil || len(s.Unknown) > 0 || got != want {
 			t.Errorf("%s requires level %d, want %d; %v, %v", term, got, want, s.Unknown, err)
 		}
-		err = CheckLevel(term, format.Eighth)
+		err = CheckLevel(term, format.Program().Newest)
 		if err != nil {
-			t.Errorf("%s at level 8: %v", term, err)
+			t.Errorf("%s at the newest level: %v", term, err)
 		}
-		err = CheckLevel("pump "+term, format.Seventh)
+		err = CheckLevel("pump "+term, format.LowestInForce)
 		isRejected := errors.Is(err, format.ErrUpgrade) && strings.Contains(err.Error(), term)
 		if want == 0 && err != nil || want != 0 && !isRejected {
-			t.Errorf("%s at level 7: %v", term, err)
+			t.Errorf("%s before the upgrade is finalized: %v", term, err)
 		}
 		if again, _ := Parse(s.String()); RequiredLevel(s.String()) > want || again.String() != s.String() {
 			t.Errorf("%s is sent as %s, which requires level %d and means %s", term, s.String(), RequiredLevel(s.String()), again.String())
 		}
+	}
+}
+
+func TestANewKeyWaitsForTheUpgrade(t *testing.T) {
+	keyLevels[Endpoint] = format.Synthetic
+	defer delete(keyLevels, Endpoint)
+	err := CheckLevel("pump -endpoint:a", format.Synthetic-1)
+	if !errors.Is(err, format.ErrUpgrade) || !strings.Contains(err.Error(), "-endpoint:a") {
+		t.Errorf("before the upgrade is finalized: %v", err)
+	}
+	err = CheckLevel("pump -endpoint:a", format.Synthetic)
+	if err != nil {
+		t.Errorf("afterwards: %v", err)
 	}
 }
 

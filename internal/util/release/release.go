@@ -9,7 +9,7 @@ import (
 )
 
 // Version is the product version of dormouse. The Helm chart contains a copy of it.
-const Version = "0.7.0"
+const Version = "0.8.0"
 
 // commit is the git commit of the build. The linker sets it (-X) for builds in which the go tool has no
 // access to git.

@@ -51,7 +51,7 @@ func (s *session) reviewEffects(changes []*change) error {
 
 // assumeWorst takes the place of the server's review.
 func (s *session) assumeWorst(changes []*change) {
-	s.warn("The effects on rules and reports were not checked, because the node runs a release before 0.6.0, or you may not make these changes.")
+	s.warn("The effects on rules and reports were not checked, because you may not make these changes.")
 	for _, c := range changes {
 		if kind := c.item().kind.name; kind == api.ConfigRetention || kind == api.ConfigGroups && c.wanted == nil {
 			c.item().loss = "the server has not confirmed that no data is deleted"

@@ -3,15 +3,13 @@
 // compared and changed.
 //
 // Each node keeps its own claims in memory, and registers them in the memory of the system group's leader, where the
-// other nodes find them. The leader also stores a trace of each submission, but never its response. A node relies on its
-// own memory alone below format level 8, where the leader may not know these calls. While the leader is unreachable,
-// it relies on its memory and its replica of the traces, except for a required lock.
+// other nodes find them. The leader also stores a trace of each submission, but never its response. While the leader is
+// unreachable, a node relies on its memory and its replica of the traces, except for a required lock.
 package claims
 
 import (
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
 )
@@ -46,4 +44,4 @@ func (s *Service) Door() (*owner.Door, string) { return s.group.Door() }
 func (s *Service) In(string) *Service { return s }
 
 // isShared reports whether claims are registered at the leader.
-func (s *Service) isShared() bool { return s.group != nil && s.group.FormatLevel() >= format.Eighth }
+func (s *Service) isShared() bool { return s.group != nil }

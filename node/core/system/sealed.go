@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/model"
 	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
@@ -66,7 +65,7 @@ func appendDefinition(dst []byte, revision uint64, record []byte) []byte {
 // seal returns the value to store for a definition.
 func (g *Group) seal(k *kindRules, key []byte, revision uint64, record json.RawMessage) []byte {
 	redacted, list := k.redacted(record)
-	if list == nil || g.o.Door.Env.Seal == nil || g.FormatLevel() < format.Eighth {
+	if list == nil || g.o.Door.Env.Seal == nil {
 		return appendDefinition(nil, revision, record)
 	}
 	plain, _ := json.Marshal(list) // strings can always be encoded

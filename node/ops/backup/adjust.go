@@ -295,7 +295,7 @@ func (r *restore) closePlainBootstrap(shard ids.Shard, key, value []byte) error 
 	if r.keepsKeyUse {
 		return nil
 	}
-	closes, err := endpoint.RestorePlainBootstrap(r.store, shard, key, value, r.level(), r.Now, r.batch(shard))
+	closes, err := endpoint.RestorePlainBootstrap(r.store, shard, key, value, r.Now, r.batch(shard))
 	if closes {
 		r.counts.PlainBootstrapsClosed++
 	}

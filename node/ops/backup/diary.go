@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/diary"
@@ -14,7 +13,7 @@ import (
 // markLostPeriod records in a shard's diary that nothing is known about the time between the backup and the restore.
 // The timelines of the shard's devices would otherwise show that time as an outage.
 func (r *restore) markLostPeriod(shard ids.Shard, key, value []byte) error {
-	if !bytes.Equal(key, endpoint.ServedKey) || r.level() < format.Eighth {
+	if !bytes.Equal(key, endpoint.ServedKey) {
 		return nil
 	}
 	served, err := endpoint.ParseServed(value)

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
@@ -57,7 +56,7 @@ func (s *Tracker) In(string) *Tracker { return s }
 func (s *Tracker) System() *system.Group { return s.group }
 
 type noteArgs struct {
-	Mark int64 `json:"mark,omitempty"` // from format level 8 on
+	Mark int64 `json:"mark,omitempty"`
 }
 
 var noteBackup = system.NewVoidMethod("noteBackup", owner.Again,
@@ -66,7 +65,7 @@ var noteBackup = system.NewVoidMethod("noteBackup", owner.Again,
 			door, _ := s.Door()
 			restored, err := WasRestored(door.Env.State)
 			PutSaved(&c.Batch, DateSaved(door.Env, restored, c.Now))
-			if err != nil || door.Env.Level() < format.Eighth {
+			if err != nil {
 				return err
 			}
 			return s.putBegan(c, a.Mark)
@@ -76,10 +75,6 @@ var noteBackup = system.NewVoidMethod("noteBackup", owner.Again,
 // Note records the current time as the time of the last backup. The argument mark
 // is the result of Mark for that backup, or 0 if that is not known.
 func (s *Tracker) Note(ctx context.Context, mark int64) error {
-	door, _ := s.Door()
-	if door.Env.Level() < format.Eighth {
-		mark = 0
-	}
 	return noteBackup.Do(ctx, s, nil, noteArgs{mark})
 }
 

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api/access"
@@ -16,9 +15,9 @@ import (
 )
 
 func TestTimeComesFromTheAuditUntilThereIsARecord(t *testing.T) {
-	level, now := format.LowestInForce, time.UnixMilli(1_800_000_000_000)
+	now := time.UnixMilli(1_800_000_000_000)
 	store := systemtest.New()
-	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{Shards: 1, State: store, Level: func() format.Level { return level }}})
+	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{Shards: 1, State: store}})
 	group := system.New(system.Options{Store: store, Door: door, Now: func() time.Time { return now }})
 	s := NewTracker(group)
 	door.Open(nil, s)
@@ -64,7 +63,6 @@ func TestTimeComesFromTheAuditUntilThereIsARecord(t *testing.T) {
 		t.Errorf("the mark %d is not stored under its key", mark)
 	}
 
-	level = format.Eighth
 	begin := func() int64 {
 		now = now.Add(time.Hour)
 		mark, err := s.Mark(t.Context())

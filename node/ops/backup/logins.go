@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api/access"
@@ -42,10 +43,13 @@ func (r *restore) endRecoveryCodes(shard ids.Shard, key, value []byte) error {
 	return err
 }
 
+// levelOfSecondFactors is the first format level whose data can have second factors. Older data has none to lose.
+const levelOfSecondFactors format.Level = 7
+
 // mendLogins keeps the loss of a second factor or a login policy from letting the password alone open an account.
 func (s *salvage) mendLogins(all []store.Loss) (err error) {
 	losses := lossesIn(all, ids.System)
-	if !mayLack(losses, wire.ClassDefinition) {
+	if s.backup.Level < levelOfSecondFactors || !mayLack(losses, wire.ClassDefinition) {
 		return nil
 	}
 	damage := login.Damage{State: s.store, Sealer: s.Ring, Now: s.Now, Touches: func(class wire.Class, from, to []byte) bool {

@@ -72,7 +72,7 @@ func TestASalvageLetsNoPasswordAloneOpenAProtectedAccount(t *testing.T) {
 			e.Number = c.pruned + uint64(i) + 1
 			p.put(ids.System, wire.ClassAudit, access.AuditKey("acme", access.AuditID(e.Number)), e.Append(nil))
 		}
-		s := &salvage{restore: newRestore(&archive.Backup{Manifest: &archive.Manifest{}}, RestoreOptions{Ring: testRing, Now: time.Now()})}
+		s := &salvage{restore: newRestore(&archive.Backup{Manifest: &archive.Manifest{Level: 7}}, RestoreOptions{Ring: testRing, Now: time.Now()})}
 		s.store = p.store
 		check(s.mendLogins(c.losses))
 

@@ -10,11 +10,12 @@ import (
 
 func TestRestoreRaisesAnOldFormatLevel(t *testing.T) {
 	for name, c := range map[string]struct{ manifest, recorded, want format.Level }{
-		"without a level record": {1, 0, 7},
-		"of an old level":        {4, 4, 7},
-		"during a migration":     {7, 4, 7},
-		"not finalized":          {7, 7, 7},
-		"finalized":              {8, 8, 8},
+		"without a level record":  {1, 0, 8},
+		"of an old level":         {4, 4, 8},
+		"of 0.7.0, not finalized": {7, 7, 8},
+		"during a migration":      {8, 4, 8},
+		"not finalized":           {8, 8, 8},
+		"finalized":               {9, 9, 9},
 	} {
 		p := newPair(t)
 		p.level = c.manifest

@@ -1,17 +1,15 @@
 package backup
 
 import (
-	"bytes"
 	"testing"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
 
 func TestRestoreClosesAPlainBootstrapThatWasOpenInTheBackup(t *testing.T) {
-	for _, level := range []format.Level{format.Seventh, format.Eighth} {
+	for _, level := range backupLevels {
 		p := newPair(t)
 		p.level = level
 		configuration := endpoint.Provision{Serial: 1, Device: provision.Device{Endpoint: "meter", Mode: provision.PSKGenerated}}
@@ -21,11 +19,8 @@ func TestRestoreClosesAPlainBootstrapThatWasOpenInTheBackup(t *testing.T) {
 		get, counts := p.restored(t, RestoreOptions{})
 		record := get(0, wire.ClassProvision, deviceKey)
 		gate := must(endpoint.ParseProvision(record)).Gate
-		if counts.PlainBootstrapsClosed != 1 || gate.IsInDoubt != (level == format.Eighth) {
+		if counts.PlainBootstrapsClosed != 1 || !gate.IsInDoubt {
 			t.Errorf("level %d: %d bootstraps were closed, and the gate is %+v", level, counts.PlainBootstrapsClosed, gate)
-		}
-		if level == format.Seventh && !bytes.Equal(record, stored) {
-			t.Errorf("at level 7, the restore has changed the device configuration to %x", record)
 		}
 	}
 }

@@ -190,9 +190,7 @@ func (s *salvage) fill(from string) error {
 	if err != nil {
 		return err
 	}
-	if s.backup.Level >= format.LowestInForce { // data that needed a migration had no second factors to lose
-		err = s.mendLogins(losses)
-	}
+	err = s.mendLogins(losses)
 	if err != nil {
 		return err
 	}

@@ -77,7 +77,7 @@ func (r *restore) discardLostKeys(shard ids.Shard, key, _ []byte) error {
 		return nil
 	}
 	lost := endpoint.LostKeys{
-		Seal: r.Ring, NewKey: credentials.NewKey, Level: r.level(),
+		Seal: r.Ring, NewKey: credentials.NewKey,
 		IsLost: func(sealed []byte) bool { return r.Ring.WithFirst(seal.KeyOf(sealed)) == nil },
 	}
 	hasLostKey, err := lost.Replace(r.store, shard, key, r.batch(shard))

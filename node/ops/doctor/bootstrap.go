@@ -1,10 +1,6 @@
 package doctor
 
-import (
-	"fmt"
-
-	"dormouse/codec/format"
-)
+import "fmt"
 
 // PlainBootstraps lists the devices that seem to depend on a plain bootstrap that is closed.
 type PlainBootstraps struct {
@@ -21,10 +17,6 @@ func (e *exam) checkBootstrap() string {
 	cure := "For devices that bootstrap at every start, run dormouse credentials allow-bootstrap --always with their names or " +
 		"--filter refused:bootstrap_closed, or start all nodes with --plain-bootstrap always. For a device that has lost its key, omit --always. " +
 		"To keep the bootstrap closed and end this warning, use --revoke instead."
-	if e.Format.Level != 0 && format.Level(e.Format.Level) < format.Eighth {
-		cure = "If these devices need the bootstrap, start every upgraded node with --plain-bootstrap always. " +
-			"You can allow it for single devices only after you have run dormouse members finalize."
-	}
 	e.add(warning, "plain_bootstrap_repeated",
 		fmt.Sprintf("The unencrypted bootstrap was requested repeatedly for %s. It is closed once a device has used its key.", devices), cure)
 	return ""

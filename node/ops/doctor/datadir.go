@@ -60,7 +60,7 @@ func DiagnoseDirectory(dir string, lowSpace, fullSpace int64) api.Diagnosis {
 	}
 	var migration Migration
 	free, err := store.Verify(dir, func(s *store.Store) (err error) {
-		migration, err = InspectMigration(dir, s)
+		migration, err = InspectMigration(s)
 		if err != nil {
 			return err
 		}

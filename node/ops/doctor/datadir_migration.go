@@ -6,7 +6,6 @@ import (
 	"dormouse/codec/format"
 	"dormouse/node/api"
 	"dormouse/node/ops/peers"
-	"dormouse/node/ops/repair"
 	"dormouse/persistence/store"
 )
 
@@ -24,8 +23,8 @@ type Migration struct {
 	hasRun bool
 }
 
-// InspectMigration reads the Migration of the data directory dir from its records. It changes nothing.
-func InspectMigration(dir string, records store.Records) (m Migration, err error) {
+// InspectMigration reads the Migration of a data directory from its records. It changes nothing.
+func InspectMigration(records store.Records) (m Migration, err error) {
 	m.Recorded, err = peers.Recorded(records)
 	if err != nil || m.Recorded >= format.LowestInForce {
 		return m, err
@@ -50,9 +49,7 @@ func InspectMigration(dir string, records store.Records) (m Migration, err error
 		}
 	}
 	m.AffectsOthers = len(m.Peers) > 0 || !knowsMembers
-	hasFloor, err := peers.HasFloor(records)
-	// Release 0.6.0 stores no floor, but it records a member outside the store only once its cluster is finalized.
-	m.hasRun = hasFloor || repair.RebuildDir(dir).Member().Node != 0
+	m.hasRun, err = peers.HasFloor(records)
 	return m, err
 }
 

@@ -1,7 +1,5 @@
 package doctor
 
-import "dormouse/codec/format"
-
 // FirmwareObstacles lists the devices whose next firmware update would probably fail because of a default.
 type FirmwareObstacles struct {
 	PlainDownload []string `json:"plainDownload,omitempty"` // encrypted devices that can download only without encryption
@@ -30,9 +28,6 @@ func (e *exam) checkFirmware() string {
 	cure := "Check what these devices run, and give each package the version that its devices report, or a --version-resource. " +
 		"If that is impossible, set fwUpdateVerifyVersion to false, either for these devices or as a default of their tenant with " +
 		"PUT /service/lwm2m-agent/deviceDefaults."
-	if e.Format.Level != 0 && format.Level(e.Format.Level) < format.Eighth {
-		cure += " You can set that default only after you have run dormouse members finalize."
-	}
 	e.add(warning, "firmware_version_differs",
 		"The last firmware update counted as successful, although the reported version differs from the package's, for "+devices+". "+
 			"Another update that ends in this way will fail.", cure)

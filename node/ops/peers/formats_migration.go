@@ -20,7 +20,7 @@ import (
 // No node writes the replicated record directly. A replayed log entry could set it back, and the replicas would differ.
 
 // MigrationAdvice tells an operator the two ways in which a cluster reaches format.LowestInForce.
-const MigrationAdvice = "Either upgrade all nodes of the cluster to release 0.6.0 and run \"dormouse members finalize\" first, " +
+const MigrationAdvice = "Either upgrade all nodes of the cluster to release 0.7.0 and run \"dormouse members finalize\" first, " +
 	"or stop all nodes and start each of them once with this release and --migrate."
 
 // floorKey names a node's own record (wire.ClassNode) of the lowest level at which it runs: version(1) level(1).

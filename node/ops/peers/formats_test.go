@@ -24,24 +24,24 @@ func (r *record) Get(shard ids.Shard, class wire.Class, k, _ []byte) ([]byte, bo
 }
 
 func TestFormatsLevelRises(t *testing.T) {
-	r := &record{value: []byte{1, 7}}
-	f, err := OpenFormats(format.Range{Oldest: 1, Newest: 8}, r, 0)
-	if err != nil || f.Level() != 7 {
+	r := &record{value: []byte{1, 8}}
+	f, err := OpenFormats(format.Range{Oldest: 1, Newest: 9}, r, 0)
+	if err != nil || f.Level() != 8 {
 		t.Fatal(f, err)
 	}
 	if rose, err := f.Refresh(); rose || err != nil {
 		t.Error(rose, err)
 	}
-	r.value = []byte{1, 8}
-	if rose, err := f.Refresh(); !rose || err != nil || f.Level() != 8 {
-		t.Error(rose, err, f.Level())
-	}
-	r.value = []byte{1, 7} // it never falls
-	if rose, err := f.Refresh(); rose || err != nil || f.Level() != 8 {
-		t.Error(rose, err, f.Level())
-	}
 	r.value = []byte{1, 9}
-	if _, err := f.Refresh(); !errors.Is(err, ErrLevel) || f.Level() != 8 {
+	if rose, err := f.Refresh(); !rose || err != nil || f.Level() != 9 {
+		t.Error(rose, err, f.Level())
+	}
+	r.value = []byte{1, 8} // it never falls
+	if rose, err := f.Refresh(); rose || err != nil || f.Level() != 9 {
+		t.Error(rose, err, f.Level())
+	}
+	r.value = []byte{1, 10}
+	if _, err := f.Refresh(); !errors.Is(err, ErrLevel) || f.Level() != 9 {
 		t.Error(err, f.Level())
 	}
 }
@@ -53,10 +53,10 @@ func TestOldDataIsUsedAtTheLowestLevelInForce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, value := range [][]byte{nil, {1, 2}, {1, 6}, {1, 7}} {
+	for _, value := range [][]byte{nil, {1, 2}, {1, 7}, {1, 8}} {
 		r.value = value
 		rose, err := f.Refresh()
-		if rose || err != nil || f.Level() != format.LowestInForce || f.IsMigrated() != (string(value) == "\x01\x07") {
+		if rose || err != nil || f.Level() != format.LowestInForce || f.IsMigrated() != (string(value) == "\x01\x08") {
 			t.Errorf("with the record %x: level %d, migrated %t, rose %t, %v", value, f.Level(), f.IsMigrated(), rose, err)
 		}
 	}
@@ -66,7 +66,7 @@ func TestFloorRecord(t *testing.T) {
 	b := new(wire.Batch)
 	PutFloor(b)
 	err := b.Each(func(w wire.Write) error {
-		if w.Class != wire.ClassNode || string(w.Key) != "floor" || string(w.Value) != "\x01\x07" {
+		if w.Class != wire.ClassNode || string(w.Key) != "floor" || string(w.Value) != "\x01\x08" {
 			t.Errorf("the floor is stored as %+v", w)
 		}
 		return nil
@@ -74,7 +74,7 @@ func TestFloorRecord(t *testing.T) {
 	if err != nil || b.Len() != 1 {
 		t.Errorf("%d writes, %v", b.Len(), err)
 	}
-	for value, want := range map[string]bool{"\x01\x07": true, "\x01\x08": true, "\x01\x06": false, "\x02\x07": false, "\x01": false, "": false} {
+	for value, want := range map[string]bool{"\x01\x08": true, "\x01\x09": true, "\x01\x07": false, "\x02\x08": false, "\x01": false, "": false} {
 		got, err := HasFloor(named{"floor": value})
 		if got != want || err != nil {
 			t.Errorf("%x: %t, %v", value, got, err)

@@ -15,9 +15,9 @@ import (
 	"dormouse/internal/testkit/suite"
 )
 
-// release and next are the programs of release 0.6.0, and of one that no source has yet.
+// release and next are the programs of the last release, and of one that no source has yet.
 var (
-	release = format.Range{Oldest: 1, Newest: 7}
+	release = format.Range{Oldest: 1, Newest: format.LowestInForce}
 	next    = format.Range{Oldest: 1, Newest: format.Synthetic}
 
 	writesSynthetic = fmt.Sprintf("the cluster writes format level %d", format.Synthetic)
@@ -41,14 +41,14 @@ func TestProgramThatDoesNotFit(t *testing.T) {
 	o, heard := on(t, options(1, nil), at(format.LowestInForce), release)
 	newPuppet(t, next, format.Synthetic, start(t, o))
 	until(t, "the end", func() bool {
-		return heard.heard("unfit: peers: this node cannot run in the same cluster as node puppet: formats: this release is incompatible with the data: " + writesSynthetic + ", but this release reads only format levels 1 to 7")
+		return heard.heard("unfit: peers: this node cannot run in the same cluster as node puppet: formats: this release is incompatible with the data: " + writesSynthetic + ", but this release reads only format levels 1 to 8")
 	})
 
 	o, heard = on(t, options(2, nil), at(format.Synthetic), next)
 	p := start(t, o)
 	old := newPuppet(t, release, format.LowestInForce, p)
 	until(t, "words", func() bool {
-		return heard.heard(writesSynthetic + ", but the release on node puppet reads only format levels 1 to 7")
+		return heard.heard(writesSynthetic + ", but the release on node puppet reads only format levels 1 to 8")
 	})
 	until(t, "the refusal", func() bool { return old.wasRefused("is not a cluster member known to node") })
 	if len(p.Others()) > 0 || old.got("") {
@@ -62,7 +62,7 @@ func TestLevelRises(t *testing.T) {
 	state := at(format.LowestInForce)
 	o, heard := on(t, options(1, nil), state, next)
 	p := open(t, o)
-	p.nodes[9] = &node{alive: true, Member: members.Member{Name: "old", Meta: members.Meta{ID: 9, Incarnation: 1, Reads: release, Writes: 7}}}
+	p.nodes[9] = &node{alive: true, Member: members.Member{Name: "old", Meta: members.Meta{ID: 9, Incarnation: 1, Reads: release, Writes: 8}}}
 	if err := p.Start(engine{o.Self.ID, 3}); err != nil {
 		t.Fatal(err)
 	}
@@ -89,11 +89,11 @@ func TestFinalize(t *testing.T) {
 	record := func(id ids.Node, reads format.Range) Record {
 		return Record{ID: id, Name: "node-" + id.String(), Addr: netip.MustParseAddrPort("127.0.0.1:1"), Weight: 1, Reads: reads}
 	}
-	next := format.Range{Oldest: 1, Newest: 8}
+	next := format.Range{Oldest: 1, Newest: 9}
 	gone := record(3, release)
 	gone.Removed = true
 	there := func(reads format.Range) *node {
-		return &node{alive: true, Member: members.Member{Meta: members.Meta{ID: 2, Incarnation: 1, Reads: reads, Writes: 7}}}
+		return &node{alive: true, Member: members.Member{Meta: members.Meta{ID: 2, Incarnation: 1, Reads: reads, Writes: 8}}}
 	}
 	for name, tc := range map[string]struct {
 		level  format.Level
@@ -101,12 +101,12 @@ func TestFinalize(t *testing.T) {
 		node   *node
 		says   string // "" raises
 	}{
-		"all read it":                   {7, record(2, next), there(next), ""},
-		"one is of the release":         {7, record(2, release), there(release), "format level 7 is active, and the release on node node-0000000000000002 reads format levels 1 to 7"},
-		"one went back to it":           {7, record(2, next), there(release), "the release on node node-0000000000000002 reads format levels 1 to 7"},
-		"one is down":                   {7, record(2, next), nil, "node node-0000000000000002 is down or unreachable; start it or remove it"},
-		"the migration is not recorded": {4, record(2, next), there(next), "waiting for the system group to record format level 7"},
-		"it is in force":                {8, record(2, next), there(next), "format level 8 is active"},
+		"all read it":                   {8, record(2, next), there(next), ""},
+		"one is of the release":         {8, record(2, release), there(release), "format level 8 is active, and the release on node node-0000000000000002 reads format levels 1 to 8"},
+		"one went back to it":           {8, record(2, next), there(release), "the release on node node-0000000000000002 reads format levels 1 to 8"},
+		"one is down":                   {8, record(2, next), nil, "node node-0000000000000002 is down or unreachable; start it or remove it"},
+		"the migration is not recorded": {4, record(2, next), there(next), "waiting for the system group to record format level 8"},
+		"it is in force":                {9, record(2, next), there(next), "format level 9 is active"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			state := at(tc.level)
@@ -130,20 +130,20 @@ func TestFinalize(t *testing.T) {
 				}
 				return
 			}
-			if err != nil || level != 8 {
+			if err != nil || level != 9 {
 				t.Errorf("%d, %v", level, err)
 			}
-			m, err := members.Start(members.Options{Name: "x", ID: 1, Incarnation: 1, Reads: next, Writes: 7, Bind: netip.MustParseAddrPort("127.0.0.1:0")})
+			m, err := members.Start(members.Options{Name: "x", ID: 1, Incarnation: 1, Reads: next, Writes: 8, Bind: netip.MustParseAddrPort("127.0.0.1:0")})
 			if err != nil {
 				t.Fatal(err)
 			}
 			p.members = m
-			if level, err := p.Finalize(t.Context()); err != nil || level != 8 || string(state.records["format"]) != "\x01\x08" || p.o.Formats.Level() != 8 {
+			if level, err := p.Finalize(t.Context()); err != nil || level != 9 || string(state.records["format"]) != "\x01\x09" || p.o.Formats.Level() != 9 {
 				t.Errorf("%d, %v, %x", level, err, state.records["format"])
 			}
 			// Who comes with the release before is not taken now.
 			old := record(4, release)
-			if err := p.takeHello(t.Context(), append([]byte{0}, old.append(nodeKey(4))...)); !errors.Is(err, ErrFormat) || !strings.Contains(err.Error(), "reads only format levels 1 to 7") {
+			if err := p.takeHello(t.Context(), append([]byte{0}, old.append(nodeKey(4))...)); !errors.Is(err, ErrFormat) || !strings.Contains(err.Error(), "reads only format levels 1 to 8") {
 				t.Error(err)
 			}
 		})

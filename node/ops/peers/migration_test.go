@@ -53,11 +53,11 @@ func TestCheckNoOlderNode(t *testing.T) {
 	down := portstest.Reserve(t).Address(0).String()
 	for name, c := range map[string]struct{ address, says string }{
 		"down":                 {down, ""},
-		"finalized":            {welcoming(t, "mice", welcomeAt(7)), ""},
-		"at the newest level":  {welcoming(t, "mice", welcomeAt(8)), ""},
-		"not finalized":        {welcoming(t, "mice", welcomeAt(6)), "at format level 6"},
+		"finalized":            {welcoming(t, "mice", welcomeAt(8)), ""},
+		"at the newest level":  {welcoming(t, "mice", welcomeAt(9)), ""},
+		"not finalized":        {welcoming(t, "mice", welcomeAt(7)), "at format level 7"},
 		"of the first release": {welcoming(t, "mice", welcomeAt(1)), "at format level 1"},
-		"rejecting the call":   {welcoming(t, "rats", welcomeAt(7)), "does not tell its format level"},
+		"rejecting the call":   {welcoming(t, "rats", welcomeAt(8)), "does not tell its format level"},
 	} {
 		err := CheckNoOlderNode(within(t), []string{down, c.address}, stranger)
 		if (err == nil) != (c.says == "") || err != nil && !(strings.Contains(err.Error(), c.says) && strings.Contains(err.Error(), c.address)) {
@@ -81,7 +81,7 @@ func TestANodeDoesNotJoinAClusterThatNeedsAMigration(t *testing.T) {
 	}
 }
 
-// A node of release 0.6.0 that has founded a cluster gossips level 1 until another node joins it.
+// A node that has founded a cluster gossips level 1 until another node joins it.
 func TestALowGossipedLevelEndsNoNode(t *testing.T) {
 	o, heard := on(t, options(1, nil), at(format.LowestInForce), format.Program())
 	p := start(t, o)

@@ -11,7 +11,6 @@ import (
 	"dormouse/cluster/placement"
 	"dormouse/cluster/ring"
 	"dormouse/cluster/shards"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
@@ -112,7 +111,6 @@ func (p *Peers) cluster() (c placement.Cluster, err error) {
 // clusterOf combines the records of the members with what gossip and the health model say about them.
 func (p *Peers) clusterOf(records []Record) (c placement.Cluster) {
 	model := p.Health()
-	c.MovesPairs = p.o.Formats.Level() >= format.Eighth
 	for _, r := range records {
 		if r.Removed {
 			continue

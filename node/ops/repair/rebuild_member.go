@@ -74,7 +74,7 @@ func (d RebuildDir) Obstacle(now time.Time) string {
 	last, _ := statefile.Read[time.Time](d.path(rebuiltFile))
 	switch {
 	case len(m.Peers) == 0:
-		return "it is not known to belong to a cluster at format level 7"
+		return "it is not known to belong to a cluster"
 	case m.HasDiverged:
 		return "it has a replica that differs from the others, which may be the only copy of some writes"
 	case m.Phase != "":

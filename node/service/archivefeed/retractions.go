@@ -31,9 +31,6 @@ var noteForArchives = owner.NewVoid("noteForArchives", owner.Again, func(_ *Serv
 
 // BeginRun implements api.ArchiveFeed.
 func (s *Service) BeginRun(ctx context.Context) (run api.ArchiveRun, err error) {
-	if err := s.checkLevel(); err != nil {
-		return run, err
-	}
 	run.Newest, err = owner.AskShards(s.o.Door.Env.Shards, func(shard ids.Shard) (int64, error) {
 		newest, err := history.NewestRetraction(s.o.State, shard)
 		if err != nil || newest > 0 {
@@ -51,9 +48,6 @@ func (s *Service) BeginRun(ctx context.Context) (run api.ArchiveRun, err error) 
 // Retractions implements api.ArchiveFeed.
 func (s *Service) Retractions(_ context.Context, shard int, after int64) (api.ArchiveRetractions, error) {
 	page := api.ArchiveRetractions{Entries: []retraction.Entry{}}
-	if err := s.checkLevel(); err != nil {
-		return page, err
-	}
 	if shard < 0 || shard >= int(s.o.Door.Env.Shards) {
 		return page, api.Refuse(api.ErrNotFound, "There is no shard %d.", shard)
 	}
@@ -70,9 +64,6 @@ func (s *Service) Retractions(_ context.Context, shard int, after int64) (api.Ar
 // RemoveTenant tells archives that a tenant, given by its stored name, has ended. Its readings stay in them, and the
 // deletions of a later tenant with the same ID must not reach those readings.
 func (s *Service) RemoveTenant(ctx context.Context, tenant string) error {
-	if s.checkLevel() != nil {
-		return nil
-	}
 	newest, err := history.NewestRetraction(s.o.State, 0)
 	if err != nil || newest == 0 {
 		return err

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -56,17 +55,10 @@ func (s *Service) In(string) *Service { return s }
 // Run deletes expired retractions in the shards that this node leads, until ctx is done.
 func (s *Service) Run(ctx context.Context) { s.expiry.Run(ctx) }
 
-func (s *Service) checkLevel() error {
-	return format.Require(s.o.Door.Env.FormatLevel(), format.Eighth, "feed an archive")
-}
-
 // Cluster implements api.ArchiveFeed.
 func (s *Service) Cluster(ctx context.Context) (api.ArchiveCluster, error) {
 	c := api.ArchiveCluster{Now: time.Now().UnixMilli(), Tenants: []api.ArchiveTenant{{ID: access.Management}}}
-	err := s.checkLevel()
-	if err != nil {
-		return c, err
-	}
+	var err error
 	c.ID, c.Restored, err = s.o.Identity()
 	if err != nil {
 		return c, err
@@ -107,9 +99,8 @@ func (s *Service) listTenants(ctx context.Context, _ owner.Here, a *tenantArgs) 
 
 // checkTenant returns an error unless the tenant exists, and is not a later one with the same ID.
 func (s *Service) checkTenant(ctx context.Context, t api.ArchiveTenant) error {
-	err := s.checkLevel()
-	if err != nil || t == (api.ArchiveTenant{ID: access.Management}) {
-		return err
+	if t == (api.ArchiveTenant{ID: access.Management}) {
+		return nil
 	}
 	found, err := tenantsForArchives.Call(ctx, s, tenantArgs{owner.In(ids.System), t.ID})
 	if err != nil || slices.Contains(found, t) {

@@ -6,7 +6,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/internal/domain/retraction"
 	"dormouse/node/api"
 	"dormouse/node/service/archivefeed"
@@ -55,20 +54,9 @@ func TestTheLogBeginsWithAnArchiveAndKeepsItsLastEntry(t *testing.T) {
 }
 
 func TestRefusals(t *testing.T) {
-	n, feed := newFeed(t)
+	_, feed := newFeed(t)
 	_, err := feed.Periods(t.Context(), api.ArchiveTenant{ID: "nobody"})
 	if !errors.Is(err, api.ErrNotFound) {
 		t.Errorf("an unknown tenant: %v", err)
-	}
-	n.Env.Level = func() format.Level { return format.Seventh }
-	_, runErr := feed.BeginRun(t.Context())
-	fromArchive := api.WithFromArchive(t.Context(), true)
-	for _, err := range []error{
-		runErr, n.Fleet.DeleteObject(fromArchive, 1, api.Cascade{}),
-		n.Telemetry("management").DeleteMeasurements(fromArchive, api.MeasurementFilter{}),
-	} {
-		if !errors.Is(err, format.ErrUpgrade) {
-			t.Errorf("during an upgrade: %v", err)
-		}
 	}
 }

@@ -256,7 +256,7 @@ func (s *Store) CheckOperation(ctx context.Context, prototype []byte, find func(
 		}
 	}
 	if err == nil {
-		err = api.CheckWake(&n, s.Env.FormatLevel())
+		err = api.CheckWake(&n)
 	}
 	if err != nil {
 		return nil, err

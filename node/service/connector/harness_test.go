@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/connector"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
@@ -35,7 +34,6 @@ type world struct {
 func newWorld() *world {
 	w := &world{devices: map[string]fleet.Call{}, ring: 1}
 	w.env = &endpoint.Env{Config: endpoint.Config{MaxQueued: 3}, State: w, Shards: 1, Full: func() bool { return false }, Seal: w}
-	w.env.Level = func() format.Level { return format.Eighth }
 	w.lead()
 	return w
 }

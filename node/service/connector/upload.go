@@ -9,9 +9,7 @@ import (
 
 	"dormouse/actors/connector"
 	"dormouse/actors/endpoint"
-	"dormouse/actors/keyring"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
@@ -25,12 +23,6 @@ import (
 func (s *Service) Upload(ctx context.Context, tenant string, u api.BulkFile, file io.Reader) (ids.Operation, error) {
 	if !u.Remove {
 		u.Consent = credentials.ConsentOf(ctx)
-	}
-	if u.Consent != (keyring.Consent{}) {
-		err := format.Require(s.o.Env.FormatLevel(), format.Eighth, "confirm a change of keys for a whole import")
-		if err != nil {
-			return 0, err
-		}
 	}
 	piece := make([]byte, connector.PieceSize)
 	n, end := io.ReadFull(file, piece)

@@ -68,7 +68,7 @@ func (s *Store) give(ctx context.Context, at owner.Here, name string, identities
 func decided(err error) bool {
 	for _, by := range []error{
 		endpoint.ErrCredentials, endpoint.ErrTenant, endpoint.ErrAnnounced, endpoint.ErrQuota,
-		endpoint.ErrRotating, endpoint.ErrSupersededKey, endpoint.ErrUnverifiedKey, keyring.ErrTooMany,
+		endpoint.ErrSupersededKey, endpoint.ErrUnverifiedKey, keyring.ErrTooMany,
 	} {
 		if errors.Is(err, by) {
 			return true

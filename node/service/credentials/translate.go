@@ -20,8 +20,6 @@ type translator []struct {
 // everybodys are the errors that mean the same to all.
 var everybodys = translator{
 	{keyring.ErrTooMany, api.ErrConflict, "The key was not rotated, because " + keyring.ErrTooMany.Error() + "."},
-	{endpoint.ErrRotating, api.ErrConflict, "securityMode cannot be changed while an older bootstrap key is valid. " +
-		"Finish the rotation with dormouse credentials retire first."},
 	{endpoint.ErrFull, api.ErrFull, "The disk is full. New data is rejected until there is free space."},
 	{endpoint.ErrBusy, api.ErrBusy, "The node is overloaded, or cannot use its data directory. Try again, and run dormouse doctor if the error persists."},
 	{endpoint.ErrClosed, api.ErrBusy, "The node is shutting down. Try again."},

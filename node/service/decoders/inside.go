@@ -8,7 +8,6 @@ import (
 	"errors"
 	"strings"
 
-	"dormouse/codec/format"
 	"dormouse/codec/omameter"
 	"dormouse/internal/domain/decoder"
 	"dormouse/node/api"
@@ -82,9 +81,6 @@ func (s *Service) changeInside(old *insideRecord, c *api.DecoderChange) (*inside
 	}
 	if err != nil {
 		return nil, unprocessable("%v", err)
-	}
-	if d.output.ReadsTuples() {
-		return d, format.Require(s.o.Level(), format.Eighth, `read "unit", "numbers" or a position as "time" in a decoder's output`)
 	}
 	return d, nil
 }

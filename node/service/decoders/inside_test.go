@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/node/api"
 	"dormouse/node/service/decoders/script"
 )
@@ -18,7 +17,7 @@ func TestScriptsAreSavedAndTried(t *testing.T) {
 		returnsText = `function decodeUplink() { return {data: {d: "1.5 m"}} }`
 		measured    = `{"fields":{"d":{"measurement":{"type":"a","series":"b"}}}}`
 	)
-	s := &Service{shared: &shared{o: Options{Level: func() format.Level { return format.Eighth }}, workers: workers}}
+	s := &Service{shared: &shared{workers: workers}}
 	for _, c := range []struct{ script, output string }{
 		{`function Decoder() { return {d: 1.5} }`, `{}`},
 		{returnsText, `{"fields":{"d":{"unit":"m"}}}`},
@@ -32,18 +31,6 @@ func TestScriptsAreSavedAndTried(t *testing.T) {
 		err := errors.Join(notSaved, notTried)
 		if err != nil || !strings.Contains(string(tried.Answer), `"value":1.5`) {
 			t.Errorf("%s with %s: %s, %v", c.script, c.output, tried.Answer, err)
-		}
-	}
-}
-
-// A node of release 0.6.0 would not find the time in such an item.
-func TestTuplesWaitForTheUpgrade(t *testing.T) {
-	change := api.DecoderChange{Script: new(`function decodeUplink() {}`), Output: []byte(`{"lists":{"log":{"time":"0"}}}`)}
-	for level, want := range map[format.Level]error{format.Seventh: format.ErrUpgrade, format.Eighth: nil} {
-		s := &Service{shared: &shared{o: Options{Level: func() format.Level { return level }}}}
-		_, err := s.changeInside(nil, &change)
-		if !errors.Is(err, want) {
-			t.Errorf("at level %d: %v, want %v", level, err, want)
 		}
 	}
 }

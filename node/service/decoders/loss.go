@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/decoder"
@@ -63,12 +62,6 @@ func (s *Service) expiryBy(ctx context.Context, r replacement) (effect api.Confi
 		return effect, nil
 	}
 	period := fmt.Sprintf("would be kept for %d instead of %d days", r.after.keepDays(), r.before.keepDays())
-	if s.o.Env.FormatLevel() < format.Eighth { // a shard's leader may be unable to count
-		if r.before.Inside != nil {
-			effect.DataLoss = fmt.Sprintf("the payloads of the decoder %s %s", r.name, period)
-		}
-		return effect, nil
-	}
 	now := s.o.Env.MaintenanceTime(time.Now()).UTC()
 	lost, err := s.countLost(ctx, r, now)
 	if err != nil || lost.Payloads == 0 {
@@ -160,7 +153,6 @@ func (c *keptCount) add(other keptCount) {
 // maxCounted limits the number of payloads that a shard counts, because a user is waiting for the result.
 const maxCounted = 10_000
 
-// countKept requires format level 8.
 var countKept = owner.New("countKeptPayloads", owner.Again, (*Service).countKept)
 
 func (s *Service) countKept(ctx context.Context, at owner.Here, a *keptArgs) (count keptCount, err error) {

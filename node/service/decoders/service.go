@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
@@ -31,7 +30,6 @@ type Options struct {
 	Env   *endpoint.Env // Env.State is the local store, and Env.Seal encrypts secrets
 	Door  *owner.Door
 	Group *system.Group
-	Level func() format.Level
 	Guard Guard
 	// Uses returns the resources, such as 3303/5700, whose mappings refer to a decoder. tenant is the
 	// name under which the tenant is stored.

@@ -112,7 +112,7 @@ func (s *Service) tryInside(ctx context.Context, d, saved *insideDecoder, p deco
 		t.Warnings = append(t.Warnings, "The decoder's output definition lists fields that this payload does not contain: "+strings.Join(absent, ", ")+".")
 	}
 	if d.program != nil {
-		proposed, question := decoder.Propose(d.Output, s.o.Level(), p, o.JSON)
+		proposed, question := decoder.Propose(d.Output, p, o.JSON)
 		t.ProposedOutput = proposed
 		t.Warnings = decoder.WithWarnings(t.Warnings, question)
 	}

@@ -102,9 +102,8 @@ func TestASilenceIsReportedOnlyIfNothingExplainsIt(t *testing.T) {
 			r.shard.Add(diary.Period{Kind: diary.Restored, Begin: hour(110), End: hour(130)})
 			addOutages(&r.shard, endpoint.Outages{{Begin: hour(110), End: hour(131)}})
 		}, []string{"outage 130", "restored 110-130"}},
-		"an upgrade just after the device was added": {func(r *records) {
-			var s shared
-			s.lastBelowLevel.Store(monday.Add(36 * time.Second).UnixMilli())
+		"a migration just after the device was added": {func(r *records) {
+			s := shared{started: monday.Add(36 * time.Second)}
 			r.shard = diary.Shard{}
 			s.beginDiary(&r.shard, monday.Add(40*time.Second))
 		}, []string{"silence 100", "not_recorded 0-0.01"}},

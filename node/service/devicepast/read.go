@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
 	"dormouse/actors/lifecycle"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -52,10 +51,6 @@ type records struct {
 // viewer's scope.
 func (s *Service) Timeline(ctx context.Context, v Viewer, q Query) (platform.DeviceTimeline, error) {
 	now := s.door.Env.RecordTime(time.Now())
-	err := format.Require(s.door.Env.FormatLevel(), format.Eighth, "show the timeline of a device")
-	if err != nil {
-		return platform.DeviceTimeline{}, err
-	}
 	r, err := s.read(q.Device.Endpoint(), now)
 	if err != nil {
 		return platform.DeviceTimeline{}, err

@@ -164,7 +164,7 @@ func (r *Rejections) putBack(args *rejectionsArgs) {
 func (s *Service) storeRejections(ctx context.Context) {
 	for range timing.Ticks(ctx.Done(), storeEvery) {
 		due := s.rejections.takeDue(time.Now())
-		if s.keepsDiaries() && len(due) > 0 {
+		if len(due) > 0 {
 			s.storeRound(ctx, due)
 		}
 	}

@@ -7,11 +7,9 @@ import (
 	"errors"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/diary"
@@ -49,19 +47,20 @@ type Retention interface {
 type Origins func(tenant string, bulkOperation int64) (string, error)
 
 type shared struct {
-	door           *owner.Door
-	state          endpoint.State
-	retention      Retention
-	rejections     *Rejections
-	origins        Origins
-	lastBelowLevel atomic.Int64 // when this node last saw a format level without diaries, in Unix milliseconds
-	runner         *owner.Runner
-	locks          []sync.Mutex // each guards the diary of one shard from its read to the commit of a change
+	door       *owner.Door
+	state      endpoint.State
+	retention  Retention
+	rejections *Rejections
+	origins    Origins
+	started    time.Time
+	runner     *owner.Runner
+	locks      []sync.Mutex // each guards the diary of one shard from its read to the commit of a change
 }
 
 // New returns the service of the management tenant. state must be able to read all shards.
 func New(door *owner.Door, state endpoint.State, retention Retention, rejections *Rejections, origins Origins) *Service {
 	s := &Service{shared: &shared{door: door, state: state, retention: retention, rejections: rejections, origins: origins}}
+	s.started = door.Env.RecordTime(time.Now()).Truncate(time.Millisecond)
 	s.locks = make([]sync.Mutex, door.Env.Shards)
 	s.runner = door.NewRunner("cannot update the timelines of devices", s.keepShard)
 	return s
@@ -81,28 +80,16 @@ func (s *Service) Run(ctx context.Context) {
 	all.Wait()
 }
 
-// keepsDiaries reports whether the format level has diaries, and notes the time if it does not.
-func (s *Service) keepsDiaries() bool {
-	if s.door.Env.FormatLevel() >= format.Eighth {
-		return true
-	}
-	s.lastBelowLevel.Store(s.door.Env.RecordTime(time.Now()).UnixMilli())
-	return false
-}
-
 // beginDiary sets the beginning of a shard's diary if it is new. The diary covers the shard's first device from the moment at
-// which that was added, but never the time before the upgrade was finalized.
+// which that was added, but never the time before this node started, because a release without diaries may have run then.
 func (s *shared) beginDiary(d *diary.Shard, now time.Time) {
 	if d.Since.IsZero() {
-		d.Since = timing.Max(now.Add(-startAllowance), time.UnixMilli(s.lastBelowLevel.Load()))
+		d.Since = timing.Max(now.Add(-startAllowance), s.started)
 	}
 }
 
 // keepShard is the owner.Job that records a shard's outages, and copies the hours of its devices when that is due.
 func (s *Service) keepShard(ctx context.Context, at owner.Here) (next time.Time, err error) {
-	if !s.keepsDiaries() {
-		return time.Now().Add(beginWithin), nil
-	}
 	d, err := s.changeShardDiary(ctx, at, func(*diary.Shard) {})
 	switch {
 	case err != nil:

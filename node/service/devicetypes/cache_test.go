@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
@@ -18,13 +17,12 @@ import (
 )
 
 func TestAChangeThroughAnotherNodeHoldsOnceItIsStored(t *testing.T) {
-	level := func() format.Level { return format.Program().Newest }
-	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{Level: level}})
+	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{}})
 	group := system.New(system.Options{Store: systemtest.New(), Door: door})
 	door.Open(nil, group)
 	ann := &access.Principal{Tenant: "acme", Home: "acme", User: "ann", Permissions: access.ProtocolWrite}
-	here := client{t, devicetypes.New(group, level, slog.New(slog.DiscardHandler)), ann}
-	there := client{t, devicetypes.New(group, level, slog.New(slog.DiscardHandler)), ann}
+	here := client{t, devicetypes.New(group, slog.New(slog.DiscardHandler)), ann}
+	there := client{t, devicetypes.New(group, slog.New(slog.DiscardHandler)), ann}
 
 	there.put(devicetypestest.Pump)
 	for _, name := range []string{"first", "second"} {

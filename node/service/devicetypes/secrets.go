@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
@@ -34,15 +33,11 @@ var secretsKind = system.NewKind[keptSecrets]("secretResources", access.Protocol
 
 func secretsName(object uint16) string { return strconv.Itoa(int(object)) }
 
-// keepSecrets returns the edits that keep the secrets of a definition redacted after its removal. Below format level 8,
-// which cannot store them, it requires a confirmation instead.
-func (s *Service) keepSecrets(ctx context.Context, tenant string, removed *model.Object) ([]system.Edit, error) {
+// keepSecrets returns the edits that keep the secrets of a definition redacted after its removal.
+func (s *Service) keepSecrets(tenant string, removed *model.Object) ([]system.Edit, error) {
 	resources := model.Core().With(removed).UploadedSecrets()[removed.ID]
 	if len(resources) == 0 {
 		return nil, nil
-	}
-	if s.level() < format.Eighth {
-		return nil, confirmRevelation(ctx, lostSecrets(removed.ID, resources, model.Core()))
 	}
 	name := secretsName(removed.ID)
 	kept, _, err := secretsKind.Get(s.group, tenant, name)

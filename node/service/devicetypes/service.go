@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/internal/domain/devicetype"
@@ -22,7 +21,6 @@ import (
 // Service stores and caches the device types of all tenants on one node. It is safe for concurrent use.
 type Service struct {
 	group *system.Group
-	level func() format.Level
 	log   *slog.Logger
 
 	decoders      func(tenant string) ([]string, error)
@@ -48,10 +46,9 @@ type Service struct {
 	failing  bool                // whether the last read of the store failed
 }
 
-// New creates the device type service. The function level returns the data format level at which records are
-// written. The store behind g must be open before any method of the service is called.
-func New(g *system.Group, level func() format.Level, log *slog.Logger) *Service {
-	return &Service{group: g, level: level, log: log, tenants: map[string]*uploads{}}
+// New creates the device type service. The store behind g must be open before any method of the service is called.
+func New(g *system.Group, log *slog.Logger) *Service {
+	return &Service{group: g, log: log, tenants: map[string]*uploads{}}
 }
 
 // Decode sets the function that lists the decoders to which a tenant's mappings may refer. That

@@ -142,7 +142,7 @@ func (s *Service) RemoveProtocol(ctx context.Context, by *access.Principal, obje
 		for key, list := range edits {
 			var kept []system.Edit
 			if removed, isDefined := d[key.String()]; isDefined {
-				kept, err = s.keepSecrets(ctx, by.Tenant, removed.Record.Object)
+				kept, err = s.keepSecrets(by.Tenant, removed.Record.Object)
 			}
 			if err == nil {
 				list[0], err = s.withInheritors(list[0], by.Tenant, key.Object, anyResource)
@@ -222,7 +222,7 @@ func (s *Service) planMapping(ctx context.Context, tenant string, object uint16,
 		if _, err := groups.ParseSelection("filter: ", a.Filter); err != nil {
 			return m, e, err
 		}
-		if err := search.CheckLevel(a.Filter, s.level()); err != nil {
+		if err := search.CheckLevel(a.Filter, s.group.FormatLevel()); err != nil {
 			return m, e, err
 		}
 	}

@@ -8,7 +8,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/timing"
@@ -145,7 +144,7 @@ func (s *Service) checkTime(until time.Time, zone *time.Location) error {
 	case until.After(now):
 		return api.RefuseField(api.ErrUnprocessable, "until", "%s lies in the future. The server's time is %s.", showTime(until, zone), showTime(now, zone))
 	}
-	return format.Require(s.door.Env.FormatLevel(), format.Eighth, "erase the data of a device")
+	return nil
 }
 
 // showTime returns a time with its offset from UTC, and with the name of its zone if that is known.

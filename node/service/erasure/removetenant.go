@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
@@ -23,9 +22,6 @@ var dropCutoffs = owner.NewVoid("dropCutoffs", owner.Again, (*Service).dropCutof
 // RemoveTenant deletes the cut-offs of a tenant, which is given by its stored name. Archives and recoveries still learn
 // of its erasures.
 func (s *Service) RemoveTenant(ctx context.Context, tenant string) error {
-	if s.door.Env.FormatLevel() < format.Eighth {
-		return nil
-	}
 	_, err := owner.AskShards(s.door.Env.Shards, func(shard ids.Shard) (owner.Nothing, error) {
 		return dropCutoffs.Call(ctx, s.In(tenant), owner.In(shard))
 	})

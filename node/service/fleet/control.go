@@ -64,7 +64,7 @@ type createOperationArgs struct {
 	Operation platform.NewOperation `json:"operation"`
 	Key       api.IdempotencyKey    `json:"key,omitzero"`
 
-	OpensPlainBootstrap bool `json:"opensPlainBootstrap,omitempty"` // requires format level 8
+	OpensPlainBootstrap bool `json:"opensPlainBootstrap,omitempty"`
 }
 
 func (a createOperationArgs) Shard(env *endpoint.Env) ids.Shard {
@@ -82,7 +82,7 @@ func (f *Fleet) CreateOperation(ctx context.Context, n platform.NewOperation, on
 	if err := api.CheckSupported(&n); err != nil {
 		return platform.Operation{}, err
 	}
-	if err := api.CheckWake(&n, f.env.FormatLevel()); err != nil {
+	if err := api.CheckWake(&n); err != nil {
 		return platform.Operation{}, err
 	}
 	if n.Fragments.Wakes() && f.isConnector(n.Device) {
@@ -288,10 +288,9 @@ const deleteChunk = 1000
 type deleteOperationsArgs struct {
 	In     ids.Shard           `json:"shard"`
 	Filter api.OperationFilter `json:"filter"`
-	// Stepwise asks the leader to return after one chunk, which begins after the operation Behind. A leader of release
-	// 0.6.0 ignores both fields, and deletes everything.
+	// Stepwise is always true. Without it, a leader of release 0.7.0 would delete all chunks in one call.
 	Stepwise bool          `json:"stepwise,omitempty"`
-	Behind   ids.Operation `json:"behind,omitempty"`
+	Behind   ids.Operation `json:"behind,omitempty"` // the operation after which the chunk begins
 }
 
 // deletedChunk is the result of deleteOperations.
@@ -330,33 +329,28 @@ func (f *Fleet) deleteOperationsIn(ctx context.Context, shard ids.Shard, filter 
 	return ctx.Err()
 }
 
-// deleteOperations removes the operations of a shard that match, in chunks.
+// deleteOperations removes one chunk of the matching operations of a shard.
 func (f *Fleet) deleteOperations(ctx context.Context, at owner.Here, a *deleteOperationsArgs) (deletedChunk, error) {
-	for behind := a.Behind; ; {
-		found, err := f.findDeletedOperations(ctx, at, a, behind)
-		if err != nil {
-			return deletedChunk{}, err
-		}
-		err = owner.ChangeAll(ctx, f.door, found, ids.Operation.Shard, func(id ids.Operation) error {
-			return unlessGone(f.deleteOperation(ctx, at, &operationArgs{ID: id}))
-		})
-		if err != nil || len(found) < deleteChunk {
-			return deletedChunk{}, err
-		}
-		behind = found[len(found)-1]
-		if a.Stepwise {
-			return deletedChunk{behind}, nil
-		}
+	found, err := f.findDeletedOperations(ctx, at, a)
+	if err != nil {
+		return deletedChunk{}, err
 	}
+	err = owner.ChangeAll(ctx, f.door, found, ids.Operation.Shard, func(id ids.Operation) error {
+		return unlessGone(f.deleteOperation(ctx, at, &operationArgs{ID: id}))
+	})
+	if err != nil || len(found) < deleteChunk {
+		return deletedChunk{}, err
+	}
+	return deletedChunk{found[len(found)-1]}, nil
 }
 
 // findDeletedOperations returns the next chunk of the operations that a deletion selects.
-func (f *Fleet) findDeletedOperations(ctx context.Context, at owner.Here, a *deleteOperationsArgs, behind ids.Operation) (found []ids.Operation, err error) {
+func (f *Fleet) findDeletedOperations(ctx context.Context, at owner.Here, a *deleteOperationsArgs) (found []ids.Operation, err error) {
 	if !a.Filter.HasDevice {
-		return f.findOperations(ctx, at, &findOperationsArgs{a.In, a.Filter, behind, deleteChunk})
+		return f.findOperations(ctx, at, &findOperationsArgs{a.In, a.Filter, a.Behind, deleteChunk})
 	}
 	v := f.request()
-	from, err := v.streams(a.Filter, behind)
+	from, err := v.streams(a.Filter, a.Behind)
 	if err != nil {
 		return nil, err
 	}

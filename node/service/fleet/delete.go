@@ -24,9 +24,6 @@ const maxDepth = 64
 // DeleteObject removes an object, first what goes with it: a call that ends in between
 // leaves the top, and can be made again.
 func (f *Fleet) DeleteObject(ctx context.Context, id ids.Object, c api.Cascade) error {
-	if err := api.CheckFromArchive(ctx, f.env.FormatLevel()); err != nil {
-		return err
-	}
 	if err := f.checkGroupRemoval(ctx, id, c.Children); err != nil {
 		return err
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
@@ -22,9 +21,6 @@ var dropDeletions = owner.NewVoid("dropDeletions", owner.Again, (*Fleet).dropDel
 // ForgetDeletions deletes what a tenant remembers of the keys of its deleted devices. The tenant name is in its stored
 // form (see access.Stored).
 func (f *Fleet) ForgetDeletions(ctx context.Context, tenant string) error {
-	if f.env.FormatLevel() < format.Eighth {
-		return nil
-	}
 	_, err := owner.AskShards(f.env.Shards, func(shard ids.Shard) (owner.Nothing, error) {
 		return dropDeletions.Call(ctx, f.In(tenant), dropDeletionsArgs{shard})
 	})

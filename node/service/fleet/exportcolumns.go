@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
@@ -19,7 +18,7 @@ import (
 // exportColumns returns the columns that an export needs for the attributes and positions of all of the tenant's
 // devices. An export of some devices has the same columns.
 func (f *Fleet) exportColumns(ctx context.Context) (columns provision.DetailColumns, err error) {
-	if f.roster == nil || f.env.FormatLevel() < format.Eighth { // other nodes may not know usedDetails
+	if f.roster == nil {
 		return f.request().readExportColumns(ctx)
 	}
 	parts, err := owner.AskLeaders(f.door, func(shard ids.Shard) (provision.Details, error) {

@@ -11,7 +11,6 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
@@ -28,7 +27,6 @@ type keyChangeArgs struct {
 	BootstrapKey bool     `json:"bootstrapKey,omitempty"`
 	AllowLockout bool     `json:"allowLockout,omitempty"`
 
-	// These fields require format level 8.
 	WaitsForBackup       bool                    `json:"waitsForBackup,omitempty"`
 	OpensPlainBootstrap  bool                    `json:"opensPlainBootstrap,omitempty"`
 	Permits              keyring.PlainPermission `json:"permits,omitempty"`              // if set, no key changes
@@ -51,17 +49,22 @@ func (f *Fleet) RotateKeys(ctx context.Context, r credentials.Rotation) (credent
 	if err != nil {
 		return credentials.RotationOutcome{}, err
 	}
-	canStore := f.env.FormatLevel() >= format.Eighth
 	change := keyChangeArgs{
 		BootstrapKey:        r.ChangesBootstrapKey(),
-		WaitsForBackup:      canStore && !r.WithoutBackup && !api.IsConfirmed(ctx, credentials.NoBackupCode),
-		OpensPlainBootstrap: canStore && api.IsConfirmed(ctx, keyring.PlainEffectCode),
+		WaitsForBackup:      !r.WithoutBackup && !api.IsConfirmed(ctx, credentials.NoBackupCode),
+		OpensPlainBootstrap: api.IsConfirmed(ctx, keyring.PlainEffectCode),
 	}
 	err = f.confirmRotation(ctx, r.RotationPage, change, found.Devices)
 	if err != nil {
 		return credentials.RotationOutcome{}, err
 	}
 	return f.changePageOfKeys(ctx, r.RotationPage, found, change)
+}
+
+var noBackupEffect = platform.Effect{
+	Code: credentials.NoBackupCode,
+	Message: "The devices would get new bootstrap keys that no backup contains. If the server's data is lost before the next backup, " +
+		"these devices are locked out permanently.",
 }
 
 // confirmRotation returns an error unless the user has accepted the harmful effects of a page of a rotation.
@@ -73,18 +76,17 @@ func (f *Fleet) confirmRotation(ctx context.Context, p credentials.RotationPage,
 			return err
 		}
 		if hasAny {
-			effects = append(effects, f.noBackupEffect())
+			effects = append(effects, noBackupEffect)
 		}
 	}
 	// The first page asks for the whole selection. A later page without the confirmation leaves the plain bootstrap closed.
 	if p.After == 0 && !change.OpensPlainBootstrap && !f.env.Settings().PlainBootstrapAlways {
 		status, err := f.KeyStatus(ctx, p.RotationSelection)
-		if err == nil && status.BootstrapsToOpen() > 0 {
-			err = f.requireLevelOfGate()
-			effects = append(effects, keyring.TriggerEffect(status.BootstrapsToOpen()))
-		}
 		if err != nil {
 			return err
+		}
+		if status.BootstrapsToOpen() > 0 {
+			effects = append(effects, keyring.TriggerEffect(status.BootstrapsToOpen()))
 		}
 	}
 	return api.RequireConfirmation(ctx, effects...)
@@ -98,15 +100,6 @@ func (f *Fleet) hasAnyBootstrapKey(devices []keyHolder) (bool, error) {
 		}
 	}
 	return false, nil
-}
-
-func (f *Fleet) noBackupEffect() platform.Effect {
-	message := "The devices would get new bootstrap keys that no backup contains. If the server's data is lost before the next backup, " +
-		"these devices are locked out permanently."
-	if f.env.FormatLevel() < format.Eighth {
-		message += " A rotation can wait for a backup only after you have run dormouse members finalize."
-	}
-	return platform.Effect{Code: credentials.NoBackupCode, Message: message}
 }
 
 // RetireKeys implements credentials.RotationService.
@@ -175,8 +168,7 @@ func (f *Fleet) changeKeys(ctx context.Context, at owner.Here, a *keyChangeArgs)
 		switch {
 		case errors.Is(err, api.ErrNotFound): // the device has just been deleted or moved
 			return credentials.RotationOutcome{}, nil
-		case errors.Is(err, keyring.ErrTooMany), errors.Is(err, endpoint.ErrKeyNeeded), errors.Is(err, endpoint.ErrPlainBootstrapCloses),
-			errors.Is(err, endpoint.ErrRotationNeedsLevel):
+		case errors.Is(err, keyring.ErrTooMany), errors.Is(err, endpoint.ErrKeyNeeded), errors.Is(err, endpoint.ErrPlainBootstrapCloses):
 			return credentials.RotationOutcome{Rejected: []credentials.RotationRejection{{Endpoint: name, Reason: err.Error()}}}, nil
 		}
 		return outcome, err

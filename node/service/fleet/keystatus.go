@@ -23,8 +23,7 @@ type keyQuery struct {
 	After ids.Object `json:"after,omitempty"`
 	Limit int        `json:"limit,omitempty"` // how many devices to list; with 0, all are counted instead
 
-	// IsForPlain selects the devices whose plain bootstrap has secrets, whatever their credentials. It excludes Terms, and
-	// requires format level 8.
+	// IsForPlain selects the devices whose plain bootstrap has secrets, whatever their credentials. It excludes Terms.
 	IsForPlain bool `json:"isForPlain,omitempty"`
 }
 

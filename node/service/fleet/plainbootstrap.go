@@ -6,7 +6,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
@@ -19,10 +18,6 @@ import (
 func (f *Fleet) PermitPlainBootstrap(ctx context.Context, r credentials.Permit) (credentials.RotationOutcome, error) {
 	if !slices.Contains([]keyring.PlainPermission{keyring.PlainOnce, keyring.PlainAlways, keyring.PlainUnused, keyring.PlainNone}, r.Allow) {
 		return credentials.RotationOutcome{}, api.Refuse(api.ErrUnprocessable, "allow: must be once, always, unused or none.")
-	}
-	err := f.requireLevelOfGate()
-	if err != nil {
-		return credentials.RotationOutcome{}, err
 	}
 	found, err := f.findKeys(ctx, r.RotationSelection, keyQuery{After: r.After, Limit: credentials.RotationPageSize, IsForPlain: true})
 	if err != nil {
@@ -71,23 +66,7 @@ func (f *Fleet) confirmTrigger(ctx context.Context, n *platform.NewOperation) (o
 	if err != nil || !isConfigured || !keyring.ExposesSecrets(&p.Device) || p.Gate.IsAlwaysOpen {
 		return false, err
 	}
-	err = f.requireLevelOfGate()
-	if err != nil {
-		return false, err
-	}
 	return true, api.RequireConfirmation(ctx, keyring.TriggerEffect(1))
-}
-
-func (f *Fleet) requireLevelOfGate() error {
-	return format.Require(f.env.FormatLevel(), format.Eighth, "open a device's plain bootstrap")
-}
-
-// checkUsedKey rejects an imported device whose key is in use, if the format level cannot keep its plain bootstrap closed.
-func (f *Fleet) checkUsedKey(d *provision.Device) error {
-	if !d.HasUsedKey {
-		return nil
-	}
-	return format.Require(f.env.FormatLevel(), format.Eighth, "import a device that has used the key of its plain bootstrap")
 }
 
 // learnsOfUsedKey reports whether an imported line says that an existing device has used its key, and this cluster knows

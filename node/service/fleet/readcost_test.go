@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -189,10 +188,6 @@ func TestSomeDevicesAreExportedWithoutReadingTheFleet(t *testing.T) {
 		got := export(append(f.members, f.group, 1))
 		if records := f.counted.records.Load(); !slices.Equal(got, want) || records > 10*countedMembers {
 			t.Errorf("from %d records: %q, want %q", records, got, want)
-		}
-		f.env.Level = func() format.Level { return format.Seventh }
-		if got = export(f.members); !slices.Equal(got, want) {
-			t.Errorf("at level 7: %q, want %q", got, want)
 		}
 	})
 }

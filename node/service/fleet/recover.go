@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
@@ -62,10 +61,7 @@ type recoverer struct {
 func (f *Fleet) Recover(ctx context.Context, request *recovery.Request) (recovery.Result, error) {
 	r := &recoverer{Fleet: f, request: request, byID: map[ids.Object]*returningDevice{}}
 	r.result.IsOtherTenant = request.IsOtherTenant
-	err := format.Require(f.env.FormatLevel(), format.Eighth, "recover devices")
-	if err == nil {
-		err = r.decode()
-	}
+	err := r.decode()
 	if err == nil {
 		err = r.plan(ctx)
 	}

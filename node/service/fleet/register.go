@@ -8,7 +8,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -48,10 +47,6 @@ func (f *Fleet) RegisterAs(ctx context.Context, d provision.Device, details prov
 
 func (f *Fleet) registerAs(ctx context.Context, d provision.Device, details provision.Details, call Call, watch bool) (ids.Object, error) {
 	f.prepareKeyPair(&d)
-	err := f.checkUsedKey(&d)
-	if err != nil {
-		return 0, err
-	}
 	result, err := registerDevice.Call(ctx, f, registerArgs{
 		Endpoint: d.Endpoint, Record: d.AppendRecord(nil), Keys: d.AppendKeys(nil), Call: call, Watch: watch, HasUsedKey: d.HasUsedKey,
 		Details: details, Consent: credentials.ConsentOf(ctx),
@@ -71,8 +66,8 @@ type registerArgs struct {
 	Call     Call   `json:"call"`
 	Watch    bool   `json:"watch,omitempty"` // its first messages are recorded: it is none of a file
 
-	Unclaimed  bool `json:"unclaimed,omitempty"`  // see RegisterUnclaimed
-	HasUsedKey bool `json:"hasUsedKey,omitempty"` // requires format level 8
+	Unclaimed  bool `json:"unclaimed,omitempty"` // see RegisterUnclaimed
+	HasUsedKey bool `json:"hasUsedKey,omitempty"`
 	keyring.Consent
 
 	Details provision.Details `json:"details,omitzero"`
@@ -80,7 +75,7 @@ type registerArgs struct {
 
 type registerResult struct {
 	// HasDetails is true if the details were stored with the configuration. It is false for a device that existed before,
-	// whose details must be merged, and in the response of release 0.6.0.
+	// whose details must be merged.
 	HasDetails bool `json:"hasDetails,omitempty"`
 }
 
@@ -242,9 +237,6 @@ func (v view) eachRegistration(ctx context.Context, from ids.Object, expected in
 
 // ChangeRegistration implements api.Devices.
 func (f *Fleet) ChangeRegistration(ctx context.Context, id ids.Object, change []byte) (api.Registration, error) {
-	if err := f.checkWakeNumber(change); err != nil {
-		return api.Registration{}, err
-	}
 	err := changeRegistration.Do(ctx, f, changeRegistrationArgs{ID: id, Change: change, Call: f.NewCall(), Consent: credentials.ConsentOf(ctx)})
 	if err != nil {
 		return api.Registration{}, credentials.AskForConsent(err)
@@ -257,7 +249,7 @@ type changeRegistrationArgs struct {
 	Change []byte     `json:"change"`
 	Call   Call       `json:"call"`
 
-	HasUsedKey bool `json:"hasUsedKey,omitempty"` // requires format level 8
+	HasUsedKey bool `json:"hasUsedKey,omitempty"`
 	keyring.Consent
 }
 
@@ -292,7 +284,7 @@ func (f *Fleet) changeRegistration(ctx context.Context, at owner.Here, a *change
 func (f *Fleet) Rules() provision.Rules {
 	s := f.env.Settings()
 	return provision.Rules{MaxRequestTimeout: s.MaxRequestTimeout, ServerKnown: s.ServerKnown, Unreachable: !s.ServerKnown, Off: s.Off, Bootstrap: s.Bootstrap,
-		HasServerCertificate: f.hasServerCertificate, LacksWaking: f.env.FormatLevel() < format.Eighth}
+		HasServerCertificate: f.hasServerCertificate}
 }
 
 // tell takes an event to a device of the view and waits for its commit.
@@ -307,7 +299,7 @@ type suspendArgs struct {
 	ID        ids.Object `json:"id"`
 	Suspended bool       `json:"suspended"`
 
-	IsForDeletion bool `json:"forDeletion,omitempty"` // a leader of release 0.6.0 ignores it
+	IsForDeletion bool `json:"forDeletion,omitempty"`
 }
 
 func (a suspendArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
@@ -324,11 +316,6 @@ func (f *Fleet) suspend(ctx context.Context, at owner.Here, a *suspendArgs) erro
 		return &endpoint.Suspend{Suspended: a.Suspended, IsForDeletion: a.IsForDeletion, Reply: reply}
 	})
 }
-
-// Carried out twice, the device bootstraps twice at most. Only nodes of release 0.6.0 and earlier make this call.
-var _ = owner.NewVoid("renewKey", owner.Again, func(f *Fleet, ctx context.Context, _ owner.Here, a *objectArgs) error {
-	return f.RenewKey(ctx, a.ID, a.By)
-})
 
 // RenewKey implements api.Devices. Where it fails behind the first step the device has a
 // new key waiting, which does no harm: its next bootstrap brings it.

@@ -78,9 +78,6 @@ func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids
 // updateConfiguration applies the differences between a line and the stored configuration in one change.
 func (f *Fleet) updateConfiguration(ctx context.Context, id ids.Object, stored, line *provision.Device) (err error) {
 	line.HasUsedKey, err = f.learnsOfUsedKey(line)
-	if err == nil {
-		err = f.checkUsedKey(line)
-	}
 	columns, change := stored.Difference(line)
 	if err != nil || len(columns) == 0 && !line.HasUsedKey {
 		return err

@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/desired"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/replacement"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
@@ -187,13 +186,11 @@ func (f *Fleet) UndoReplacement(ctx context.Context, device ids.Object, isNew bo
 	if isNew {
 		a = replaceArgs{atCoordinator: f.coordinator(), New: device}
 	}
-	if f.env.FormatLevel() >= format.Eighth { // below that level, no retention rule depends on groups
-		err := f.confirmUndo(ctx, &a)
-		if err != nil {
-			return err
-		}
-		a.ExpiresData = api.IsConfirmed(ctx, api.ExpireData)
+	err := f.confirmUndo(ctx, &a)
+	if err != nil {
+		return err
 	}
+	a.ExpiresData = api.IsConfirmed(ctx, api.ExpireData)
 	return undoReplacement.Do(ctx, f, a)
 }
 

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
@@ -37,7 +36,7 @@ var (
 
 // BeginRequest implements api.RequestKeys.
 func (f *Fleet) BeginRequest(ctx context.Context, key api.IdempotencyKey) (isCompleted bool, err error) {
-	if !f.canRemember(key) {
+	if key.IsZero() {
 		return false, nil
 	}
 	return noteRequest.Call(ctx, f, requestArgs{Key: key})
@@ -45,7 +44,7 @@ func (f *Fleet) BeginRequest(ctx context.Context, key api.IdempotencyKey) (isCom
 
 // CompleteRequest implements api.RequestKeys.
 func (f *Fleet) CompleteRequest(ctx context.Context, key api.IdempotencyKey) error {
-	if !f.canRemember(key) {
+	if key.IsZero() {
 		return nil
 	}
 	return noteRequest.Do(ctx, f, requestArgs{Key: key, Completed: true})
@@ -53,14 +52,10 @@ func (f *Fleet) CompleteRequest(ctx context.Context, key api.IdempotencyKey) err
 
 // ReleaseRequest implements api.RequestKeys.
 func (f *Fleet) ReleaseRequest(ctx context.Context, key api.IdempotencyKey) error {
-	if !f.canRemember(key) {
+	if key.IsZero() {
 		return nil
 	}
 	return releaseRequest.Do(ctx, f, requestArgs{Key: key})
-}
-
-func (f *Fleet) canRemember(key api.IdempotencyKey) bool {
-	return !key.IsZero() && f.env.FormatLevel() >= format.Eighth
 }
 
 // noteRequest stores that a request has begun or is completed, and reports whether it was completed before.

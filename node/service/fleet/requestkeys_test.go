@@ -4,7 +4,6 @@ import (
 	"errors"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/node/api"
 )
 
@@ -22,7 +21,6 @@ func TestOnlyTheFirstAttemptOfARequestCanFreeItsKey(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			n, ctx, first := newNode(), t.Context(), key("k", "body")
-			n.env.Level = func() format.Level { return format.Eighth }
 			var failed error
 			for range c.attempts {
 				_, err := n.BeginRequest(ctx, first)

@@ -31,13 +31,13 @@ type searchRequest struct {
 	Tree   groupTree          `json:"tree,omitempty"`  // all groups, for a census and for WithGroups
 	Wait   time.Duration      `json:"wait,omitempty"`  // how long to wait for tables that are being built
 
-	// MaxAge limits how long before the arrival of the request the statuses may have been read. Release 0.6.0 ignores it.
+	// MaxAge limits how long before the arrival of the request the statuses may have been read.
 	MaxAge *time.Duration `json:"maxAge,omitempty"`
 
 	Summary bool `json:"summary,omitempty"` // also collect an overview; requires Count
 
 	ByGroup bool `json:"byGroup,omitempty"` // also count the devices of each group of Tree
-	// Counted, if set, lists the only groups whose counts are needed. Release 0.6.0 ignores it.
+	// Counted, if set, lists the only groups whose counts are needed.
 	Counted []ids.Object `json:"counted,omitempty"`
 
 	View *geo.View `json:"view,omitempty"` // restrict to this map area and fill a grid

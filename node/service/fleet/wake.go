@@ -3,12 +3,10 @@ package fleet
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -46,9 +44,6 @@ func (r wakeReceipt) Write(b *wire.Batch, created ids.Operation) {
 
 // requestWake extends the event that creates an operation, so that it also asks to wake the device.
 func (f *Fleet) requestWake(e ids.Endpoint, submit *endpoint.Submit) {
-	if f.env.FormatLevel() < format.Eighth { // a node of the last release has accepted the field as one of the user's own
-		return
-	}
 	lane := waking.Lane{Tenant: f.whose.tenant, IsBulk: submit.Receipt != nil}
 	submit.Receipt = wakeReceipt{waking.Request{Lane: lane, Endpoint: e}, submit.Receipt}
 	reply := submit.Reply
@@ -58,18 +53,6 @@ func (f *Fleet) requestWake(e ids.Endpoint, submit *endpoint.Submit) {
 		}
 		reply(op, err)
 	}
-}
-
-// checkWakeNumber rejects a change of a device configuration that sets wakeNumber while the device's leader may be a
-// node of the last release, which would ignore the field.
-func (f *Fleet) checkWakeNumber(change []byte) error {
-	fields, _ := platform.ParseFragments(change) // the leader rejects invalid JSON
-	for _, field := range fields {
-		if strings.EqualFold(field.Name, "wakeNumber") && string(field.Raw) != "null" && string(field.Raw) != `""` {
-			return format.Require(f.env.FormatLevel(), format.Eighth, "set wakeNumber")
-		}
-	}
-	return nil
 }
 
 // WakeSubject describes an operation and its device for the decision whether to wake the device.

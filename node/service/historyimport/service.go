@@ -7,7 +7,6 @@ import (
 	"io"
 
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -78,9 +77,6 @@ type Observer struct {
 //
 // After an error, the report counts what has been stored so far. Nothing is stored unless the whole file can be read.
 func (s *Service) Import(ctx context.Context, to Tenant, body io.Reader, r Request, o Observer) (Report, error) {
-	if err := format.Require(s.o.Door.Env.FormatLevel(), format.Eighth, "import measurements"); err != nil {
-		return Report{}, err
-	}
 	if err := checkQuota(ctx, to, r); err != nil { // a tenant whose quota is used up need not send the file
 		return Report{}, err
 	}

@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -26,7 +25,7 @@ const (
 var ErrNotCurrent = api.Refuse(api.ErrBusy, "This node cannot check logins at the moment, because it cannot confirm with a majority "+
 	"of the cluster that its copy of the users is current. Try again, or use another node.")
 
-// committedIndex exists from format level 8 on. It returns a log index that covers all committed changes.
+// committedIndex returns a log index that covers all committed changes.
 var committedIndex = system.NewMethod("committedIndex", owner.Again,
 	func(s *Service, ctx context.Context, at owner.Here, _ *access.Principal, _ *owner.Nothing) (uint64, error) {
 		door, _ := s.Door()
@@ -41,7 +40,7 @@ var committedIndex = system.NewMethod("committedIndex", owner.Again,
 // call. It returns ErrNotCurrent if that takes longer than an election. It relies on no clock, because a node that was
 // paused cannot trust its own.
 func (s *Service) AwaitCurrent(ctx context.Context) error {
-	if s.o.StoredIndex == nil || s.group.FormatLevel() < format.Eighth {
+	if s.o.StoredIndex == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, owner.Patience)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -70,9 +69,7 @@ func (s *Service) hasLostGrant(t *access.Token) bool {
 
 // saveGrants stores the settings that have given a user access.
 func (c *change) saveGrants(u *access.User, used []access.SignOnGrant) {
-	if c.group.FormatLevel() >= format.Eighth {
-		c.putRecord(grantsKey(u.Tenant, u.Name), used)
-	}
+	c.putRecord(grantsKey(u.Tenant, u.Name), used)
 }
 
 // binding ties a setting to the device group that had its ID when the cluster first looked. A group that is created
@@ -96,14 +93,14 @@ func (c *change) bindings(found []binding) (stored, all []binding, err error) {
 }
 
 func (c *change) saveBindings(stored, all []binding) {
-	if c.group.FormatLevel() >= format.Eighth && !slices.Equal(stored, all) {
+	if !slices.Equal(stored, all) {
 		c.putRecord(bindingsKey, all)
 	}
 }
 
 // boundScope returns the scope of a sign-in without the device groups that have only inherited the ID in a setting.
 func (c *change) boundScope(in *access.ExternalSignIn) (access.DeviceScope, error) {
-	if !in.Scope.Limited() || c.group.FormatLevel() < format.Eighth {
+	if !in.Scope.Limited() {
 		return in.Scope, nil
 	}
 	var found []binding

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
+	"dormouse/codec/wire"
 	"dormouse/node/api/access"
 )
 
@@ -18,9 +18,8 @@ var (
 
 const issuer = "https://id.example"
 
-func newSignOnWorld(t *testing.T, level format.Level, grants ...access.SignOnGrant) *world {
+func newSignOnWorld(t *testing.T, grants ...access.SignOnGrant) *world {
 	return newWorld(t, 1, func(o *options) {
-		o.Level = level
 		o.SignOn = SignOn{Issuers: []string{issuer}, Grants: grants}
 	})
 }
@@ -36,7 +35,7 @@ func (w *world) signInThrough(g access.SignOnGrant, scope access.DeviceScope) st
 }
 
 func TestSessionsEndWithTheSettingThatAdmittedThem(t *testing.T) {
-	w := newSignOnWorld(t, format.Eighth, staff, contractors)
+	w := newSignOnWorld(t, staff, contractors)
 	employee := w.signInThrough(staff, access.DeviceScope{})
 	contractor := w.signInThrough(contractors, access.DeviceScope{})
 	w.o.SignOn.Grants = []access.SignOnGrant{staff}
@@ -50,15 +49,21 @@ func TestSessionsEndWithTheSettingThatAdmittedThem(t *testing.T) {
 }
 
 func TestAnOlderSessionEndsWhenNoSettingGivesItsRole(t *testing.T) {
-	w := newSignOnWorld(t, format.Seventh, staff)
+	w := newSignOnWorld(t, staff)
 	session := w.signInThrough(staff, access.DeviceScope{})
+	door, _ := w.Door()
+	at, _ := door.Led(ids.System)
+	w.wantError(w.turn(w.Context(), at, nil, func(c *change) error { // no grants were stored below format level 8
+		c.Batch.Delete(wire.ClassDefinition, grantsKey(staff.Tenant, staff.Group))
+		return nil
+	}), nil)
 	w.wantLogin(session, nil)
 	w.o.SignOn.Grants[0].Roles = access.RoleReader
 	w.wantLogin(session, access.ErrUnauthorized)
 }
 
 func TestAGrantDoesNotPassToANewGroupWithTheSameID(t *testing.T) {
-	w := newSignOnWorld(t, format.Eighth, north)
+	w := newSignOnWorld(t, north)
 	group := access.ScopeGroup{ID: north.DeviceGroup, Created: 1}
 	w.o.SignOn.LookUpGroup = func(context.Context, string, ids.Object) (access.ScopeGroup, error) { return group, nil }
 	wantGroups := func(want int) {

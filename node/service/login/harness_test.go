@@ -2,7 +2,6 @@ package login
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/base64"
 	"fmt"
@@ -14,7 +13,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/storetest"
@@ -119,7 +117,6 @@ func (n *node) write(ctx context.Context, list ...access.Deed) error {
 type options struct {
 	Options
 	AuditMost int
-	Level     format.Level // 0 stands for the newest
 }
 
 // start makes the service of a node.
@@ -127,8 +124,7 @@ func (n *node) start(o options) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	level := func() format.Level { return cmp.Or(o.Level, format.Program().Newest) }
-	door := owner.NewDoor(owner.Options{Cluster: n, Env: &endpoint.Env{Level: level}, Logger: o.Log})
+	door := owner.NewDoor(owner.Options{Cluster: n, Env: &endpoint.Env{}, Logger: o.Log})
 	o.Group = system.New(system.Options{Store: n, Door: door, AuditMost: o.AuditMost, Now: o.Now})
 	n.Service = New(o.Options)
 	door.Open(nil, n.Service)

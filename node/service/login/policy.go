@@ -33,7 +33,6 @@ func (s *Service) SetLoginPolicy(ctx context.Context, by *access.Principal, c Po
 	if err != nil {
 		return err
 	}
-	c.Confirm = true // a leader of release 0.6.0 asks for it
 	return setLoginPolicy.Do(ctx, s, by, c)
 }
 

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
@@ -24,15 +23,11 @@ type removal struct {
 }
 
 func (c *change) noteRemoval(id string) {
-	if c.group.FormatLevel() >= format.Eighth {
-		c.putRecord(removalKey(id), removal{c.Now.UnixMilli()})
-	}
+	c.putRecord(removalKey(id), removal{c.Now.UnixMilli()})
 }
 
 func (c *change) forgetRemoval(id string) {
-	if c.group.FormatLevel() >= format.Eighth {
-		c.Batch.Delete(wire.ClassDefinition, removalKey(id))
-	}
+	c.Batch.Delete(wire.ClassDefinition, removalKey(id))
 }
 
 // confirmReuse returns an error if a new tenant would inherit the settings of a removed one without a confirmation.

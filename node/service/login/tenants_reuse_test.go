@@ -4,14 +4,12 @@ import (
 	"context"
 	"testing"
 
-	"dormouse/codec/format"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 )
 
 func TestANewTenantInheritsSettingsOnlyByConfirmation(t *testing.T) {
 	w := newWorld(t, 1, func(o *options) {
-		o.Level = format.Eighth
 		o.SettingsForTenant = func(id string) []string { return map[string][]string{"named": {"--oidc-group"}}[id] }
 	})
 	create := func(ctx context.Context, id string) error {

@@ -164,11 +164,3 @@ func TestARemovedRevokedCAReturnsOnlyByConfirmation(t *testing.T) {
 	f.must(f.addBundle(api.WithConfirmed(t.Context(), pki.ReadmitEffect), pki.Enabled, renewed))
 	f.want(atServer, chain(f.leaf), "in as a")
 }
-
-func TestAtLevel7TheRemovalOfARevokedRootNamesTheSparedCA(t *testing.T) {
-	f := newFamily(t, day, day, day)
-	f.useLevel7()
-	f.trust("acme", pkitest.NewCA("Lowest", f.middle))
-	f.must(f.RevokeFile(api.WithConfirmed(t.Context(), pki.UnknownIssuerEffect), admin("acme"), f.root.Raw))
-	f.wantEffect(f.Remove(t.Context(), admin("acme"), fingerprint(f.root)), pki.ReadmitEffect, "Lowest")
-}

@@ -28,7 +28,7 @@ func (t *tenantTrust) confirmRemoval(ctx context.Context, removed *authority, ed
 			freed = append(freed, a)
 		}
 	}
-	if removed.revoked && !slices.ContainsFunc(after.allRevokedCAs(), removed.isSameCA) { // the CA is forgotten, as below format level 8
+	if removed.revoked && !slices.ContainsFunc(after.allRevokedCAs(), removed.isSameCA) { // the CA is forgotten
 		unknown = t.possiblyBelow(t.unlinked(), []*x509.Certificate{removed.cert})
 	}
 	admits := func(parent *authority) bool { return after.valid[parent.id()].lastsBeyond(now) }

@@ -5,7 +5,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/node/api"
 	"dormouse/node/service/pki"
 )
@@ -16,14 +15,11 @@ func (w *world) revokeCA(c *pair) {
 	w.must(err)
 }
 
-func (w *world) useLevel7() { w.node.Env.Level = func() format.Level { return format.Seventh } }
-
 func TestARemovalLetsNoDeviceInUnlessConfirmed(t *testing.T) {
 	for name, lockOut := range map[string]func(f family) (removed *pair){
-		"a revoked root at level 7": func(f family) *pair { f.useLevel7(); f.revokeCA(f.root); return f.root },
-		"a disabled root":           func(f family) *pair { f.disable("acme", f.root); return f.root },
-		"an expired root":           func(f family) *pair { <-time.After(2 * day); return f.root },
-		"a disabled intermediate":   func(f family) *pair { f.disable("acme", f.middle); return f.middle },
+		"a disabled root":         func(f family) *pair { f.disable("acme", f.root); return f.root },
+		"an expired root":         func(f family) *pair { <-time.After(2 * day); return f.root },
+		"a disabled intermediate": func(f family) *pair { f.disable("acme", f.middle); return f.middle },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -155,11 +155,6 @@ func (t *tenantTrust) requestOfSigned(lists []*x509.RevocationList, certificates
 				"If its issuer %.200q is an intermediate CA, add the issuer's certificate to the same PEM file.", c.Subject, c.Issuer)
 		}
 		entries = append(entries, newEntry(c.SerialNumber, time.Time{}).restrictedToIssuer(revocationID(c, certificateIDOf(c, issuer)), c.Issuer))
-		for _, below := range t.authorities { // below format level 8, they cannot inherit the revocation from a revokedCA
-			if below.hasUnknownIssuer() && isSignedBy(below.cert, c) {
-				entries = append(entries, newEntry(below.cert.SerialNumber, time.Time{}).restrictedToIssuer(certificateIDOf(below.cert, c), c.Subject))
-			}
-		}
 	}
 	return revocationRequest{entries, certificates}, nil
 }

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	"dormouse/codec/format"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
 )
@@ -54,9 +53,9 @@ func (t *tenantTrust) isRemembered(c *x509.Certificate) bool {
 }
 
 // editsRemembering returns the edit that stores the revoked certificate c as a revokedCA. It returns no edit if c is a
-// device's certificate, or if the cluster cannot store the record yet.
-func (s *Service) editsRemembering(t *tenantTrust, c *x509.Certificate) []system.Edit {
-	if !canIssue(c) || t.isRemembered(c) || s.o.Group.FormatLevel() < format.Eighth {
+// device's certificate, or if the record exists.
+func (t *tenantTrust) editsRemembering(c *x509.Certificate) []system.Edit {
+	if !canIssue(c) || t.isRemembered(c) {
 		return nil
 	}
 	return []system.Edit{revokedCAKind.Storing(revokedCAName(c), revokedCA{c.Raw}, 0)}
@@ -92,7 +91,7 @@ func (s *Service) revoke(ctx context.Context, by *access.Principal, r revocation
 	var edits []system.Edit
 	for _, c := range r.certificates {
 		if len(t.certificatesOf(identityOf(c))) == 0 {
-			edits = append(edits, s.editsRemembering(t, c)...)
+			edits = append(edits, t.editsRemembering(c)...)
 		}
 	}
 	err = t.confirmRevocation(ctx, r.entries, edits)

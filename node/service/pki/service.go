@@ -304,7 +304,7 @@ func (s *Service) Remove(ctx context.Context, by *access.Principal, fingerprint 
 	t := current.tenant(by.Tenant)
 	edits := append(t.editsKeepingProof(a), certificateKind.Removing(a.fingerprint, a.revision))
 	if a.revoked && len(t.certificatesOf(a.identity)) == 1 {
-		edits = append(edits, s.editsRemembering(t, a.cert)...)
+		edits = append(edits, t.editsRemembering(a.cert)...)
 	}
 	err = t.confirmRemoval(ctx, a, edits, time.Now())
 	if err != nil {

@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/desired"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/internal/domain/profile"
@@ -20,7 +19,7 @@ import (
 
 func TestRevisionsStayWhileTheyAreNeeded(t *testing.T) {
 	ctx := t.Context()
-	env := &endpoint.Env{Model: model.Core(), Level: func() format.Level { return format.Eighth }}
+	env := &endpoint.Env{Model: model.Core()}
 	door := owner.NewDoor(owner.Options{Env: env})
 	g := system.New(system.Options{Store: systemtest.New(), Door: door})
 	door.Open(nil, g)

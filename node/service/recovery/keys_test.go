@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
@@ -261,7 +260,7 @@ func TestAStandInReplacesNoKey(t *testing.T) {
 	})
 }
 
-func TestRecoveryNeedsAConfirmationLevel8AndAnOwnBackup(t *testing.T) {
+func TestRecoveryNeedsAConfirmationAndAnOwnBackup(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.add(meter("m"))
 		w.backUp()
@@ -276,11 +275,6 @@ func TestRecoveryNeedsAConfirmationLevel8AndAnOwnBackup(t *testing.T) {
 		w.Env.Key[0]++
 		_, err = w.job().Preview(w.t.Context(), all)
 		w.equal("another cluster is refused", errors.Is(err, api.ErrUnprocessable), true)
-		w.Env.Key[0]--
-
-		w.Env.Level = func() format.Level { return format.Seventh }
-		_, err = w.job().Preview(w.t.Context(), all)
-		w.equal("level 7 is refused", api.IsClientError(err), true)
 	})
 }
 

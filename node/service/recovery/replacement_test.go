@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/actors/replacement"
-	"dormouse/codec/format"
 	"dormouse/node/service/recovery"
 )
 
@@ -26,11 +25,9 @@ func (w *world) play(steps string) {
 			w.setKey(words[1], "second")
 		case "delete":
 			w.remove(w.id(words[1]))
-		case "delete-at-level-7":
-			level := w.Env.Level
-			w.Env.Level = func() format.Level { return format.Seventh }
+		case "delete-at-level-7": // that level stored no record of a deletion
 			w.remove(w.id(words[1]))
-			w.Env.Level = level
+			w.step(w.Fleet.ForgetDeletions(ctx, ""))
 		case "suspend":
 			w.step(w.Fleet.Suspend(ctx, w.id(words[1]), true))
 		case "backup":

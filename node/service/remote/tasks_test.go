@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -19,12 +18,6 @@ import (
 	"dormouse/node/core/listing"
 	"dormouse/node/core/owner"
 )
-
-func (w *world) setLevel(level format.Level) {
-	for _, n := range w.nodes {
-		n.env.Level = func() format.Level { return level }
-	}
-}
 
 func numberKey(i int) []byte { return ids.Object(i).Append(nil) }
 
@@ -128,23 +121,20 @@ func TestPagesByNumberAreThoseOfOneNode(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		for _, level := range []format.Level{format.Seventh, format.Eighth} {
-			w.setLevel(level)
-			for skip := range 43 {
-				p := api.Page{Size: 1 + skip%11, Skip: int64(skip), Total: skip%2 == 0, MaxBytes: skip % 3 * 400}
-				for _, s := range []string{"", "query=name+eq+'d1*'", "query=$orderby%3Dname"} {
-					got, err := b.Objects(background, selected(t, s), p)
-					want, wantErr := one.Objects(background, selected(t, s), p)
-					if same(t, []api.List[platform.ManagedObject]{got}, []api.List[platform.ManagedObject]{want}); err != nil || wantErr != nil {
-						t.Fatal(err, wantErr)
-					}
+		for skip := range 43 {
+			p := api.Page{Size: 1 + skip%11, Skip: int64(skip), Total: skip%2 == 0, MaxBytes: skip % 3 * 400}
+			for _, s := range []string{"", "query=name+eq+'d1*'", "query=$orderby%3Dname"} {
+				got, err := b.Objects(background, selected(t, s), p)
+				want, wantErr := one.Objects(background, selected(t, s), p)
+				if same(t, []api.List[platform.ManagedObject]{got}, []api.List[platform.ManagedObject]{want}); err != nil || wantErr != nil {
+					t.Fatal(err, wantErr)
 				}
-				for _, f := range []api.OperationFilter{{}, {Status: platform.Pending}, {FragmentType: "c8y_Command", Revert: true}, {FragmentType: "none"}} {
-					got, err := b.Operations(background, f, p)
-					want, wantErr := one.Operations(background, f, p)
-					if same(t, []api.List[platform.Operation]{got}, []api.List[platform.Operation]{want}); err != nil || wantErr != nil {
-						t.Fatal(err, wantErr)
-					}
+			}
+			for _, f := range []api.OperationFilter{{}, {Status: platform.Pending}, {FragmentType: "c8y_Command", Revert: true}, {FragmentType: "none"}} {
+				got, err := b.Operations(background, f, p)
+				want, wantErr := one.Operations(background, f, p)
+				if same(t, []api.List[platform.Operation]{got}, []api.List[platform.Operation]{want}); err != nil || wantErr != nil {
+					t.Fatal(err, wantErr)
 				}
 			}
 		}

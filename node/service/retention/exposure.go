@@ -63,7 +63,7 @@ func expose(before, after policy) (x exposure) {
 			}
 			for _, p := range next {
 				isNew := !slices.ContainsFunc(old, func(o period) bool { return o.selectsLike(p) && o.days <= p.days })
-				precedes := !after.bySpecificity || giver.isDefault || p.Narrows(&giver.Rule)
+				precedes := giver.isDefault || p.Narrows(&giver.Rule)
 				if isNew && precedes && p.days < giver.days && p.overlaps(giver) {
 					x.add(exposure{threat.kinds, shortest, giver.days, slices.Concat(p.onlySource(), giver.onlySource())})
 				}
@@ -86,7 +86,7 @@ func (p policy) periodsOf(dataType string) (periods []period) {
 	for i := range p.rules {
 		r := &p.rules[i]
 		c := r.conditions()
-		c.Reach = p.reach(r)
+		c.Reach = r.reach()
 		if c.Data&dataOf(dataType) != 0 {
 			periods = append(periods, period{Rule: c, days: r.MaximumAge})
 			hasGeneral = hasGeneral || r.isGeneral()

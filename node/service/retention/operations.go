@@ -42,7 +42,7 @@ func (s *Service) OperationPolicy(tenant string) (OperationPolicy, error) {
 }
 
 func (p policy) forOperations() OperationPolicy {
-	result := OperationPolicy{DefaultDays: p.defaults.OperationMaximumAge, BySpecificity: p.bySpecificity}
+	result := OperationPolicy{DefaultDays: p.defaults.OperationMaximumAge}
 	for _, r := range p.rules {
 		if r.DataType == platform.RetainedOperations {
 			result.Rules = append(result.Rules, r.RetentionRule)

@@ -13,12 +13,10 @@ import (
 type OperationPolicy struct {
 	DefaultDays int64                    // for operations that match no rule; 0 keeps them
 	Rules       []platform.RetentionRule // only those for operations
-	// BySpecificity selects the order of rules that is in force from format level 8 on.
-	BySpecificity bool
 }
 
-// daysOf returns the retention period of an operation, or 0 if it is kept. With BySpecificity, each matching rule that
-// another one narrows is ignored, and the longest of the rest applies. Otherwise the shortest matching rule applies.
+// daysOf returns the retention period of an operation, or 0 if it is kept. Each matching rule that another one
+// narrows is ignored, and the longest of the rest applies.
 func (p *OperationPolicy) daysOf(op *operations.Operation) int64 {
 	var matching []*platform.RetentionRule
 	for i := range p.Rules {
@@ -29,18 +27,13 @@ func (p *OperationPolicy) daysOf(op *operations.Operation) int64 {
 	if len(matching) == 0 {
 		return p.DefaultDays
 	}
-	shortest := matching[0].MaximumAge
 	longest := int64(0)
 	for _, r := range matching {
-		shortest = min(shortest, r.MaximumAge)
 		if !slices.ContainsFunc(matching, func(other *platform.RetentionRule) bool { return narrows(other, r) }) {
 			longest = max(longest, r.MaximumAge)
 		}
 	}
-	if p.BySpecificity {
-		return longest
-	}
-	return shortest
+	return longest
 }
 
 func (p *OperationPolicy) hasRuleFor(op *operations.Operation) bool {

@@ -101,22 +101,22 @@ func TestThePeriodCountsFromTheEnd(t *testing.T) {
 	})
 }
 
-func TestTheShortestMatchingRuleReplacesTheDefault(t *testing.T) {
+func TestAMatchingRuleReplacesTheDefault(t *testing.T) {
 	scenario(t, func(w *world) {
 		w.policies["acme"] = OperationPolicy{DefaultDays: 5, Rules: []platform.RetentionRule{operationsRule("3", "*", 9), operationsRule("*", "c8y_Restart", 1)}}
 		w.create(1, operations.Successful, `{"c8y_Restart":{}}`)
 		w.create(2, operations.Successful, "")
 		w.create(3, operations.Successful, "")
 		w.create(3, operations.Successful, `{"c8y_Restart":{}}`)
-		w.expireAfter(2*day, 3)
-		w.expireAfter(4*day, 2)
+		w.expireAfter(2*day, 4)
+		w.expireAfter(4*day, 3)
 		w.expireAfter(4*day, 1)
 		w.expireAfter(4000*day, 1)
 	})
 }
 
 func TestTheLongestOfTheMostSpecificRulesApplies(t *testing.T) {
-	p := OperationPolicy{BySpecificity: true, Rules: []platform.RetentionRule{operationsRule("*", "*", 5), operationsRule("3", "*", 9), operationsRule("*", "c8y_Restart", 1)}}
+	p := OperationPolicy{Rules: []platform.RetentionRule{operationsRule("*", "*", 5), operationsRule("3", "*", 9), operationsRule("*", "c8y_Restart", 1)}}
 	const restart = `{"c8y_Restart":{}}`
 	for op, want := range map[*operations.Operation]int64{{Device: 1}: 5, {Device: 1, Extra: restart}: 1, {Device: 3}: 9, {Device: 3, Extra: restart}: 9} {
 		if got := p.daysOf(op); got != want {

@@ -12,14 +12,14 @@ func TestRulesForOperationsAndForAllDataAreIndependent(t *testing.T) {
 		return platform.RetentionRule{ID: id, DataType: data, Type: "*", Fragment: "*", Source: "*", MaximumAge: days}
 	}
 	rules := []platform.RetentionRule{rule("1", "*", 5), rule("2", "OPERATION", 9), rule("3", "OPERATION", 30)}
-	for i, want := range []string{"", "", "This rule has no effect: rule 2 keeps the same data for only 9 days."} {
-		if got := warningOf(policyWith(false, rules...), i); got != want {
+	for i, want := range []string{"", "This rule has no effect: rule 3 keeps the same data for 30 days.", ""} {
+		if got := warningOf(policyWith(rules...), i); got != want {
 			t.Errorf("rule %s has the warning %q", rules[i].ID, got)
 		}
 	}
 	rules[2].Source = "7"
 	now := time.Now()
-	if k := policyWith(false, rules[1:]...).cutoffs(now); k.Since != policyWith(false).cutoffs(now).Since || len(k.Rules) > 0 {
+	if k := policyWith(rules[1:]...).cutoffs(now); k.Since != policyWith().cutoffs(now).Since || len(k.Rules) > 0 {
 		t.Errorf("rules for operations give the cutoffs %+v", k)
 	}
 }

@@ -46,15 +46,14 @@ func SelectSameData(a, b *platform.RetentionRule) bool {
 
 // policy decides for how long a tenant's data is kept.
 type policy struct {
-	defaults      platform.RetentionDefaults
-	rules         []rule
-	bySpecificity bool // format level 8 is in force, and with it the order that telemetry.Kept.Of describes
-	hasNoDefault  bool // data that matches no rule does not expire
+	defaults     platform.RetentionDefaults
+	rules        []rule
+	hasNoDefault bool // data that matches no rule does not expire
 }
 
 // only returns a policy that gives no data a period, except for the data that matches the rule r.
 func (p policy) only(r rule) policy {
-	return policy{rules: []rule{r}, bySpecificity: p.bySpecificity, hasNoDefault: true}
+	return policy{rules: []rule{r}, hasNoDefault: true}
 }
 
 func (p policy) with(r rule) policy {
@@ -67,19 +66,16 @@ func (p policy) without(isRemoved func(rule) bool) policy {
 	return p
 }
 
-// precedes reports whether the rule a rather than the rule b applies to data that matches both.
-func (p policy) precedes(a, b *rule) bool {
-	if !p.bySpecificity {
-		return a.MaximumAge < b.MaximumAge
-	}
-	return a.narrows(b) || !b.narrows(a) && a.MaximumAge > b.MaximumAge
+// precedes reports whether r rather than the other rule applies to data that matches both.
+func (r *rule) precedes(other *rule) bool {
+	return r.narrows(other) || !other.narrows(r) && r.MaximumAge > other.MaximumAge
 }
 
 // reach tells what a rule does with the members of its source. A rule from before format level 8 did not apply to them, so
 // it must not begin to expire their data.
-func (p policy) reach(r *rule) telemetry.Reach {
+func (r *rule) reach() telemetry.Reach {
 	switch {
-	case !p.bySpecificity || r.source() == 0 || r.DataType == platform.RetainedOperations:
+	case r.source() == 0 || r.DataType == platform.RetainedOperations:
 		return telemetry.OnlySource
 	case r.Members == nil:
 		return telemetry.LengthensMembers
@@ -97,7 +93,7 @@ func cutoff(now time.Time, days int64) int64 {
 // cutoffs converts the rules for measurements, events and alarms into cutoff times relative to now. Data that matches no rule
 // is kept for Days days.
 func (p policy) cutoffs(now time.Time) telemetry.Kept {
-	k := telemetry.Kept{BySpecificity: p.bySpecificity}
+	k := telemetry.Kept{BySpecificity: true}
 	var general [3]*rule
 	for i := range p.rules {
 		r := &p.rules[i]
@@ -106,13 +102,13 @@ func (p policy) cutoffs(now time.Time) telemetry.Kept {
 		case c.Data == operationData:
 		case r.isGeneral():
 			for j := range general {
-				if c.Data&(1<<j) != 0 && (general[j] == nil || p.precedes(r, general[j])) {
+				if c.Data&(1<<j) != 0 && (general[j] == nil || r.precedes(general[j])) {
 					general[j] = r
 				}
 			}
 		case c.Source != 0 || wildcardToEmpty(r.Source) == "": // otherwise no source can have this ID
 			c.Since = cutoff(now, r.MaximumAge)
-			c.Reach = p.reach(r)
+			c.Reach = r.reach()
 			k.Rules = append(k.Rules, c)
 		}
 	}
@@ -125,7 +121,7 @@ func (p policy) cutoffs(now time.Time) telemetry.Kept {
 			continue
 		}
 		k.Since[i] = cutoff(now, r.MaximumAge)
-		if p.bySpecificity && dataOf(r.DataType) != telemetry.AllData {
+		if dataOf(r.DataType) != telemetry.AllData {
 			k.Named |= 1 << i
 		}
 	}

@@ -18,8 +18,8 @@ const group = "100"
 
 var today = time.Date(2026, 12, 18, 12, 0, 0, 0, time.UTC)
 
-func policyWith(bySpecificity bool, rules ...platform.RetentionRule) policy {
-	p := policy{defaults: platform.RetentionDefaults{MaximumAge: Days}, bySpecificity: bySpecificity}
+func policyWith(rules ...platform.RetentionRule) policy {
+	p := policy{defaults: platform.RetentionDefaults{MaximumAge: Days}}
 	for _, r := range rules {
 		p = p.with(rule{r, new(r.Source == group)})
 	}
@@ -39,8 +39,9 @@ type item struct {
 	fragments []string
 }
 
-func (it item) daysUnder(p policy) int64 {
-	k := p.cutoffs(today)
+func (it item) daysUnder(p policy) int64 { return it.daysBy(p.cutoffs(today)) }
+
+func (it item) daysBy(k telemetry.Kept) int64 {
 	k.GroupsOf = func(source ids.Object) ([]ids.Object, error) {
 		return map[ids.Object][]ids.Object{1: {100}}[source], nil
 	}
@@ -68,7 +69,7 @@ func TestOrderOfRules(t *testing.T) {
 		"a rule for the group":      {rules{newRule("*", "*", "*", "*", 30), newRule("*", "*", "*", group, 3650)}, 3650},
 		"a short rule of the group": {rules{newRule("*", "*", "*", group, 30)}, 30},
 	} {
-		if got := reading.daysUnder(policyWith(true, c.rules...)); got != c.want {
+		if got := reading.daysUnder(policyWith(c.rules...)); got != c.want {
 			t.Errorf("%s: the reading is kept for %d days, want %d", name, got, c.want)
 		}
 	}
@@ -76,7 +77,7 @@ func TestOrderOfRules(t *testing.T) {
 
 func TestGroupRuleFromBeforeLevel8OnlyLengthens(t *testing.T) {
 	for days, want := range map[int64]int64{30: Days, 3650: 3650} {
-		p := policyWith(true).with(rule{RetentionRule: newRule("*", "*", "*", group, days)})
+		p := policyWith().with(rule{RetentionRule: newRule("*", "*", "*", group, days)})
 		member := item{data: telemetry.Events, source: 1}.daysUnder(p)
 		other := item{data: telemetry.Events, source: 2}.daysUnder(p)
 		if member != want || other != Days {
@@ -86,7 +87,7 @@ func TestGroupRuleFromBeforeLevel8OnlyLengthens(t *testing.T) {
 }
 
 func TestWarningsBySpecificity(t *testing.T) {
-	p := policyWith(true, newRule("*", "*", "*", "*", 30), newRule("EVENT", "*", "*", "*", 60), newRule("EVENT", "a", "*", "*", 900), newRule("EVENT", "a", "*", "*", 7))
+	p := policyWith(newRule("*", "*", "*", "*", 30), newRule("EVENT", "*", "*", "*", 60), newRule("EVENT", "a", "*", "*", 900), newRule("EVENT", "a", "*", "*", 7))
 	for i, want := range []string{"", "", "", "This rule has no effect: rule 900 keeps the same data for 900 days."} {
 		if got := warningOf(p, i); got != want {
 			t.Errorf("rule %d has the warning %q, want %q", i, got, want)
@@ -115,17 +116,33 @@ func allItems() (items []item) {
 	return items
 }
 
-func TestFinalizingShortensNothing(t *testing.T) {
+// cutoffsBelowLevel8 returns the cutoffs by which the shortest matching rule applies, and no rule reaches a group's members.
+func cutoffsBelowLevel8(p policy) telemetry.Kept {
+	k := p.cutoffs(today)
+	k.BySpecificity = false
+	for i := range k.Rules {
+		k.Rules[i].Reach = telemetry.OnlySource
+	}
+	for _, r := range p.rules {
+		for i := range k.Since {
+			if r.isGeneral() && dataOf(r.DataType)&(1<<i) != 0 {
+				k.Since[i] = max(k.Since[i], cutoff(today, r.MaximumAge))
+			}
+		}
+	}
+	return k
+}
+
+func TestTheMigrationShortensNothing(t *testing.T) {
 	r := seedtest.Rand(t)
 	for range 200 {
-		before := policyWith(false)
+		before := policyWith()
 		for range r.IntN(7) {
 			before = before.with(rule{RetentionRule: randomRule(r).RetentionRule})
 		}
-		after := before
-		after.bySpecificity = true
+		shortest := cutoffsBelowLevel8(before)
 		for _, it := range allItems() {
-			if it.daysUnder(after) < it.daysUnder(before) {
+			if it.daysUnder(before) < it.daysBy(shortest) {
 				t.Fatalf("%+v loses time under %+v", it, before.rules)
 			}
 		}
@@ -135,7 +152,7 @@ func TestFinalizingShortensNothing(t *testing.T) {
 func TestExposureEnclosesAllThatLosesTime(t *testing.T) {
 	r := seedtest.Rand(t)
 	for range 400 {
-		before := policyWith(r.IntN(4) > 0)
+		before := policyWith()
 		for range r.IntN(6) {
 			before = before.with(randomRule(r))
 		}
@@ -157,8 +174,8 @@ func TestExposureEnclosesAllThatLosesTime(t *testing.T) {
 
 func TestLengtheningNeedsNoSearch(t *testing.T) {
 	general := newRule("*", "*", "*", "*", 90)
-	before := policyWith(true, general, newRule("EVENT", "a", "*", "*", 7))
-	for _, after := range []policy{policyWith(true, general), policyWith(true, general, newRule("EVENT", "a", "*", "*", 30)), before.with(rule{RetentionRule: newRule("ALARM", "*", "*", "*", 900)})} {
+	before := policyWith(general, newRule("EVENT", "a", "*", "*", 7))
+	for _, after := range []policy{policyWith(general), policyWith(general, newRule("EVENT", "a", "*", "*", 30)), before.with(rule{RetentionRule: newRule("ALARM", "*", "*", "*", 900)})} {
 		if x := expose(before, after); !x.isEmpty() {
 			t.Errorf("%+v exposes %+v", after.rules, x)
 		}

@@ -171,7 +171,7 @@ func (s *Service) planGroups(tenant string, plan api.ConfigPlan, c *change, x *e
 }
 
 func (p policy) hasGroupRules() bool {
-	return slices.ContainsFunc(p.rules, func(r rule) bool { return p.reach(&r) != telemetry.OnlySource })
+	return slices.ContainsFunc(p.rules, func(r rule) bool { return r.reach() != telemetry.OnlySource })
 }
 
 // withoutGroups leaves out the rules for the groups that are in the list groups, but not in the list except.

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -94,14 +93,9 @@ func (s *Service) read(tenant string) ([]rule, error) {
 func (s *Service) policyOf(tenant string) (policy, error) {
 	defaults, defaultsErr := s.Defaults()
 	rules, err := s.read(tenant)
-	p := s.policyWith(rules)
+	p := policy{rules: rules}
 	p.defaults = defaults
 	return p, cmp.Or(defaultsErr, err)
-}
-
-// policyWith returns the policy of some rules, without the defaults.
-func (s *Service) policyWith(rules []rule) policy {
-	return policy{rules: rules, bySpecificity: s.group.FormatLevel() >= format.Eighth}
 }
 
 // resolvedPolicyOf is like policyOf, but finds out which of the rules from before format level 8 name no group.
@@ -150,7 +144,7 @@ func (s *Service) prepare(tenant string, given platform.RetentionRule) (r rule, 
 	case r.DataType == platform.RetainedOperations:
 		return r, api.RefuseField(api.ErrUnprocessable, "source", "a rule for operations cannot name a group. Name a device, or omit the source.")
 	}
-	return r, format.Require(s.group.FormatLevel(), format.Eighth, "store a retention rule for a group")
+	return r, nil
 }
 
 // PutRule stores a retention rule and returns the stored rule. A rule without an ID is created with a
@@ -178,11 +172,7 @@ func (s *Service) PutRule(ctx context.Context, by *access.Principal, given platf
 	if err != nil {
 		return given, err
 	}
-	stored := r
-	if !after.bySpecificity {
-		stored.Members = nil
-	}
-	_, err = kind.Put(ctx, s.group, by, r.ID, stored, 0)
+	_, err = kind.Put(ctx, s.group, by, r.ID, r, 0)
 	r.Warning = after.warning(&r)
 	for _, overridden := range newWarnings(before, after) {
 		if overridden.Name != r.ID {
@@ -229,7 +219,7 @@ func (s *Service) beginEdit(tenant string) (end func()) {
 // other such change, and edits no rule, until end is called. Without such rules, the change needs no review.
 func (s *Service) BeginRegrouping(tenant string) (end func(), hasGroupRules bool, err error) {
 	k, err := s.cached(tenant, time.Now())
-	if err != nil || !s.policyWith(k.rules).hasGroupRules() {
+	if err != nil || !(policy{rules: k.rules}).hasGroupRules() {
 		return func() {}, false, err
 	}
 	return s.lock(tenant), true, nil
@@ -271,7 +261,7 @@ func (s *Service) Kept(tenant string, now time.Time) telemetry.Kept {
 	if err != nil && k.read.IsZero() {
 		return telemetry.Kept{} // showing too much data is better than deleting it
 	}
-	return s.policyWith(k.rules).cutoffs(now)
+	return policy{rules: k.rules}.cutoffs(now)
 }
 
 // cached returns a tenant's rules, and reads them only if they may have changed. After an error, it returns the

@@ -10,7 +10,7 @@ import (
 	"dormouse/node/service/telemetry"
 )
 
-// Below format level 8, the shortest age that fits counts; without a rule for all of a kind it is Days.
+// A rule for a kind of data precedes a rule for all data, and without either the period is Days.
 func TestKeep(t *testing.T) {
 	now := time.Date(2026, 12, 18, 12, 0, 0, 0, time.UTC)
 	rule := func(data, kind, source string, days int64) platform.RetentionRule {
@@ -25,11 +25,11 @@ func TestKeep(t *testing.T) {
 		{"none", nil, [3]int{Days, Days, Days}, 0},
 		{"all, longer", []platform.RetentionRule{rule("*", "*", "*", 1000)}, [3]int{1000, 1000, 1000}, 0},
 		{"a kind", []platform.RetentionRule{rule("EVENT", "*", "*", 800), rule("ALARM", "*", "*", 3)}, [3]int{Days, 800, 3}, 0},
-		{"a kind and all", []platform.RetentionRule{rule("*", "*", "*", 60), rule("EVENT", "*", "*", 800), rule("MEASUREMENT", "*", "*", 7)}, [3]int{7, 60, 60}, 0},
+		{"a kind and all", []platform.RetentionRule{rule("*", "*", "*", 60), rule("EVENT", "*", "*", 800), rule("MEASUREMENT", "*", "*", 7)}, [3]int{7, 800, 60}, 0},
 		{"some", []platform.RetentionRule{rule("*", "door", "*", 5), rule("EVENT", "*", "17", 5)}, [3]int{Days, Days, Days}, 2},
 		{"longer than there was time", []platform.RetentionRule{rule("*", "*", "*", 1_000_000)}, [3]int{-1, -1, -1}, 0},
 	} {
-		k := policyWith(false, tc.rules...).cutoffs(now)
+		k := policyWith(tc.rules...).cutoffs(now)
 		for i, days := range tc.days {
 			want := now.AddDate(0, 0, -days).UnixMilli()
 			if days < 0 {
@@ -48,7 +48,7 @@ func TestKeep(t *testing.T) {
 func TestDefaultHoldsOnlyWithoutARule(t *testing.T) {
 	now := time.Date(2026, 12, 18, 12, 0, 0, 0, time.UTC)
 	ago := func(days int) int64 { return now.AddDate(0, 0, -days).UnixMilli() }
-	k := policyWith(false, []platform.RetentionRule{
+	k := policyWith([]platform.RetentionRule{
 		{DataType: "*", Type: "bill", MaximumAge: 1825}, {DataType: "*", Source: "7", MaximumAge: 3}, {DataType: "EVENT", MaximumAge: 30},
 	}...).cutoffs(now)
 	for _, c := range []struct {
@@ -58,7 +58,7 @@ func TestDefaultHoldsOnlyWithoutARule(t *testing.T) {
 		kept, trusted int // days
 	}{
 		{telemetry.Measurements, 1, "bill", 1825, 1825}, {telemetry.Measurements, 1, "heat", Days, Days},
-		{telemetry.Measurements, 7, "bill", 3, Days}, {telemetry.Events, 1, "bill", 30, 30}, {telemetry.Alarms, 1, "bill", 1825, 1825},
+		{telemetry.Measurements, 7, "heat", 3, Days}, {telemetry.Events, 1, "heat", 30, 30}, {telemetry.Alarms, 1, "bill", 1825, 1825},
 	} {
 		ages, report := k.Ages(c.source), &series.Report{Type: c.kind}
 		trusted := map[telemetry.Data]int64{
@@ -68,7 +68,7 @@ func TestDefaultHoldsOnlyWithoutARule(t *testing.T) {
 			t.Errorf("%+v: kept since %s, trusted since %s", c, time.UnixMilli(got), time.UnixMilli(trusted))
 		}
 	}
-	if k.Oldest(telemetry.AllData) != ago(1825) || k.Oldest(telemetry.Events) != ago(30) {
+	if k.Oldest(telemetry.AllData) != ago(1825) || k.Oldest(telemetry.Events) != ago(1825) {
 		t.Errorf("the oldest data is of %d, the oldest event of %d", k.Oldest(telemetry.AllData), k.Oldest(telemetry.Events))
 	}
 }
@@ -82,12 +82,12 @@ func TestWarnings(t *testing.T) {
 		rule("9", "MEASUREMENT", "bill", "*", 1825): "",
 		rule("9", "EVENT", "door", "*", 30):         "",
 		rule("9", "*", "*", "*", 90):                "",
-		rule("9", "EVENT", "door", "*", 61):         "This rule has no effect: rule 1 keeps the same data for only 60 days.",
-		rule("9", "*", "door", "7", 90):             "This rule has no effect: rule 2 keeps the same data for only 1 day.",
-		rule("9", "*", "door", "*", 90):             "This rule has no effect on events: rule 1 keeps the same data for only 60 days.",
+		rule("9", "EVENT", "door", "*", 61):         "",
+		rule("9", "EVENT", "*", "*", 59):            "This rule has no effect: rule 1 keeps the same data for 60 days.",
+		rule("9", "*", "door", "*", 30):             "This rule has no effect on events: rule 1 keeps the same data for 60 days.",
 		rule("9", "ALARM", "c8y_*", "*", 9):         `This rule applies only to the exact name "c8y_*". Patterns and lists are not supported.`,
 	} {
-		if got := warningOf(policyWith(false, append(others, r)...), len(others)); got != want {
+		if got := warningOf(policyWith(append(others, r)...), len(others)); got != want {
 			t.Errorf("%+v: %q, want %q", r, got, want)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/codec/platform"
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/service/telemetry"
@@ -21,11 +20,8 @@ const thisRule = "This rule"
 // data. The message also warns if a name in the rule looks like a pattern or a list. It is "" if the rule works as
 // written.
 func (p policy) warning(r *rule) string {
-	switch mayNameGroup := r.source() != 0 && r.Members == nil && r.DataType != platform.RetainedOperations; {
-	case mayNameGroup && p.bySpecificity:
+	if r.reach() == telemetry.LengthensMembers {
 		return thisRule + " keeps the data of the group's devices for at least " + human.Count(r.MaximumAge, "day") + ", but lets none of it expire earlier until you save the rule again."
-	case mayNameGroup:
-		return thisRule + " does not apply to the group's devices until the cluster's upgrade is finalized."
 	}
 	for _, name := range []string{wildcardToEmpty(r.Type), wildcardToEmpty(r.Fragment)} {
 		if strings.ContainsAny(name, "*,") || name != strings.TrimSpace(name) {
@@ -68,7 +64,7 @@ func (p policy) overriding(r *rule, kind telemetry.Data) (found *rule) {
 	for i := range p.rules {
 		o := &p.rules[i]
 		coversAll := dataOf(o.DataType)&kind != 0 && covers(o.Type, r.Type) && covers(o.Fragment, r.Fragment) && covers(o.Source, r.Source)
-		if coversAll && o.MaximumAge != r.MaximumAge && p.precedes(o, r) && (found == nil || p.precedes(o, found)) {
+		if coversAll && o.MaximumAge != r.MaximumAge && o.precedes(r) && (found == nil || o.precedes(found)) {
 			found = o
 		}
 	}

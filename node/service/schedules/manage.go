@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/actors/command"
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
@@ -20,9 +19,6 @@ import (
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/service/groups"
 )
-
-// level is the format level from which schedules can be stored.
-const level = format.Eighth
 
 // Review examines a valid definition whose command or devices are new, before it is stored. It returns warnings, or an
 // error if the request lacks a confirmation.
@@ -118,10 +114,7 @@ func (s *Service) edit(ctx context.Context, by *access.Principal, d *definition,
 
 // validate checks everything about a definition that does not depend on the tenant's devices and groups.
 func (s *Service) validate(by *access.Principal, d *Definition) (p plan, err error) {
-	err = format.Require(s.door.Env.FormatLevel(), level, "store schedules")
-	if err == nil {
-		err = by.Must(d.permissions())
-	}
+	err = by.Must(d.permissions())
 	if err == nil {
 		p, err = d.parse()
 	}

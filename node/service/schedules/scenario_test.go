@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -328,11 +327,6 @@ func TestRejectedDefinitions(t *testing.T) {
 			if !errors.Is(err, api.ErrUnprocessable) || !strings.Contains(err.Error(), want) {
 				t.Errorf("%q is not in the error %v", want, err)
 			}
-		}
-		w.stop()
-		w.node.Env.Level = func() format.Level { return format.Eighth - 1 }
-		if _, err := w.schedules.Create(w.Context(), ann, nightly("*"), accept); err == nil || !strings.Contains(err.Error(), "finalize") {
-			t.Errorf("before the upgrade is finalized, the error is %v", err)
 		}
 	})
 }

@@ -94,8 +94,5 @@ func (s *Service) definitions(tenant string) (list []definition, err error) {
 
 // RemoveTenant deletes the progress and the runs of a tenant's schedules. It takes the stored form of the tenant's name.
 func (s *Service) RemoveTenant(ctx context.Context, tenant string) error {
-	if s.door.Env.FormatLevel() < level {
-		return nil
-	}
 	return dropHistories.Do(ctx, s, s.addressOf(access.Named(tenant), ""))
 }

@@ -12,7 +12,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
@@ -96,8 +95,6 @@ func (s Defaults) ChangeDefaults(ctx context.Context, by *access.Principal, chan
 		switch value, err := Canonical(c.Name, c.Raw); {
 		case err != nil:
 			return api.Refuse(api.ErrUnprocessable, "%v.", err)
-		case value != nil && c.Name == firmware.VerifyVersionSetting && s.Group.FormatLevel() < format.Eighth:
-			return format.Require(s.Group.FormatLevel(), format.Eighth, "set a default for "+c.Name)
 		case value != nil:
 			edits = append(edits, defaultsKind.Storing(c.Name, record{c.Name, value}, 0))
 		case stored.Get(c.Name) != nil:

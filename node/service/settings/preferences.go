@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
@@ -23,13 +22,11 @@ import (
 // Preferences reads and changes the preferences of the calling user. It is safe for concurrent use.
 type Preferences struct {
 	group *system.Group
-	level func() format.Level
 }
 
-// NewPreferences returns a store that keeps preferences in the system group g. level must return the cluster's
-// current format level.
-func NewPreferences(g *system.Group, level func() format.Level) *Preferences {
-	return &Preferences{g, level}
+// NewPreferences returns a store that keeps preferences in the system group g.
+func NewPreferences(g *system.Group) *Preferences {
+	return &Preferences{g}
 }
 
 // Door returns the router for calls to the node that applies changes. It implements owner.Service.
@@ -85,7 +82,7 @@ func (s *Preferences) Change(ctx context.Context, by *access.Principal, c prefer
 // returns the stored view.
 func (s *Preferences) SaveView(ctx context.Context, by *access.Principal, n preferences.NewView) (preferences.View, error) {
 	query, _ := url.ParseQuery(strings.TrimPrefix(n.Query, "?")) // SaveView rejects a malformed query
-	if err := search.CheckLevel(query.Get(preferences.FilterParameter), s.level()); err != nil {
+	if err := search.CheckLevel(query.Get(preferences.FilterParameter), s.group.FormatLevel()); err != nil {
 		return preferences.View{}, err
 	}
 	got, err := s.call(ctx, by, edit{Save: &n})

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
@@ -19,7 +18,7 @@ import (
 func TestRecordLivesUntilItsTenantGoes(t *testing.T) {
 	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{}})
 	g := system.New(system.Options{Store: systemtest.New(), Door: door})
-	s := NewPreferences(g, func() format.Level { return format.Eighth })
+	s := NewPreferences(g)
 	door.Open(nil, s)
 	turn := func(f func(*system.Change) error) {
 		at, _ := door.Led(ids.System)

@@ -23,13 +23,9 @@ func retractingIf(isWanted bool, now time.Time, r *history.Recorder, b *wire.Bat
 // deleteAndRetract deletes the measurements that match a filter, and tells archives to remove all readings that match
 // it, including those that the server no longer has.
 func (s *Service) deleteAndRetract(ctx context.Context, f api.MeasurementFilter, a removeArgs) error {
-	err := api.CheckFromArchive(ctx, s.Env.FormatLevel())
-	if err != nil {
-		return err
-	}
 	// A measurement is deleted with all its values, but an archive cannot tell which rows belong to one measurement.
 	a.Retracts = a.Fragment != "" || a.Series != ""
-	err = s.deleteMatching(ctx, f, a)
+	err := s.deleteMatching(ctx, f, a)
 	if err != nil {
 		return err
 	}

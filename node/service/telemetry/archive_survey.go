@@ -66,7 +66,7 @@ func (s *Service) giveWay(ctx context.Context) error {
 	return owner.Pause(ctx)
 }
 
-// Periods returns a fingerprint of each time bucket in which the tenant has measurements. It needs format level 8.
+// Periods returns a fingerprint of each time bucket in which the tenant has measurements.
 func (s *Service) Periods(ctx context.Context) (api.ArchivePeriods, error) {
 	sums := map[series.Bucket]uint64{}
 	err := s.eachShardPaced(ctx, func(ctx context.Context, shard ids.Shard) error {
@@ -91,7 +91,7 @@ func (s *Service) Periods(ctx context.Context) (api.ArchivePeriods, error) {
 	return all, err
 }
 
-// Days returns the digests of the days that overlap a time bucket. It needs format level 8.
+// Days returns the digests of the days that overlap a time bucket.
 func (s *Service) Days(ctx context.Context, period series.Bucket) (api.ArchiveDays, error) {
 	all := api.ArchiveDays{Days: []api.ArchiveDay{}}
 	sums := map[retraction.Day]uint64{}

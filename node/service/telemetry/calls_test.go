@@ -20,7 +20,7 @@ func TestArgumentsAreGolden(t *testing.T) {
 		`{"device":7,"series":["a.b"],"from":1,"to":2,"interval":{"count":1,"unit":100}}`:                       tableArgs{Device: 7, Series: []string{"a.b"}, From: 1, To: 2, Interval: series.Interval{Count: 1, Unit: 'd'}},
 		`{"Since":[1,2,3],"Default":4,"Rules":[{"Data":1,"Type":"t","Fragment":"f","Source":7,"Since":5}]}`:     Kept{Since: [3]int64{1, 2, 3}, Default: Alarms, Rules: []Rule{{Measurements, "t", "f", 7, 5, OnlySource}}},
 		`{"device":7,"new":[{}]}`:                       newArgs{Device: 7, New: []json.RawMessage{[]byte("{}")}},
-		`{"device":7,"new":null,"resumes":true}`:        newArgs{Device: 7, Resumes: true, isRepeatable: true},
+		`{"device":7,"new":null,"resumes":true}`:        newArgs{Device: 7, Resumes: true},
 		`{"id":"a","text":"x","severity":2,"status":3}`: alarmArgs{keyArgs: keyArgs{"a"}, Text: &text, Severity: series.Major, Status: series.Cleared},
 		`{"id":"a","change":{"text":"x"}}`:              changeArgs{keyArgs: keyArgs{"a"}, Change: &platform.EventChange{Text: &text}},
 		`{"id":"a","head":{"upload":1,"part":2,"length":3},"name":"n","type":"t","replace":true}`: fileArgs{keyArgs{"a"}, &binaries.Head{Upload: 1, Part: 2, Length: 3}, "n", "t", true},
@@ -33,7 +33,7 @@ func TestArgumentsAreGolden(t *testing.T) {
 		`{"shard":0,"from":0,"to":0,"limit":1,"inline":9,"only":["b"]}`:                           findArgs{Limit: 1, Inline: 9, Only: []string{"b"}},
 		`{"shard":0,"from":0,"to":0,"until":"a","limit":1,"peek":true}`:                           findArgs{Until: "a", Limit: 1, Peek: true},
 		`{"device":7,"from":0,"to":0,"zone":"UTC","values":9}`:                                    tableArgs{Device: 7, Zone: "UTC", Values: 9},
-		`{"series":null,"rows":null,"zone":"UTC","next":5}`:                                       tablePart{Zone: "UTC", Next: new(int64(5))},
+		`{"series":null,"rows":null,"next":5}`:                                                    tablePart{Next: new(int64(5))},
 
 		`{"Since":[0,0,0],"Default":0,"Rules":[{"Data":1,"Type":"","Fragment":"","Source":7,"Since":5,"Reach":1}],"BySpecificity":true,"Named":2,"Groups":[7]}`: movedKept{
 			Kept{Rules: []Rule{{Measurements, "", "", 7, 5, Members}}, BySpecificity: true, Named: Events}, []ids.Object{7},

@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -26,15 +25,13 @@ type newArgs struct {
 	Device ids.Object        `json:"device"`
 	New    []json.RawMessage `json:"new"`
 
-	// The following fields are only for measurements. Key requires format level 8. A leader of release 0.6.0 ignores Resumes.
+	// The following fields are only for measurements.
 	Key     api.IdempotencyKey `json:"key,omitzero"`
 	Resumes bool               `json:"resumes,omitempty"` // see history.Recorder.MeasureRest
-
-	isRepeatable bool // every possible leader obeys Key or Resumes
 }
 
 // HasKey reports whether the call may be repeated. It implements owner.Key.
-func (a newArgs) HasKey() bool { return a.isRepeatable }
+func (a newArgs) HasKey() bool { return a.Resumes || !a.Key.IsZero() }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
 func (a newArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Device) }
@@ -46,18 +43,9 @@ func (s *Service) CreateMeasurements(ctx context.Context, all []platform.Measure
 	return s.createAll(ctx, all, newArgs{})
 }
 
-// CreateMeasurementsOnce is like CreateMeasurements, but is safe to repeat. Below format level 8, a call with a key
-// stores all measurements. It implements api.Telemetry.
+// CreateMeasurementsOnce is like CreateMeasurements, but is safe to repeat. It implements api.Telemetry.
 func (s *Service) CreateMeasurementsOnce(ctx context.Context, all []platform.Measurement, key api.IdempotencyKey) ([]platform.Measurement, error) {
-	isUpgraded := s.Env.FormatLevel() >= format.Eighth
-	switch {
-	case key.IsZero():
-		return s.createAll(ctx, all, newArgs{Resumes: true, isRepeatable: isUpgraded})
-	case isUpgraded:
-		return s.createAll(ctx, all, newArgs{Key: key, isRepeatable: true})
-	default: // the key cannot be remembered yet, and skipping measurements would lose them if the key is new
-		return s.CreateMeasurements(ctx, all)
-	}
+	return s.createAll(ctx, all, newArgs{Key: key, Resumes: key.IsZero()})
 }
 
 // createAll stores the measurements of each source with one call, whose other arguments are those of template.
@@ -203,9 +191,6 @@ func (s *Service) DeleteMeasurement(ctx context.Context, id string) error {
 	if _, ok := series.ParseID(id); !ok {
 		return noMeasurement(id)
 	}
-	if err := api.CheckFromArchive(ctx, s.Env.FormatLevel()); err != nil {
-		return err
-	}
 	return deleteMeasurement.Do(ctx, s, deleteArgs{keyArgs{id}, api.IsFromArchive(ctx)})
 }
 
@@ -230,10 +215,10 @@ type removeArgs struct {
 	Device   ids.Object `json:"device"`
 	Type     string     `json:"type,omitempty"`
 	Fragment string     `json:"fragment,omitempty"`
-	Series   string     `json:"series,omitempty"` // used only by removeSeries
+	Series   string     `json:"series,omitempty"`
 	From     int64      `json:"from"`
 	To       int64      `json:"to"`
-	// Narrowed says that the range suits history.Recorder.RemoveWithin. A leader of release 0.6.0 ignores it.
+	// Narrowed says that the range suits history.Recorder.RemoveWithin.
 	Narrowed bool `json:"narrowed,omitempty"`
 	// Retracts says that archives must remove each deleted value.
 	Retracts bool `json:"retracts,omitempty"`
@@ -244,9 +229,8 @@ func (a removeArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObj
 
 var (
 	removeMeasurements = owner.New("removeMeasurements", owner.Again, (*Service).removeMeasurements)
-	// removeSeries is the remote procedure that deletes the measurements of one series. It runs the same code
-	// as removeMeasurements, and has its own name because nodes of release 0.6.0 call it by that name.
-	removeSeries = owner.New("removeSeries", owner.Again, (*Service).removeMeasurements)
+	// Nodes of release 0.7.0 use this name for the removal of one series.
+	_ = owner.New("removeSeries", owner.Again, (*Service).removeMeasurements)
 )
 
 // removeMeasurements deletes one batch of the measurements that the arguments select. It returns the time
@@ -377,12 +361,8 @@ func (s *Service) planRemoval(ctx context.Context, shard ids.Shard, a removeArgs
 // necessary.
 func (s *Service) removeAll(ctx context.Context, device ids.Object, a removeArgs) error {
 	a.Device = device
-	remove := removeMeasurements
-	if a.Series != "" {
-		remove = removeSeries
-	}
 	for {
-		behind, err := remove.Call(ctx, s, a)
+		behind, err := removeMeasurements.Call(ctx, s, a)
 		if err != nil || behind == 0 {
 			return err
 		}

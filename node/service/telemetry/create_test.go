@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/seedtest"
@@ -125,17 +124,6 @@ func TestAKeyContinuesAnInterruptedCollection(t *testing.T) {
 		if got, _ := storedDigits(t, n, source, "", now); got != want {
 			t.Errorf("source %s has %s, want %s", source, got, want)
 		}
-	}
-}
-
-func TestBeforeLevel8ACollectionWithAKeyIsStoredWhole(t *testing.T) {
-	n := newNode()
-	n.Env.Level = func() format.Level { return format.Eighth - 1 }
-	for _, key := range []string{"first", "second"} {
-		must[[]platform.Measurement](t)(n.CreateMeasurementsOnce(t.Context(), digits(1, now, "1"), api.NewIdempotencyKey("measurements", key, nil)))
-	}
-	if got, _ := storedDigits(t, n, 1, "", now); got != "11" {
-		t.Errorf("%s is stored, want 11", got)
 	}
 }
 

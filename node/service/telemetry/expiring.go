@@ -11,7 +11,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -112,9 +111,7 @@ type expiringArgs struct {
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
 func (a expiringArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
 
-var countExpiring = owner.New("countExpiring", owner.Again, func(s *Service, ctx context.Context, _ owner.Here, a *expiringArgs) (Expiring, error) {
-	return s.countExpiringIn(ctx, s.Env.State, a)
-})
+var countExpiring = owner.New("countExpiring", owner.Again, (*Service).countExpiring)
 
 // CountExpiring counts the tenant's measurements, events and alarms that would expire through a change.
 func (s *Service) CountExpiring(ctx context.Context, change Shortening) (total Expiring, err error) {
@@ -127,13 +124,8 @@ func (s *Service) CountExpiring(ctx context.Context, change Shortening) (total E
 		if len(a.Sources) == 0 && len(change.Sources) > 0 {
 			continue
 		}
-		work.Go(func() (err error) {
-			var found Expiring
-			if s.Env.FormatLevel() >= format.Eighth {
-				found, err = countExpiring.Call(ctx, s, a)
-			} else { // the leader may not know the call
-				found, err = s.countExpiringIn(ctx, s.State, &a)
-			}
+		work.Go(func() error {
+			found, err := countExpiring.Call(ctx, s, a)
 			mu.Lock()
 			defer mu.Unlock()
 			total.Add(found)
@@ -152,12 +144,12 @@ type expiryCount struct {
 	effort int
 }
 
-func (s *Service) countExpiringIn(ctx context.Context, state endpoint.State, a *expiringArgs) (Expiring, error) {
-	tenant, found, err := history.TenantOf(state, a.In, s.tenant)
+func (s *Service) countExpiring(ctx context.Context, _ owner.Here, a *expiringArgs) (Expiring, error) {
+	tenant, found, err := history.TenantOf(s.Env.State, a.In, s.tenant)
 	if err != nil || !found {
 		return Expiring{}, err
 	}
-	c := expiryCount{Shortening: a.Shortening, all: history.Everyone{State: state, Shard: a.In, Tenant: tenant}}
+	c := expiryCount{Shortening: a.Shortening, all: history.Everyone{State: s.Env.State, Shard: a.In, Tenant: tenant}}
 	first, last, found, err := c.all.Span(timeClasses...)
 	c.From = max(c.From, first.Start())
 	c.To = min(c.To, last.End())

@@ -4,9 +4,7 @@ import (
 	"container/heap"
 	"context"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
-	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/core/listing"
 	"dormouse/node/core/owner"
@@ -26,14 +24,8 @@ const (
 // EachMeasurement calls visit for each measurement that matches the filter, in the order of [Service.Measurements]. It
 // holds one block of each shard at a time, and gives way to devices. It implements api.Telemetry.
 func (s *Service) EachMeasurement(ctx context.Context, f api.MeasurementFilter, visit func(*api.StoredMeasurement) error) error {
-	if !s.readsBlocks() {
-		return s.eachInPages(ctx, f, visit)
-	}
 	return s.eachInBlocks(ctx, f, shardHeap{revert: f.Revert}, visit)
 }
-
-// readsBlocks reports whether all nodes know the call readBlock.
-func (s *Service) readsBlocks() bool { return s.Env.FormatLevel() >= format.Eighth }
 
 // eachInBlocks is EachMeasurement by means of blocks, in the order that the empty heap defines.
 func (s *Service) eachInBlocks(ctx context.Context, f api.MeasurementFilter, order shardHeap, visit func(*api.StoredMeasurement) error) error {
@@ -49,26 +41,6 @@ func (s *Service) eachInBlocks(ctx context.Context, f api.MeasurementFilter, ord
 		s.exportedShards.Add(int64(len(shards)))
 		defer s.exportedShards.Add(-int64(len(shards)))
 		return s.mergeShards(ctx, findArgsOf(f), shards, order, visit)
-	})
-}
-
-// eachInPages is EachMeasurement by means of the pages of a list.
-func (s *Service) eachInPages(ctx context.Context, f api.MeasurementFilter, visit func(*api.StoredMeasurement) error) error {
-	return s.Options.Door.Pacer.Run(ctx, owner.ExportWork, func(ctx context.Context) error {
-		page := api.Page{Size: platform.MaxPageSize, MaxBytes: exportBytes}
-		for {
-			list, err := s.storedMeasurements(ctx, f, page)
-			for i := 0; i < len(list.Items) && err == nil; i++ {
-				err = visit(&list.Items[i])
-			}
-			if err == nil {
-				err = owner.Pause(ctx)
-			}
-			if err != nil || list.Cursor == "" {
-				return err
-			}
-			page.Cursor = list.Cursor
-		}
 	})
 }
 

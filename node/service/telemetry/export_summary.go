@@ -18,18 +18,13 @@ const maxOpenSummaries = 500_000
 // EachSummary calls visit for the summaries of the measurements that match the filter. It implements api.Telemetry.
 //
 // It reads each measurement once. Within a period, it finishes one shard before it begins the next, so it holds only
-// one shard's summaries. Below format level 8, the shards cannot be read separately, and it holds those of all shards.
+// one shard's summaries.
 func (s *Service) EachSummary(ctx context.Context, f api.MeasurementFilter, periods api.Periods, visit func(*api.Summary) error) error {
 	f.Revert = false
 	z := summarizer{periods: &periodFinder{Periods: periods, time: -1}, visit: visit, open: map[summaryKey]*api.Summary{}}
-	var err error
-	if s.readsBlocks() {
-		err = s.eachInBlocks(ctx, f, shardHeap{periods: z.periods}, func(m *api.StoredMeasurement) error {
-			return z.add(m, s.Env.Shards.OfObject(m.Device))
-		})
-	} else {
-		err = s.eachInPages(ctx, f, func(m *api.StoredMeasurement) error { return z.add(m, 0) })
-	}
+	err := s.eachInBlocks(ctx, f, shardHeap{periods: z.periods}, func(m *api.StoredMeasurement) error {
+		return z.add(m, s.Env.Shards.OfObject(m.Device))
+	})
 	if err != nil {
 		return err
 	}

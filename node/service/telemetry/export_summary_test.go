@@ -8,7 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/node/api"
@@ -43,22 +42,19 @@ func (m *listModel) tallies(zone *time.Location) []tally {
 
 func TestSummariesOfAllDevicesAgreeWithTheModel(t *testing.T) {
 	zone := must[*time.Location](t)(api.LoadZone("Asia/Kathmandu"))
-	for _, level := range []format.Level{format.Seventh, format.Eighth} {
-		synctest.Test(t, func(t *testing.T) {
-			m := newListModel(t, 1, 20)
-			m.node.Env.Level = func() format.Level { return level }
-			for _, device := range m.devices {
-				m.measure(device, 400)
-			}
-			var got []tally
-			days := api.Periods{Length: api.SummaryPeriods["day"], Zone: zone}
-			m.check(m.node.EachSummary(t.Context(), api.MeasurementFilter{}, days, func(s *api.Summary) error {
-				got = append(got, tally{s.Start, s.Source, s.Count, s.Min, s.Max, s.Last})
-				return nil
-			}))
-			if want := m.tallies(zone); len(want) < 100 || !slices.Equal(got, want) {
-				t.Errorf("level %d: the %d summaries differ from the %d of the model", level, len(got), len(want))
-			}
-		})
-	}
+	synctest.Test(t, func(t *testing.T) {
+		m := newListModel(t, 1, 20)
+		for _, device := range m.devices {
+			m.measure(device, 400)
+		}
+		var got []tally
+		days := api.Periods{Length: api.SummaryPeriods["day"], Zone: zone}
+		m.check(m.node.EachSummary(t.Context(), api.MeasurementFilter{}, days, func(s *api.Summary) error {
+			got = append(got, tally{s.Start, s.Source, s.Count, s.Min, s.Max, s.Last})
+			return nil
+		}))
+		if want := m.tallies(zone); len(want) < 100 || !slices.Equal(got, want) {
+			t.Errorf("the %d summaries differ from the %d of the model", len(got), len(want))
+		}
+	})
 }

@@ -8,7 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/internal/testkit/suite"
@@ -61,31 +60,27 @@ func TestLongExportsReadInProportion(t *testing.T) {
 	}
 }
 
-// At level 7, other nodes do not know the method that returns blocks.
-func TestExportsAtEachFormatLevel(t *testing.T) {
-	for _, level := range []format.Level{format.Seventh, format.Eighth} {
-		synctest.Test(t, func(t *testing.T) {
-			m := newListModel(t, 1, 10)
-			m.node.Env.Level = func() format.Level { return level }
-			for _, device := range m.devices {
-				m.measure(device, 250)
-			}
-			m.compareExport("", api.MeasurementFilter{})
-			m.compareExport("", api.MeasurementFilter{Type: "a", From: m.latest.Add(-time.Minute), Revert: true})
-			m.compareExport("acme", api.MeasurementFilter{})
+func TestExportsAreWholeOrFail(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newListModel(t, 1, 10)
+		for _, device := range m.devices {
+			m.measure(device, 250)
+		}
+		m.compareExport("", api.MeasurementFilter{})
+		m.compareExport("", api.MeasurementFilter{Type: "a", From: m.latest.Add(-time.Minute), Revert: true})
+		m.compareExport("acme", api.MeasurementFilter{})
 
-			errFull := errors.New("the disk is full")
-			err := m.node.EachMeasurement(t.Context(), api.MeasurementFilter{}, func(*api.StoredMeasurement) error { return errFull })
-			if !errors.Is(err, errFull) {
-				t.Errorf("a failed write ends the export with %v", err)
-			}
-			m.disk.FailReads(errFull)
-			err = m.node.EachMeasurement(t.Context(), api.MeasurementFilter{}, func(*api.StoredMeasurement) error { return nil })
-			if err == nil {
-				t.Error("an export that cannot read looks complete")
-			}
-		})
-	}
+		errFull := errors.New("the disk is full")
+		err := m.node.EachMeasurement(t.Context(), api.MeasurementFilter{}, func(*api.StoredMeasurement) error { return errFull })
+		if !errors.Is(err, errFull) {
+			t.Errorf("a failed write ends the export with %v", err)
+		}
+		m.disk.FailReads(errFull)
+		err = m.node.EachMeasurement(t.Context(), api.MeasurementFilter{}, func(*api.StoredMeasurement) error { return nil })
+		if err == nil {
+			t.Error("an export that cannot read looks complete")
+		}
+	})
 }
 
 // A page of events reads about as many records as it returns, however the events are spread over the shards.

@@ -8,7 +8,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -77,9 +76,6 @@ var importHistory = owner.New("importHistory", owner.Again, (*Service).importHis
 // calls for different sources share commits (see owner.ChangeAll). The caller checks the user's rights and the quota. The
 // error is api.ErrNotFound if the tenant has no such source.
 func (s *Service) ImportHistory(ctx context.Context, source ids.Object, all []history.Measurement, o ImportOptions) (result ImportResult, err error) {
-	if err := format.Require(s.Env.FormatLevel(), format.Eighth, "import measurements"); err != nil {
-		return result, err
-	}
 	if err := checkHistory(all); err != nil {
 		return result, err
 	}

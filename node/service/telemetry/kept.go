@@ -38,7 +38,7 @@ type Kept struct {
 	Default Data
 	Rules   []Rule
 
-	// BySpecificity selects the order of rules that is in force from format level 8 on (see [Kept.Of]).
+	// BySpecificity selects the order of rules (see [Kept.Of]). A transfer that began below format level 8 lacks it.
 	BySpecificity bool `json:",omitempty"`
 	// Named is the set of kinds whose Since comes from a rule that names the kind. It is set only with BySpecificity.
 	Named Data `json:",omitempty"`

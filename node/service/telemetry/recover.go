@@ -8,7 +8,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -68,10 +67,6 @@ func (s *Service) RecoverEventWithFile(ctx context.Context, source ids.Object, e
 }
 
 func (s *Service) sendReports(ctx context.Context, a recoverArgs) (counts RecoveredReports, err error) {
-	err = format.Require(s.Env.FormatLevel(), format.Eighth, "recover devices")
-	if err != nil {
-		return counts, err
-	}
 	if !s.Options.Door.YieldToDevices(ctx, owner.ShortYield) {
 		return counts, ctx.Err()
 	}

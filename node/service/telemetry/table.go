@@ -79,7 +79,6 @@ const partValues = 10_000
 // starts.
 type tablePart struct {
 	platform.SeriesTable
-	Zone string `json:"zone,omitempty"` // echoes the requested zone, which a caller of release 0.6.0 checks
 	Next *int64 `json:"next,omitempty"` // the time of the first remaining measurement; nil if none remain
 }
 
@@ -162,7 +161,7 @@ func cellOf(row *platform.SeriesRow, column int) *series.Aggregate {
 // seriesTable builds the next part of a device's series table. It adds rows in time order until the
 // part or the table reaches its limit.
 func (s *Service) seriesTable(ctx context.Context, _ owner.Here, a *tableArgs) (tablePart, error) {
-	m := matrix{args: a, kept: s.kept(), wanted: setOf(a.Series), part: tablePart{Zone: a.Zone}}
+	m := matrix{args: a, kept: s.kept(), wanted: setOf(a.Series)}
 	p, found, err := s.place(a.Device)
 	if err != nil || !found {
 		return m.part, err

@@ -37,8 +37,8 @@ func (s *Service) buildTimeline(ctx context.Context, at owner.Here, class wire.C
 		return err
 	}
 	var start, end wire.Batch
-	history.MarkTimelineStarted(&start)
-	if err := at.Commit(ctx, &start); err != nil { // this also waits for the last batches that were not indexed
+	history.PutTimelineBarrier(&start)
+	if err := at.Commit(ctx, &start); err != nil { // this waits for the last batches that were not indexed
 		return err
 	}
 	err := owner.Sweep(ctx, s.Env.State, at.Shard(), class, func(records []owner.ScannedRecord) error {

@@ -10,7 +10,6 @@ import (
 	"unicode"
 
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/waking"
 	"dormouse/node/api"
@@ -133,9 +132,6 @@ func (s *Service) Remove(ctx context.Context, by *access.Principal) error {
 
 // change validates a change, and returns the resulting record.
 func (s *Service) change(tenant string, old *record, c *Change) (record, error) {
-	if err := format.Require(s.o.Group.FormatLevel(), format.Eighth, "wake devices"); err != nil {
-		return record{}, err
-	}
 	r := record{Webhook: c.applyTo(old.Webhook)}
 	r.IsRestored = old.IsRestored && r.Paused
 	if err := s.check(&r.Webhook); err != nil {

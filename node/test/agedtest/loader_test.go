@@ -85,7 +85,6 @@ func (p *past) ingest(s *store.Store, kept *wire.Batch) error {
 
 // markIndexComplete records that every event and alarm has its entry in the time index.
 func markIndexComplete(b *wire.Batch) {
-	history.MarkTimelineStarted(b)
 	history.MarkTimelineComplete(b, wire.ClassReport)
 	history.MarkTimelineComplete(b, wire.ClassEvent)
 }

@@ -1,7 +1,6 @@
 package campaignsim
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -13,7 +12,6 @@ import (
 	"dormouse/actors/campaign"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
@@ -88,7 +86,7 @@ func (w *world) newNode(number int) *node {
 			MaxPending: 10, MaxQueued: 10, StarvedAfter: 2 * day, FirmwareProbation: 10 * time.Minute, ReadAfterRegister: true,
 		},
 		State: w.disk, Shards: shards, Model: model.Core(), Random: func() uint32 { return w.drawn.Add(0x9e3779b9) }, Seal: ring, Firmware: n,
-		Full: func() bool { return false }, Level: func() format.Level { return cmp.Or(format.Level(w.level.Load()), format.Program().Newest) },
+		Full: func() bool { return false },
 	}
 	logger := slog.New(slog.DiscardHandler)
 	n.door = owner.NewDoor(owner.Options{Cluster: n, Env: n.env, Logger: logger})

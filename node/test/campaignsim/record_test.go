@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"dormouse/bench/device/fota"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -199,13 +198,7 @@ func TestATypedReasonIsNotTakenForTheGuardOfARestore(t *testing.T) {
 }
 
 func TestSecretsStayBlanked(t *testing.T) {
-	t.Run("level 7", func(t *testing.T) { testSecretsStayBlanked(t, format.Seventh) })
-	t.Run("level 8", func(t *testing.T) { testSecretsStayBlanked(t, format.Eighth) })
-}
-
-func testSecretsStayBlanked(t *testing.T, level format.Level) {
 	scenario(t, func(w *world) {
-		w.level.Store(uint32(level))
 		const secret = "hunter2hunter2"
 		w.add(2, online)
 		r := w.draft(oneWave, commandOf("write /12/0/18 "+secret))
@@ -220,11 +213,7 @@ func testSecretsStayBlanked(t *testing.T, level format.Level) {
 		everything, _ := json.Marshal([]any{c, list, plain, devices, again, r.devices(rollout.DeviceFilter{}), r.hasAlarms("MAJOR ACTIVE"), r.operations()})
 		w.expect(!strings.Contains(string(everything)+string(shown), secret), "nothing shows it: %s", everything)
 		for _, job := range w.disk.Records(wire.ClassBulk) {
-			switch {
-			case wire.BulkKind(job.Key[0]) != wire.BulkJob:
-			case level == format.Seventh:
-				w.expect(strings.Count(job.Value, secret) >= 2, "the plan and the prototype keep it: %s", job.Value)
-			default:
+			if wire.BulkKind(job.Key[0]) == wire.BulkJob {
 				w.expect(!strings.Contains(job.Value, secret) && strings.Contains(job.Value, `"sealed":`), "it is stored encrypted: %s", job.Value)
 			}
 		}

@@ -37,7 +37,6 @@ type world struct {
 	calls     atomic.Int64  // from one node to the other
 	drawn     atomic.Uint32 // the last random number of a node
 	quotaFull atomic.Bool
-	level     atomic.Uint32 // the format level; 0 stands for the newest
 
 	mu      sync.Mutex // held during each turn of a node and each step of a device; guards what follows
 	random  *rand.Rand

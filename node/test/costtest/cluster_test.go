@@ -94,7 +94,7 @@ func (c *cluster) openNode(id ids.Node) countingStore {
 	check(c.t, err)
 	counting := countingStore{s, c}
 	engine, err := shards.Open(shards.Options{
-		Self: id, Shards: shardCount, Found: id == 1, Storage: counting, Level: newestLevel, Linger: -1,
+		Self: id, Shards: shardCount, Found: id == 1, Storage: counting, Linger: -1,
 		Send: func(to ids.Node, bytes []byte) {
 			c.betweenNodes.Add(int64(len(bytes)))
 			c.mu.Lock()
@@ -119,7 +119,7 @@ func (c *cluster) openShell(s countingStore, deviceTypes *devicetype.Set) {
 	check(c.t, err)
 	c.env = &endpoint.Env{
 		Config: endpoint.Config{AwakeTime: 5 * time.Second, RequestTimeout: time.Minute, MaxRequestTimeout: time.Minute, MaxPending: 10, MaxQueued: 10},
-		State:  s, Key: s.Key(), Shards: shardCount, Model: model.Core(), Seal: ring, Level: newestLevel,
+		State:  s, Key: s.Key(), Shards: shardCount, Model: model.Core(), Seal: ring,
 		Random: rand.New(rand.NewPCG(1, 1)).Uint32, Full: func() bool { return false },
 		Protocols: func(string) *devicetype.Set { return deviceTypes },
 	}

@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/storetest"
@@ -49,7 +48,7 @@ func newParityRig(t *testing.T, isTCP bool) *parityRig {
 			AcceptUnknown: true, AwakeTime: -1, RequestTimeout: 150 * time.Second, MaxRequestTimeout: 10 * time.Minute,
 			LifetimeGrace: 24 * time.Hour, MaxPending: 5, MaxQueued: 10,
 		},
-		Key: testKey, State: r.store, Shards: 1, Model: model.Core(), Level: func() format.Level { return format.Eighth },
+		Key: testKey, State: r.store, Shards: 1, Model: model.Core(),
 		Random: func() uint32 { random++; return random }, Full: func() bool { return r.isDiskFull },
 	}
 	var err error

@@ -11,7 +11,6 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/intake"
 	"dormouse/codec/coap"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/search"
@@ -39,7 +38,6 @@ type RecorderOptions struct {
 	Devices Devices
 	Key     ids.Key
 	Logger  *slog.Logger
-	Level   func() format.Level
 
 	// RejectionOf returns the details in an error that has rejected a device's certificate or raw public key.
 	RejectionOf func(error) (r CertificateRejection, found bool)
@@ -84,7 +82,7 @@ func (rec *Recorder) RequestRejected(kind endpoint.NoticeKind, r *endpoint.Refus
 	if r.Known {
 		rec.o.Devices.Count(r.Tenant, rec.o.Key.Endpoint(r.Name), cause)
 	}
-	if r.Known && rec.canListCause(cause) {
+	if r.Known && isListed(cause) {
 		rec.o.Devices.MarkHere(r.Tenant, rec.o.Key.Endpoint(r.Name), cause)
 	}
 	rec.o.Book.Note(cause, func() Refused {
@@ -131,11 +129,5 @@ func pathStartsWith(m *coap.Message, segments ...string) bool {
 	return slices.Contains(segments, string(segment))
 }
 
-// canListCause reports whether device lists may show the given cause for a rejected device. That is allowed only
-// if every node of the cluster runs a release whose search filters know this cause.
-func (rec *Recorder) canListCause(cause Cause) bool {
-	if cause == BootstrapClosed {
-		return rec.o.Level() >= format.Eighth
-	}
-	return slices.Contains(search.AllCauses, cause.String())
-}
+// isListed reports whether device lists show the given cause for a rejected device.
+func isListed(cause Cause) bool { return slices.Contains(search.AllCauses, cause.String()) }

@@ -100,7 +100,7 @@ func (rec *Recorder) HandshakeFailed(f dtls.Failed) {
 	cause, is := causeOf(&f)
 	r, noted := rec.o.RejectionOf(f.Err) // CertificateRejected has already recorded such a rejection
 	switch {
-	case noted && r.Known && rec.canListCause(r.Cause):
+	case noted && r.Known && isListed(r.Cause):
 		f.Endpoint = r.Endpoint
 	case !is, noted:
 		return
@@ -154,7 +154,7 @@ func (rec *Recorder) Run(ctx context.Context) {
 // markRefused notifies the leader of a device's shard of a rejection, so that device lists and the
 // overview show the device as rejected. A failure is only logged.
 func (rec *Recorder) markRefused(ctx context.Context, tenant string, id ids.Endpoint, cause Cause) {
-	if !rec.canListCause(cause) {
+	if !isListed(cause) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)

@@ -192,12 +192,6 @@ func IsEdited(v *Visit, name string) bool {
 
 // runMerged runs the action of a form. If the form is an edit, it merges the form first.
 func runMerged(v *Visit, do FormAction) (next string, err error) {
-	if isFromOldPage(v.Request) {
-		err = v.checkOldPage()
-		if err != nil {
-			return "", err
-		}
-	}
 	if !v.PostForm.Has(versionField) {
 		return runAction(v, do)
 	}

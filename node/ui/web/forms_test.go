@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"html"
-	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -29,9 +28,8 @@ type thingSite struct {
 
 	name, colour string
 	secrets      int
-	hasEnded     bool        // the session is no longer valid
-	duringAction func()      // runs before the action calls the API
-	header       http.Header // of the browser's requests
+	hasEnded     bool   // the session is no longer valid
+	duringAction func() // runs before the action calls the API
 }
 
 const thingTemplate = `{{define "thing"}}{{template "top" .}}<p>{{.Page.Secret}}</p>
@@ -99,7 +97,6 @@ func (s *thingSite) send(browser string, fields url.Values) *httptest.ResponseRe
 		r = httptest.NewRequest(http.MethodPost, Root+"thing", strings.NewReader(fields.Encode()))
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	}
-	maps.Copy(r.Header, s.header)
 	r = login.WithSession(r, "session")
 	r.AddCookie(&http.Cookie{Name: browserCookie, Value: browser})
 	w := httptest.NewRecorder()
@@ -278,31 +275,6 @@ func TestSigningOutOfAnEndedSessionGivesUpTheKeptResponses(t *testing.T) {
 	s.handler.ServeHTTP(w, r)
 	if !slices.ContainsFunc(w.Result().Cookies(), func(c *http.Cookie) bool { return c.Name == browserCookie && c.Value != "own" }) {
 		t.Errorf("the browser keeps its identity: %v", w.Header())
-	}
-}
-
-func TestAnEditFromAPageOfTheFormerReleaseIsRejected(t *testing.T) {
-	for _, header := range []http.Header{
-		{"Sec-Fetch-Site": {"same-origin"}},
-		{"Origin": {"http://example.com"}, "User-Agent": {"Mozilla/5.0"}},
-	} {
-		s := newThingSite(t)
-		s.header = header
-		edit, other := s.open("save", "name", "valve"), s.open("secret")
-		edit.Del(versionField)
-		edit.Del(submissionField)
-		other.Del(submissionField)
-		s.colour = "blue"
-		page := s.send("own", edit)
-		s.expect(page, http.StatusConflict, "Reload the page", `value="valve"`, "The stored value is “blue”.")
-		s.expectStored("meter", "blue")
-		s.expect(s.send("own", fill(page, "save", "colour", "blue")), http.StatusSeeOther)
-		s.expectStored("valve", "blue")
-		s.expect(s.send("own", other), http.StatusOK, "secret number 1")
-
-		s.header = nil // a script
-		s.expect(s.send("own", edit), http.StatusSeeOther)
-		s.expectStored("valve", "red")
 	}
 }
 

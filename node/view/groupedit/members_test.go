@@ -64,7 +64,6 @@ func TestManyIDsAreFoundWithFewRequests(t *testing.T) {
 	}
 }
 
-// A node of release 0.6.0 cannot search for many names.
 func TestNoTextIsTakenForAnIDIfNamesCannotBeSearched(t *testing.T) {
 	c, _ := newInventory(t, false)
 	got := FindDevices(t.Context(), c, []string{"1", "2"})

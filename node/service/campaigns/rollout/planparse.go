@@ -131,7 +131,7 @@ func (p *Plan) read(r *jsonobject.Reader) {
 	if r.Gives("self", "counts") {
 		r.Members = r.Members.Without(memberNames(reflect.TypeFor[Campaign]())...)
 		if r.Gives("stop") {
-			p.Stop.Early = false // release 0.6.0 omits "early" from a campaign if it is false
+			p.Stop.Early = false // a campaign that was saved from release 0.6.0 lacks "early" if it is false
 		}
 	}
 	r.Members = r.Members.Without("id")

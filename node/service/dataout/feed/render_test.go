@@ -18,7 +18,6 @@ import (
 	"dormouse/actors/changelog"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/operations"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
@@ -59,7 +58,7 @@ func valuesOf(values ...lwm2m.Value) *changelog.ValueSet {
 func sampleState() changelog.DeviceState {
 	r := endpoint.Registration{Name: "meter", Created: renderTime, Registered: true, Since: renderTime, Version: lwm2m.V1_1, Lifetime: 600, Binding: "U"}
 	c := endpoint.Contact{Registered: true, Lifetime: 600, LastContact: renderTime, LastUpdate: renderTime}
-	return changelog.DeviceState{Registration: r.AppendAt(format.Eighth, nil), Contact: c.Append(nil), Presence: changelog.Presence{Listens: true, Expires: renderTime.Add(time.Hour)}}
+	return changelog.DeviceState{Registration: r.Append(nil), Contact: c.Append(nil), Presence: changelog.Presence{Listens: true, Expires: renderTime.Add(time.Hour)}}
 }
 
 // samples write one change of each layout.

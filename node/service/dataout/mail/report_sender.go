@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/util/parallel"
 	"dormouse/internal/util/timing"
@@ -174,8 +173,7 @@ func (s *Reports) sendClaimed(running context.Context, d *definition, a attemptA
 // recipients have already received is never postponed.
 func (s *Reports) mayWait(d *definition, when schedule, p period) bool {
 	before, err := loadProgress(s.o.Group, d)
-	return err == nil && before.LastPeriod != p.label && s.door.Env.FormatLevel() >= format.Eighth &&
-		s.door.Env.ScheduleTime(time.Now()).Before(when.waitsUntil(p))
+	return err == nil && before.LastPeriod != p.label && s.door.Env.ScheduleTime(time.Now()).Before(when.waitsUntil(p))
 }
 
 // explain returns the text of a failed export for the report's last error. It returns "" if the export was only

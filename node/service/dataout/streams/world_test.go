@@ -18,7 +18,6 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -56,8 +55,7 @@ type world struct {
 func inWorld(t *testing.T, test func(w *world)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		level := func() format.Level { return format.Eighth }
-		door := owner.NewDoor(owner.Options{Env: &endpoint.Env{Level: level}})
+		door := owner.NewDoor(owner.Options{Env: &endpoint.Env{}})
 		group := system.New(system.Options{Store: systemtest.New(), Door: door})
 		w := &world{T: t, store: new(storetest.Store)}
 		w.people = login.New(login.Options{Group: group, Cost: access.Cost{Memory: 64, Time: 1, Threads: 1}})

@@ -48,7 +48,7 @@ func (c *Config) IsUnencryptedByDefault() bool {
 func (c Config) ProtectCredentials(old Config) (Config, error) {
 	s := c.scheme()
 	if c.Type == "webhook" && s != nil && s.tls {
-		c.TLS = nil // the field adds nothing, and nodes below format level 8 would reject it
+		c.TLS = nil // the field adds nothing, because the URL decides
 	}
 	encrypted := c
 	encrypted.TLS = new(true)

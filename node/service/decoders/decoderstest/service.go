@@ -27,7 +27,7 @@ func Start(t testing.TB, n *fleettest.Node, group *system.Group, types *devicety
 		t.Fatal(err)
 	}
 	s := decoders.New(decoders.Options{
-		Env: n.Env, Door: n.Door, Group: group, Level: n.Env.Level, Logger: slog.New(slog.DiscardHandler),
+		Env: n.Env, Door: n.Door, Group: group, Logger: slog.New(slog.DiscardHandler),
 		Guard: decoders.Guard{Targets: loopback}, Uses: types.Decoded,
 	})
 	types.Decode(s.Names)

@@ -5,22 +5,18 @@ import (
 	"log/slog"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/format"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
 	"dormouse/node/core/system/systemtest"
 	"dormouse/node/service/devicetypes"
 )
 
-// New returns a standalone device type service for tests, at the newest format level.
-func New() *devicetypes.Service { return At(func() format.Level { return format.Program().Newest }) }
-
-// At returns a standalone device type service for tests, at the format level that level returns.
-func At(level func() format.Level) *devicetypes.Service {
-	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{Level: level}})
+// New returns a standalone device type service for tests.
+func New() *devicetypes.Service {
+	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{}})
 	group := system.New(system.Options{Store: systemtest.New(), Door: door})
 	door.Open(nil, group)
-	return devicetypes.New(group, level, slog.New(slog.DiscardHandler))
+	return devicetypes.New(group, slog.New(slog.DiscardHandler))
 }
 
 // Pump is a sample object definition file for object 40000, version 1.0.
