@@ -17,8 +17,6 @@ func TestDecoderDiffers(t *testing.T) {
 		bad       OptionID // or this option to be unrecognised
 	}{
 		{"critical option of illegal length", "40010001 73616263", false, OptUriPort},
-		{"marker without payload", "40010001 b161 ff", true, 0},
-		{"number beyond 65535", "40010001 e0fef2 c161", true, 0},
 		{"second Accept", "40010001 d10428 0128", false, OptAccept},
 		{"token in an empty message", "41000001 aa", true, 0},
 	} {

@@ -10,8 +10,6 @@
 //	|   Token (TKL bytes) ...  Options ...  11111111  Payload ...   |
 //	+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+
 //
-// Messages are written by go-coap's UDP coder. They are read here, because
-// that coder hides what a server must answer: it drops options of illegal
-// length even where they are critical, takes a marker without payload for a
-// message without payload, and lets option numbers wrap (see docs/decisions).
+// go-coap writes messages, and splits their options. This package decides which
+// options are recognised (see docs/decisions).
 package coap

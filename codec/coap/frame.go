@@ -67,18 +67,13 @@ type Frame struct {
 
 // ParseFrame splits exactly one frame into its parts. An error wraps ErrFormat.
 func ParseFrame(data []byte) (Frame, error) {
-	// go-coap accepts tokens that are too long, and its length wraps around at 32 bits, so both are checked first.
-	length, err := FrameLen(data)
-	if err != nil {
-		return Frame{}, err
-	}
-	if length != int64(len(data)) {
-		return Frame{}, fmt.Errorf("%w: the frame announces %d bytes, but has %d", ErrFormat, length, len(data))
-	}
 	var header tcpcoder.MessageHeader
 	headerLen, err := tcpcoder.DefaultCoder.DecodeHeader(data, &header)
 	if err != nil {
 		return Frame{}, fmt.Errorf("%w: %w", ErrFormat, err)
+	}
+	if int64(header.MessageLength) != int64(len(data)) {
+		return Frame{}, fmt.Errorf("%w: the frame announces %d bytes, but has %d", ErrFormat, header.MessageLength, len(data))
 	}
 	return Frame{Code: Code(header.Code), Token: header.Token, Body: data[headerLen:]}, nil
 }

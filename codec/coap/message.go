@@ -56,64 +56,48 @@ func Parse(data []byte, m *Message) error {
 		return fmt.Errorf("%w: an empty message has %d bytes after the message ID", ErrFormat, len(rest))
 	}
 	m.Token = rest[:tkl:tkl]
-	return m.parseOptions(rest[tkl:])
-}
-
-// parseOptions reads options up to the payload marker (RFC 7252 section 3.1).
-func (m *Message) parseOptions(b []byte) error {
-	number := 0
-	for len(b) > 0 {
-		if b[0] == 0xff {
-			if len(b) == 1 {
-				return fmt.Errorf("%w: payload marker without payload", ErrFormat)
-			}
-			m.Payload = b[1:]
-			return nil
-		}
-		delta, length := int(b[0]>>4), int(b[0]&15)
-		b = b[1:]
-		var ok bool
-		if delta, b, ok = extend(delta, b); !ok {
-			return fmt.Errorf("%w: invalid option delta", ErrFormat)
-		}
-		if length, b, ok = extend(length, b); !ok || length > len(b) {
-			return fmt.Errorf("%w: invalid option length", ErrFormat)
-		}
-		if number += delta; number > 65535 {
-			return fmt.Errorf("%w: option number %d is out of range", ErrFormat, number)
-		}
-		if len(m.Options) == maxOptions {
-			return fmt.Errorf("%w: more than %d options", ErrFormat, maxOptions)
-		}
-		m.addParsed(Option{ID: OptionID(number), Value: b[:length:length]}, delta == 0)
-		b = b[length:]
+	options, payload, err := splitOptions(rest[tkl:], m.Options)
+	if err != nil {
+		return err
+	}
+	m.Options = options[:0]
+	m.Payload = payload
+	for _, o := range options {
+		m.addParsed(o)
 	}
 	return nil
 }
 
+// splitOptions returns the options and the payload that follow a token (RFC 7252 section 3.1). It uses the memory of
+// room if that suffices, and does not judge the options.
+func splitOptions(b []byte, room message.Options) (options message.Options, payload []byte, err error) {
+	options = room[:0:min(cap(room), maxOptions)]
+	n, err := options.Unmarshal(b, nil)
+	for errors.Is(err, message.ErrOptionsTooSmall) && cap(options) < maxOptions {
+		options = make(message.Options, 0, min(max(2*cap(options), fewOptions), maxOptions))
+		n, err = options.Unmarshal(b, nil)
+	}
+	switch {
+	case errors.Is(err, message.ErrOptionsTooSmall):
+		return nil, nil, fmt.Errorf("%w: more than %d options", ErrFormat, maxOptions)
+	case err != nil:
+		return nil, nil, fmt.Errorf("%w: %w", ErrFormat, err)
+	case n == len(b):
+		return options, nil, nil
+	}
+	return options, b[n:], nil
+}
+
 // addParsed keeps an option that is recognised, remembers the first critical
 // one that is not, and ignores elective ones that are not.
-func (m *Message) addParsed(o Option, repeated bool) {
-	repeated = repeated && len(m.Options) > 0 && m.Options[len(m.Options)-1].ID == o.ID
+func (m *Message) addParsed(o Option) {
+	repeated := len(m.Options) > 0 && m.Options[len(m.Options)-1].ID == o.ID
 	switch {
 	case recognised(o, repeated):
 		m.Options = append(m.Options, o)
 	case critical(o.ID) && m.BadOption == 0:
 		m.BadOption = o.ID
 	}
-}
-
-// extend reads the extended form of a delta or length nibble.
-func extend(nibble int, b []byte) (v int, rest []byte, ok bool) {
-	switch {
-	case nibble < 13:
-		return nibble, b, true
-	case nibble == 13 && len(b) >= 1:
-		return int(b[0]) + 13, b[1:], true
-	case nibble == 14 && len(b) >= 2:
-		return int(binary.BigEndian.Uint16(b)) + 269, b[2:], true
-	}
-	return 0, nil, false
 }
 
 // Append appends the encoded message. It fails for a token of more than 8

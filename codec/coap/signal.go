@@ -40,26 +40,20 @@ type Signal struct {
 // Signal reads the body of a frame whose code is a signal. An error wraps ErrFormat. RFC 8323 defines no critical option
 // for signals, so any critical option is an error, for which the connection must be aborted (section 5.2).
 func (f Frame) Signal() (s Signal, err error) {
-	body := f.Body
-	number := 0
-	for len(body) > 0 && body[0] != 0xff {
-		delta, rest, hasDelta := extend(int(body[0]>>4), body[1:])
-		length, rest, hasLength := extend(int(body[0]&15), rest)
-		number += delta
+	options, payload, err := splitOptions(f.Body, nil)
+	if err != nil {
+		return Signal{}, err
+	}
+	s.Diagnostic = payload
+	for _, o := range options {
 		switch {
-		case !hasDelta || !hasLength || length > len(rest) || number > 65535:
-			return Signal{}, fmt.Errorf("%w: the signal %s has a malformed option", ErrFormat, f.Code)
-		case critical(OptionID(number)):
-			return Signal{}, fmt.Errorf("%w: the signal %s has the unknown critical option %d", ErrFormat, f.Code, number)
-		case f.Code == CSM && OptionID(number) == OptMaxMessageSize && length <= 4:
-			s.MaxMessageSize = parseUint(rest[:length])
-		case (f.Code == Ping || f.Code == Pong) && OptionID(number) == OptCustody && length == 0:
+		case critical(o.ID):
+			return Signal{}, fmt.Errorf("%w: the signal %s has the unknown critical option %d", ErrFormat, f.Code, o.ID)
+		case f.Code == CSM && o.ID == OptMaxMessageSize && len(o.Value) <= 4:
+			s.MaxMessageSize = parseUint(o.Value)
+		case (f.Code == Ping || f.Code == Pong) && o.ID == OptCustody && len(o.Value) == 0:
 			s.Custody = true
 		}
-		body = rest[length:]
-	}
-	if len(body) > 0 {
-		s.Diagnostic = body[1:]
 	}
 	return s, nil
 }

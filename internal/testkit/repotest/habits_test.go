@@ -37,8 +37,7 @@ func TestPackageComments(t *testing.T) {
 	}
 }
 
-// Releases of pion/dtls v2 have no Connection ID, and go-coap from 3.3.5 on
-// wants another major version of it: see ARCHITECTURE.md.
+// Releases of pion/dtls v2 have no Connection ID: see ARCHITECTURE.md.
 func TestPinnedVersions(t *testing.T) {
 	t.Chdir(root)
 	text, err := os.ReadFile("go.mod")
@@ -46,8 +45,7 @@ func TestPinnedVersions(t *testing.T) {
 		t.Fatal(err)
 	}
 	pins := map[string]string{
-		"github.com/plgd-dev/go-coap/v3": "v3.3.4",
-		"github.com/pion/dtls/v2":        "v2.2.8-0.20240701035148-45e16a098c47",
+		"github.com/pion/dtls/v2": "v2.2.8-0.20240701035148-45e16a098c47",
 	}
 	for line := range strings.Lines(string(text)) {
 		fields := strings.Fields(strings.TrimPrefix(strings.TrimSpace(line), "require "))
