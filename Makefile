@@ -18,8 +18,8 @@ export GOFLAGS := $(GOFLAGS) $(if $(findstring -trimpath,$(GOFLAGS)),,-trimpath)
 # debugger, build with GOFLAGS=-gcflags=all=-dwarf=true in the environment.
 GOFLAGS += $(if $(findstring -gcflags,$(GOFLAGS)),,-gcflags=all=-dwarf=false)
 
-# The programs in bin are optimized with a CPU profile (docs/decisions/profile-guided-build.md). Tests do without it,
-# because every package would be compiled again.
+# The programs in bin are optimized with a CPU profile (docs/decisions/profile-guided-build.md). The tests and the programs
+# in bin/dev do without it, so that they share their objects.
 PROFILE = node/cmd/dormouse/default.pgo
 GOFLAGS += $(if $(findstring -pgo,$(GOFLAGS)),,-pgo=off)
 PGO ?= $(PROFILE)
@@ -35,8 +35,9 @@ ORDERED   = $(if $(filter ./...,$(PACKAGES)),$(addprefix dormouse/,$(LONGEST:./%
 select = $(GO) run ./internal/testkit/suite/selecttests $(1) $(ORDERED)
 TESTED = $(call select,$(if $(SHORT),quick,all))
 
-# The compiler, the linker and the tests are faster when they collect garbage less often.
+# The tests are faster when they collect garbage less often. The compiler is fastest if it rarely does.
 LESS_GC ?= GOGC=300
+export COMPILER_GC = GOGC=1000 GOMEMLIMIT=2GiB
 
 # Tests keep their files in memory where there is room. On a disk, the syncs of one test
 # wait behind the linker of the next, and its cluster loses a leader.
@@ -45,35 +46,43 @@ GOTEST = TMPDIR="$$(.ci/tmpdir)" $(GO) test -vet=off -toolexec="'$(CURDIR)/.ci/l
 # Unchanged test programs are copied from this folder instead of being linked again. An empty value turns that off.
 export TEST_PROGRAMS ?= $(if $(or $(XDG_CACHE_HOME),$(HOME)),$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/dormouse-tests)
 
-# The race detector runs in the packages that start goroutines or use package sync. Those that
-# are left out look at nodes from outside, or run them by a clock of their own.
-RACE = $(filter-out %/conformance/ %/interop/ %/browser/ %/sim/ %/dataouttest/ %/releases/,$(sort $(dir $(shell \
-	grep -rlE --include='*.go' --exclude-dir=node_modules --exclude-dir=testdata '^[[:space:]]*go [a-zA-Z]|\.Go\b|^[[:space:]]"sync["/]' ./actors ./node ./cluster))))
+# The race detector runs in the packages that start goroutines or use package sync, and in their folders of tests.
+# Those that are left out look at nodes from outside, or run them by a clock of their own.
+CONCURRENT = $(dir $(shell \
+	grep -rlE --include='*.go' --exclude-dir=node_modules --exclude-dir=testdata '^[[:space:]]*go [a-zA-Z]|\.Go\b|^[[:space:]]"sync["/]' ./actors ./node ./cluster))
+RACE = $(filter-out %/conformance/ %/interop/ %/browser/ %/sim/ %/dataouttest/ %/releases/,$(sort \
+	$(CONCURRENT) $(wildcard $(addsuffix *test/,$(sort $(CONCURRENT))))))
 
 # In these packages, it also runs the integration tests. Those of the other packages are long simulations
 # and large inputs for code that the quick tests already cover.
 RACE_INTEGRATION = ./node/app/ ./node/ops/peers/ ./node/transport/dtls/ ./actors/shell/ ./cluster/shards/ ./cluster/provider/
 
 ### Building and running
-.PHONY: demo run cluster build install uninstall deb dist clean help
+.PHONY: demo run cluster dev build install uninstall deb dist clean help
 
 ## demo: Starts a temporary node with a simulated town of water meters, and prints a link
 ##   and a login. Ctrl-C stops it and deletes its data.
-demo: bin/dormouse bin/dormouse-bench
-	@bin/dormouse-bench demo
+demo: dev
+	@bin/dev/dormouse-bench demo
 
 ## run: Starts a node that accepts unknown devices. ARGS="..." adds flags.
-run: build
-	bin/dormouse --accept-unknown $(ARGS)
+run: dev
+	bin/dev/dormouse --accept-unknown $(ARGS)
 
 ## cluster: Starts three nodes on loopback, with their data in data/cluster. Ctrl-C stops
 ##   them.
-cluster: bin/dormouse
-	@deploy/local/three-nodes.sh $(ARGS)
+cluster: dev
+	@DORMOUSE="$${DORMOUSE:-bin/dev/dormouse}" deploy/local/three-nodes.sh $(ARGS)
+
+## dev: Builds the two programs for those three targets in bin/dev. They share their objects
+##   with the tests, but are slower than those of `make build`.
+dev:
+	@test -x bin/dev/dormouse || echo "Building the programs in bin/dev. The first build takes several minutes." >&2
+	@$(COMPILER_GC) $(GO) build -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) $(STAMP) -o bin/dev/ ./node/cmd/dormouse ./bench/cmd/dormouse-bench
 
 ## build: Builds the server bin/dormouse, the device simulator bin/dormouse-bench, and
-##   bin/THIRD-PARTY-LICENSES. With PGO=off, it reuses what the tests have compiled, but the
-##   server is slower.
+##   bin/THIRD-PARTY-LICENSES. The programs are optimized with a CPU profile, so this build
+##   shares nothing with the tests. PGO=off leaves the profile out.
 build: bin/dormouse bin/dormouse-bench bin/THIRD-PARTY-LICENSES
 
 # The commit for --version, also where the go tool does not look for it.
@@ -82,9 +91,9 @@ STAMP = -ldflags="$(STRIP_FLAGS) -X=dormouse/internal/util/release.commit=$(shel
 # Go knows best what is up to date.
 .PHONY: bin/dormouse bin/dormouse-bench
 bin/dormouse:
-	$(LESS_GC) $(GO) build -trimpath -pgo=$(PGO) $(STAMP) -o $@ ./node/cmd/dormouse
+	$(COMPILER_GC) $(GO) build -trimpath -pgo=$(PGO) $(STAMP) -o $@ ./node/cmd/dormouse
 bin/dormouse-bench:
-	$(LESS_GC) $(GO) build -trimpath -pgo=$(PGO) $(STAMP) -o $@ ./bench/cmd/dormouse-bench
+	$(COMPILER_GC) $(GO) build -trimpath -pgo=$(PGO) $(STAMP) -o $@ ./bench/cmd/dormouse-bench
 
 # This fails if a program links a module whose license is unknown.
 .PHONY: bin/THIRD-PARTY-LICENSES

@@ -256,7 +256,7 @@ group-table:
 
 ## apply-time: Times dormouse apply for folders of 50 and 500 items.
 apply-time:
-	$(GO) test -run '^$$' -bench Apply -benchtime 3x ./node/cli/configfiles
+	$(GO) test -run '^$$' -bench Apply -benchtime 3x ./node/cli/configfiles/configfilestest
 
 ## attribute-search: Times searches by attribute among FLEET devices, and prints the memory of the
 ##   search tables.

@@ -143,7 +143,7 @@ In another shell, set the password for dormouse commands and for curl -u "manage
 
   $dormouse members list          lists the nodes
   $dormouse shards                shows the leader and the replicas of each shard
-  bin/dormouse-bench device -n 3 --server 127.0.0.1:$(coap 2)
+  $dormouse-bench device -n 3 --server 127.0.0.1:$(coap 2)
   kill -9 ${pids##* }             kills the third node; the other two keep running
 
 Press Ctrl-C to stop all three nodes.

@@ -101,7 +101,7 @@ func TestREADME(t *testing.T) {
 		check(t, os.WriteFile(filepath.Join(r.folder, name), []byte(readFile(t, filepath.Join(root, name))), 0o600))
 	}
 
-	r.follow(step{commands: "mkdir bin && ln -s '" + programs + "'/* bin && export GO=true"})
+	r.follow(step{commands: "mkdir -p bin/dev && ln -s '" + programs + "'/* bin/dev && export GO=true"})
 
 	steps := r.stepsBetween("", "## Install it")
 	demo, rest, _ := strings.Cut(steps[0].commands, "\n")
@@ -127,7 +127,7 @@ type reader struct {
 
 var (
 	startsNode      = regexp.MustCompile(`^dormouse --`)
-	startsDevices   = regexp.MustCompile(`(?m)^(bin/)?dormouse-bench device .*(\\\n.*)*\n\z`)
+	startsDevices   = regexp.MustCompile(`(?m)^(bin/dev/)?dormouse-bench device .*(\\\n.*)*\n\z`)
 	loginLine       = regexp.MustCompile(`export DORMOUSE_PASSWORD=\$\(cat '.*'\)`)
 	startedDevices  = regexp.MustCompile(`device: (\d+) started`)
 	trailingComment = regexp.MustCompile(`\s+# .*`)

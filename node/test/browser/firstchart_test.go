@@ -18,7 +18,7 @@ func (w *window) simulate(n *node) {
 	t.Helper()
 	_, arguments, _ := strings.Cut(ask[string](w, `document.getElementById("simulate").innerText`), "dormouse-bench ")
 	_, defaultPort, _ := strings.Cut(config.Default().CoAP[0], ":")
-	inReadme := "bin/dormouse-bench " + strings.Replace(arguments, n.coap.String(), "127.0.0.1:"+defaultPort, 1)
+	inReadme := "bin/dev/dormouse-bench " + strings.Replace(arguments, n.coap.String(), "127.0.0.1:"+defaultPort, 1)
 	if readme, err := os.ReadFile("../../../README.md"); err != nil || !strings.Contains(string(readme), inReadme+"\n") {
 		t.Errorf("the README does not show %q: %v", inReadme, err)
 	}

@@ -1,4 +1,4 @@
-package configfiles_test
+package configfilestest_test
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package fleetseries_test
+package fleetseriestest_test
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package consumption_test
+package consumptiontest_test
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package streams_test
+package streamstest_test
 
 import (
 	"cmp"

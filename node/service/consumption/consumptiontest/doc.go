@@ -1,0 +1,2 @@
+// Package consumptiontest tests package consumption on stored measurements.
+package consumptiontest

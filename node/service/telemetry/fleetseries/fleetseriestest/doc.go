@@ -1,0 +1,2 @@
+// Package fleetseriestest tests package fleetseries on stored measurements.
+package fleetseriestest
