@@ -49,12 +49,37 @@ var features = []feature{
 	{"realtime session", 3, (*visit).storeRealtimeSession, (*visit).resumeRealtimeSession},
 	{"campaign", 3, (*visit).storeCampaign, (*visit).resumeCampaign},
 	{"left behind", 2, (*visit).storeLeftBehind, (*visit).resumeLeftBehind},
+	{"water utility", 8, (*visit).storeWaterUtility, nil},
+	{"schedule", 8, inWaterUtility((*visit).storeSchedule), inWaterUtility((*visit).resumeSchedule)},
+	{"waking", 8, inWaterUtility((*visit).storeWaking), inWaterUtility((*visit).resumeWaking)},
+	{"timeline", 8, inWaterUtility((*visit).storeTimeline), inWaterUtility((*visit).resumeTimeline)},
+	{"imported readings", 8, inWaterUtility((*visit).storeImportedReadings), inWaterUtility((*visit).resumeImportedReadings)},
+	{"erasure", 8, inWaterUtility((*visit).storeErasure), inWaterUtility((*visit).resumeErasure)},
+	{"replacement", 8, inWaterUtility((*visit).storeReplacement), inWaterUtility((*visit).resumeReplacement)},
+	{"archive", 8, inWaterUtility((*visit).storeArchive), inWaterUtility((*visit).resumeArchive)},
 }
 
-// visit is one call of Store or Resume. Its requests come from the administrator of the tenant acme.
+// waterUtility is the tenant of the features that format level 8 has added.
+const waterUtility = "water"
+
+func (v *visit) storeWaterUtility() { v.management().createTenant(waterUtility) }
+
+// inWaterUtility lets a step act in the tenant waterUtility.
+func inWaterUtility(step func(*visit)) func(*visit) {
+	return func(v *visit) {
+		inTenant := *v
+		inTenant.tenant = waterUtility
+		inTenant.caller = administratorOf(v.t, v.site.API, waterUtility)
+		step(&inTenant)
+	}
+}
+
+// visit is one call of Store or Resume. Its requests come from the administrator of a tenant, which is acme
+// unless a feature chooses another one.
 type visit struct {
 	caller
 	*Data
+	tenant   string
 	site     Site
 	services *Services
 	meter    *apptest.Device // the device that most data belongs to; only Store has it
@@ -63,7 +88,7 @@ type visit struct {
 // Store fills a new node or cluster with everything that a format level can store. Call Record afterwards.
 func Store(t *testing.T, site Site, services *Services, level int) *Data {
 	d := &Data{Level: level, Notes: map[string]string{}, Devices: map[string]Device{}}
-	v := &visit{caller: caller{t, site.API}.createTenant("acme"), Data: d, site: site, services: services}
+	v := &visit{caller: caller{t, site.API}.createTenant("acme"), Data: d, tenant: "acme", site: site, services: services}
 	for _, f := range features {
 		if level >= f.since {
 			f.store(v)
@@ -76,7 +101,7 @@ func Store(t *testing.T, site Site, services *Services, level int) *Data {
 // Resume checks that the sessions and the waiting work of the release continue. It changes the data, so Compare no
 // longer applies afterwards.
 func (d *Data) Resume(t *testing.T, site Site, services *Services) {
-	v := &visit{caller: administratorOf(t, site.API, "acme"), Data: d, site: site, services: services}
+	v := &visit{caller: administratorOf(t, site.API, "acme"), Data: d, tenant: "acme", site: site, services: services}
 	for _, name := range d.Features {
 		i := slices.IndexFunc(features, func(f feature) bool { return f.name == name })
 		if i < 0 {
@@ -90,17 +115,17 @@ func (d *Data) Resume(t *testing.T, site Site, services *Services) {
 	}
 }
 
-// watch adds resources of the tenant acme to those that are recorded and compared.
+// watch adds resources of the visit's tenant to those that are recorded and compared.
 func (v *visit) watch(paths ...string) {
 	for _, path := range paths {
-		v.Responses = append(v.Responses, Response{Tenant: "acme", Path: path})
+		v.Responses = append(v.Responses, Response{Tenant: v.tenant, Path: path})
 	}
 }
 
 // watchLasting is like watch, for resources that must still be the same many years later.
 func (v *visit) watchLasting(paths ...string) {
 	for _, path := range paths {
-		v.Responses = append(v.Responses, Response{Tenant: "acme", Path: path, Lasting: true})
+		v.Responses = append(v.Responses, Response{Tenant: v.tenant, Path: path, Lasting: true})
 	}
 }
 

@@ -47,6 +47,15 @@ func (v *visit) addDevice(tenant caller, name string) (client *apptest.Device, i
 	return client, v.remember(name, client.Location)
 }
 
+// configure adds a device without DTLS that does not connect, and returns its ID. Each of the additional fields of its
+// configuration begins with a comma.
+func (v *visit) configure(name, fields string) (id string) {
+	v.t.Helper()
+	id = v.post(platform.RegistrationsPath, `{"endpointId":%q,"securityMode":"NO_SEC"%s}`, name, fields)
+	v.Devices[name] = Device{ID: id}
+	return id
+}
+
 // remember notes the location of a device, and returns the device's ID.
 func (v *visit) remember(name, location string) (id string) {
 	id = must[ids.Endpoint](v.t)(apptest.EndpointOf(location)).Object().String()

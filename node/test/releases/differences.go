@@ -2,6 +2,7 @@ package releases
 
 import (
 	"fmt"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -60,6 +61,10 @@ func (d *Data) mayDiffer(at, name string, want, got map[string]any) bool {
 		return strings.HasSuffix(at, ".dormouse_Firmware")
 	case "c8y_ActiveAlarmsStatus": // the connector device counts the alarm that isGapAlarm describes
 		return d.Restored && want["com_cumulocity_model_Agent"] != nil
+	case "paused", "state", "nextRuns": // a restore pauses schedules and waking, which Resume checks
+		return d.Restored && (want["cron"] != nil || want["perDay"] != nil)
+	case "callsToday": // the count starts again at midnight, so Resume checks it
+		return true
 	}
 	return false
 }
@@ -73,8 +78,21 @@ func (d *Data) withoutAdditions(at string, want, got []any) []any {
 		return got[:min(len(got), len(want))]
 	case at == ".alarms" && d.Restored:
 		return slices.DeleteFunc(got, isGapAlarm)
+	case at == ".entries": // a timeline shows the time in which the nodes were stopped
+		return withoutNew(want, got, "kind", platform.TimelineOutage)
+	case at == ".gaps" && d.Restored:
+		return withoutNew(want, got, "reason", platform.GapRestored)
 	}
 	return got
+}
+
+// withoutNew removes the objects in which a field has a certain value from got, unless want has them too.
+func withoutNew(want, got []any, field, value string) []any {
+	return slices.DeleteFunc(got, func(item any) bool {
+		object, _ := item.(map[string]any)
+		isSame := func(other any) bool { return reflect.DeepEqual(item, other) }
+		return object[field] == value && !slices.ContainsFunc(want, isSame)
+	})
 }
 
 // isGapAlarm recognizes the alarm that a subscription raises after a restore, because backups do not contain the change log.

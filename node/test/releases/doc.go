@@ -13,6 +13,10 @@
 //	cluster.json    the [Data] of that cluster
 //	backup/         a backup of that cluster, made shortly before its last writes
 //	backup.json     the [Data] of that backup
+//	*-archive/      from format level 8 on, the Parquet archives of the single node and of the cluster
+//
+// One more archive has the data of an upgrade that was never finalized. Release 0.7.0 has run at format level 7 on the
+// single node and the cluster of release 0.6.0, and has stored records that only such an upgrade has.
 //
 // Each test runs in a network namespace of its own, because the data contains the loopback addresses of nodes, devices
 // and webhooks. It sets the program's clock to the time of the fixture, so the result does not depend on today's date.

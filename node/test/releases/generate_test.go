@@ -62,6 +62,9 @@ func fill(n *node, restart func()) *Data {
 		n.awaitLevel(n.program.level)
 	}
 	d := Store(t, site, Serve(t, site), n.program.level)
+	if n.program.level >= 8 {
+		storePlainBootstraps(n, d)
+	}
 	d.Record(t, site)
 	return d
 }
@@ -129,7 +132,8 @@ func backUpFirstRelease(t *testing.T, folder string) {
 
 // classesSince holds the classes of records that each format level added (docs/formats/batch.md).
 // The index of operations is left out, because a release writes it only after a minute.
-var classesSince = map[int]string{1: "ACEFJKLNRTUabcdefhijkmopqstuvwx", 2: "BDGHIMQSVWYZ", 3: "OPXyz~", 4: "^{|}", 5: "_", 6: "[", 7: ""}
+var classesSince = map[int]string{1: "ACEFJKLNRTUabcdefhijkmopqstuvwx", 2: "BDGHIMQSVWYZ", 3: "OPXyz~", 4: "^{|}", 5: "_", 6: "[", 7: "",
+	8: "\x80\x81\x82\x94\x98"}
 
 // expectEveryClass checks that a data directory has records of all classes of a format level. It opens a copy, so that
 // the release's files stay as they are.
@@ -143,7 +147,7 @@ func expectEveryClass(t *testing.T, data string, level int) {
 		if !known {
 			t.Fatalf("classesSince does not have format level %d", level)
 		}
-		for _, class := range classes {
+		for _, class := range []byte(classes) {
 			found := false
 			for _, shard := range append(s.Shards().All(), ids.System) {
 				check(t, s.Scan(shard, wire.Class(class), nil, nil, false, func(_, _ []byte) bool {
@@ -152,7 +156,7 @@ func expectEveryClass(t *testing.T, data string, level int) {
 				}))
 			}
 			if !found {
-				t.Errorf("%s has no record of class %c", data, class)
+				t.Errorf("%s has no record of class %q", data, class)
 			}
 		}
 	}

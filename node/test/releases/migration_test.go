@@ -30,7 +30,7 @@ func expectRefusal(t *testing.T, n *node) {
 		return nil
 	}))
 	message := n.log.String()
-	if n.status == nil || !strings.Contains(message, "0.6.0") || !strings.Contains(message, "--migrate") {
+	if n.status == nil || !strings.Contains(message, "0.7.0") || !strings.Contains(message, "--migrate") {
 		t.Errorf("%s ended with %v, and said: %s", n.name, n.status, message)
 	}
 	after := maps.Collect(readFiles(t, data))

@@ -97,7 +97,15 @@ func (n *node) address(i uint16) netip.AddrPort {
 }
 
 func (n *node) site() Site {
-	return Site{API: n.api, CoAP: n.address(4), DTLS: n.address(5), Bootstrap: n.address(6), Services: n.address(8), Device: n.address(9), Now: n.program.now}
+	archive := "cluster-archive" // a node that was restored from the cluster's backup continues the cluster's archive
+	if n.name == "single" {
+		archive = "single-archive"
+	}
+	return Site{
+		API: n.api, CoAP: n.address(4), DTLS: n.address(5), Bootstrap: n.address(6), Services: n.address(8), Device: n.address(9), Now: n.program.now,
+		ArchiveFolder: filepath.Join(n.folder, archive),
+		Archive:       func(flags ...string) { n.run(append([]string{"archive", archive}, flags...)...) },
+	}
 }
 
 // start starts a process, and does not wait for it.

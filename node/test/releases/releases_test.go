@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/codec/coap"
+	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/shiftedtest"
 	"dormouse/internal/testkit/suite"
@@ -33,7 +35,8 @@ func listedArchives(t *testing.T) (archives []string) {
 }
 
 func TestEveryReleaseHasAFixture(t *testing.T) {
-	want := slices.Sorted(slices.Values(listedArchives(t)))
+	want := append(listedArchives(t), unfinalizedArchive)
+	slices.Sort(want)
 	got := must[[]string](t)(filepath.Glob("testdata/*"))
 	if !slices.Equal(got, want) {
 		t.Errorf("the fixtures are %q, but the releases need %q: make fixture writes that of the last release", got, want)
@@ -64,10 +67,13 @@ func TestFixtures(t *testing.T) {
 	}{
 		{"cluster", "*", openKilledCluster},
 		{"single", "*", openSingleNode},
-		{"backup", "*", restoreBackup},
-		{"recover", "*", recoverFromBackup},
-		{"later", "*", openTenYearsLater},
-		{"killed", "level[16]-*", killSingleNodeWhileItStarts}, // the oldest and the newest level that is migrated
+		{"backup", "level*", restoreBackup},
+		{"recover", "level*", recoverFromBackup},
+		{"days", "level[^1-7]*", openDaysLater},
+		{"days", "unfinalized-*", openDaysLater},
+		{"later", "level*", openTenYearsLater},
+		{"killed", "level1-*", killSingleNodeWhileItStarts}, // the oldest and the newest data that is migrated
+		{"killed", "unfinalized-*", killSingleNodeWhileItStarts},
 	}
 	for _, scenario := range scenarios {
 		for _, archive := range must[[]string](t)(filepath.Glob("testdata/" + scenario.archives)) {
@@ -113,6 +119,7 @@ func useNode(t *testing.T, n *node, d *Data) {
 	n.awaitReady()
 	n.awaitLevel(levelAfterOpening(d))
 	d.Compare(t, "after the first start", n.api)
+	expectUsedKeyIsWithheld(n, d)
 
 	management := caller{t, n.api}
 	written := platform.ObjectsPath + "/" + management.post(platform.ObjectsPath, `{"name":"written today"}`)
@@ -123,6 +130,7 @@ func useNode(t *testing.T, n *node, d *Data) {
 	d.Compare(t, "after a restart", n.api)
 
 	management.awaitStatus(http.StatusOK, http.MethodPost, "/cluster/format/finalize")
+	n.awaitLevel(int(format.Program().Newest))
 	d.Compare(t, "after finalizing", n.api)
 	d.Resume(t, n.site(), services)
 }
@@ -148,9 +156,35 @@ func openKilledCluster(t *testing.T, f fixture) {
 		n.awaitLevel(levelAfterOpening(d))
 		d.Compare(t, "at node "+n.name, n.api)
 	}
+	expectUsedKeyIsWithheld(c[0], d)
 	caller{t, c[0].api}.awaitStatus(http.StatusOK, http.MethodPost, "/cluster/format/finalize")
+	c[0].awaitLevel(int(format.Program().Newest))
 	c[0].run("scrub") // it fails if the replicas differ
 	d.Resume(t, c[0].site(), services)
+}
+
+// openDaysLater starts a single node after the stored schedule has become due. By then, a key that the release has sent
+// for another server also counts as used.
+func openDaysLater(t *testing.T, f fixture) {
+	d, n := f.load(t, "single"), newSingle(t, f.program, f.folder)
+	f.clock.SetTime(d.Time.Add(scheduleDueAfter + time.Hour))
+	n.start()
+	n.awaitReady()
+	n.awaitLevel(levelAfterOpening(d))
+	expectPlainBootstrap(n, keyUsed, coap.Forbidden)
+	expectPlainBootstrap(n, keySentElsewhere, coap.Forbidden)
+	expectPlainBootstrap(n, keyUnused, coap.Changed)
+	if !slices.Contains(d.Features, "schedule") {
+		return
+	}
+	water := administratorOf(t, n.api, waterUtility)
+	n.await(func() error {
+		runs := water.runs()
+		if len(runs) != 3 || runs[0].Due.IsZero() || runs[0].Outcome != "started" {
+			return fmt.Errorf("the schedule has not started a third run by itself: %+v", runs)
+		}
+		return nil
+	})
 }
 
 // openTenYearsLater starts a single node after ten years. Data with a long retention period must still be there.

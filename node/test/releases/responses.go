@@ -34,6 +34,11 @@ func (d *Data) Record(t *testing.T, site Site) {
 			administratorOf(t, site.API, r.Tenant).awaitConnector()
 		}
 	}
+	d.readResponses(t, site)
+}
+
+// readResponses replaces the recorded responses with those that the node returns now.
+func (d *Data) readResponses(t *testing.T, site Site) {
 	d.Origin = site.API.Base
 	for i := range d.Responses {
 		r := &d.Responses[i]

@@ -19,16 +19,20 @@ import (
 	"dormouse/node/app/apptest"
 )
 
-const decoderSecret = "a word that both know"
+const (
+	decoderSecret = "a word that both know"
+	providerToken = "token-of-the-provider"
+)
 
-// Services is the HTTP server that the stored data refers to. It has a webhook, a decoder that rejects every value, and
-// a decoder that holds its responses back until Resume.
+// Services is the HTTP server that the stored data refers to. It has a webhook, a decoder that rejects every value, a
+// decoder that holds its responses back until Resume, and a provider that wakes devices.
 type Services struct {
 	url      string
 	released chan struct{} // closed when the slow decoder may respond
 
 	mu     sync.Mutex
 	alarms []string // the texts of the alarms that the webhook has accepted
+	calls  []string // the numbers that the provider has been asked to call since the last expectCalls
 }
 
 // Serve starts the services at the site's address for them. They stop when the test ends.
@@ -36,6 +40,7 @@ func Serve(t *testing.T, site Site) *Services {
 	s := &Services{url: "http://" + site.Services.String(), released: make(chan struct{})}
 	mux := http.NewServeMux()
 	mux.HandleFunc("/webhook", s.receiveAlarm)
+	mux.HandleFunc("/sms", s.receiveCall)
 	mux.HandleFunc("/refuse/", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"success":false}`) })
 	mux.HandleFunc("/slow/", s.decodeSlowly)
 	mux.HandleFunc("/refuse", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"success":false}`) })
@@ -70,6 +75,30 @@ func (s *Services) awaitAlarm(t *testing.T, text string) {
 		}
 		return nil
 	}))
+}
+
+// receiveCall accepts each request to wake a device that has the stored secret.
+func (s *Services) receiveCall(w http.ResponseWriter, r *http.Request) {
+	var sms struct{ To string }
+	err := json.NewDecoder(r.Body).Decode(&sms)
+	if err != nil || r.Header.Get("Authorization") != "Bearer "+providerToken {
+		w.WriteHeader(http.StatusBadRequest)
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.calls = append(s.calls, sms.To)
+}
+
+// expectCalls checks the numbers that the provider has been asked to call, and then forgets them.
+func (s *Services) expectCalls(t *testing.T, want ...string) {
+	t.Helper()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !slices.Equal(s.calls, want) {
+		t.Errorf("the provider was asked to call %q, not %q", s.calls, want)
+	}
+	s.calls = nil
 }
 
 // decodeSlowly turns a floating-point value into a temperature. The request must be signed with the stored secret.

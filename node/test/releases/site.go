@@ -24,6 +24,9 @@ type Site struct {
 
 	Now     func() time.Time // the node's clock
 	Restart func()           // stops all nodes and starts them again; only Store calls it
+
+	ArchiveFolder string                // the directory of the Parquet archive
+	Archive       func(flags ...string) // runs `dormouse archive` for that directory, with the program that the node has
 }
 
 // password is the password of all users that Store creates.
@@ -116,6 +119,18 @@ func (c caller) get(path string) (body []byte, err error) {
 		return nil
 	})
 	return body, err
+}
+
+// decode reads a resource into a value.
+func (c caller) decode(path string, value any) {
+	c.t.Helper()
+	check(c.t, json.Unmarshal(must[[]byte](c.t)(c.get(path)), value))
+}
+
+// eventually waits until a condition returns no error.
+func (c caller) eventually(condition func() error) {
+	c.t.Helper()
+	check(c.t, apptest.Eventually(condition))
 }
 
 // list returns the items of a list that fits into one page. Each parameter of the query begins with "&".
