@@ -12,6 +12,7 @@ import (
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/service/dataout/subscriptions"
+	"dormouse/node/service/schedules"
 )
 
 // mixedCluster is the tenant "mixed", which must exist, in a cluster that has nodes of a release and of this program.
@@ -28,7 +29,8 @@ func defineWhileMixed(t *testing.T, upgraded, old *mate) (checks []func()) {
 	m := &mixedCluster{t: t, at: upgraded, new: tenantAt(t, upgraded, "mixed"), old: tenantAt(t, old, "mixed")}
 	m.new.addFilterFleet(upgraded)
 	m.searchAtBothNodes()
-	m.defineCampaigns()
+	m.defineCampaign()
+	m.defineSchedule()
 	m.new.do(http.MethodPost, preferences.ViewsPath, `{"name":"Low","page":"devices","query":"q=battery%3C30"}`)
 	m.new.post(subscriptions.Path, `{"name":"hot","kinds":["measurements"],"filter":"heat.T gt 30","paused":true,`+
 		`"target":{"type":"webhook","url":"%s/unused"}}`, upgraded.api.Base)
@@ -50,20 +52,24 @@ func (m *mixedCluster) searchAtBothNodes() {
 	}
 }
 
-// defineCampaigns runs a campaign with a battery guard, which must spare the same devices on all nodes.
-func (m *mixedCluster) defineCampaigns() {
+// defineCampaign runs a campaign with a battery guard, which must spare the same devices on all nodes.
+func (m *mixedCluster) defineCampaign() {
 	const plan = `{"targets":{"filter":"*"},"operationPrototype":{"c8y_Command":{"text":"read /3/0/0"}},"canary":{"devices":0},"waves":[],` +
-		`"soak":"0s","watch":"0s","limits":{"startsPerMinute":6000},%s}`
-	m.new.post(rollout.Path, plan, `"requires":"-battery<30"`)
-	m.new.post(rollout.Path, plan, `"stop":{"early":true}`)
-
-	path := rollout.Path + "/" + m.new.post(rollout.Path, plan, `"requires":"-battery:<30"`)
+		`"soak":"0s","watch":"0s","limits":{"startsPerMinute":6000},"requires":"-battery:<30"}`
+	path := rollout.Path + "/" + m.new.post(rollout.Path, plan)
 	m.new.post(path+"/start", "")
 	m.old.await(path, `"succeeded":6,"failed":0,"skipped":6`)
-	m.checks = append(m.checks, func() {
-		m.new.await(path, `"stop":{"percent":5,"least":3,"early":true}`)
-		wantText(m.t, string(m.new.do(http.MethodPost, rollout.Path, fmt.Sprintf(plan, `"name":"later"`))), `"early":true`)
-	})
+}
+
+// defineSchedule starts a run of a new schedule through a node of the release. The run must keep its result.
+func (m *mixedCluster) defineSchedule() {
+	const result = `"successful":6,"failed":0`
+	runs := schedules.RunsAddress("low")
+	m.new.post(schedules.Path, `{"name":"low","command":"read /3/0/0","filter":"battery:<30","cron":"@yearly","paused":true}`)
+	m.old.await(schedules.Path, `"name":"low"`)
+	m.old.post(runs, "")
+	m.new.await(runs, result)
+	m.checks = append(m.checks, func() { m.old.await(runs, result) })
 }
 
 // defineRuleAndRenameItsGroup raises alarms on devices of all nodes. They must stay open through the rename

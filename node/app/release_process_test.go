@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/node/api"
 	"dormouse/node/app/apptest"
+	"dormouse/node/cli"
 	"dormouse/node/test/releases"
 )
 
@@ -49,6 +50,23 @@ func (r release) levels() string {
 	return format.Range{Oldest: 1, Newest: format.Level(r.level)}.String()
 }
 
+// runOwnProgram is like tell, but runs the command with the program that the node currently has.
+func (m *mate) runOwnProgram(args ...string) {
+	m.t.Helper()
+	if m.binary == os.Args[0] {
+		m.tell(args...)
+		return
+	}
+	command := exec.Command(m.binary, args...)
+	for _, name := range []string{cli.APIVariable, cli.UserVariable, cli.PasswordVariable} {
+		command.Env = append(command.Env, name+"="+m.variable(name))
+	}
+	output, err := command.CombinedOutput()
+	if err != nil {
+		m.t.Fatalf("dormouse %s: %v: %s", strings.Join(args, " "), err, output)
+	}
+}
+
 // TestUpgradeFromRelease is a cluster of the last release, with data of every kind, that gets
 // this program node by node and under load. Any node can go back until the upgrade is
 // finalized. All data read the same at each step.
@@ -71,7 +89,9 @@ func TestUpgradeFromRelease(t *testing.T) {
 	site := releases.Site{
 		API: one.api, CoAP: one.coap(), DTLS: one.dtls(), Bootstrap: netip.MustParseAddrPort(one.bootstrap),
 		Services: netip.MustParseAddrPort(addresses[1]), Device: netip.MustParseAddrPort(addresses[2]), Now: time.Now,
+		ArchiveFolder: filepath.Join(t.TempDir(), "readings"),
 	}
+	site.Archive = func(flags ...string) { one.runOwnProgram(append([]string{"archive", site.ArchiveFolder}, flags...)...) }
 	services := releases.Serve(t, site)
 	data := releases.Store(t, site, services, r.level)
 	createTenant(t, one, "mixed") // before the load begins, because hashing its password takes time
