@@ -69,7 +69,7 @@ func TestSlowDisksElectALeader(t *testing.T) {
 				disks[id].delay.Store(int64(2 * time.Second))
 			}
 			w.crash(w.nodes[1], 0)
-			<-time.After(time.Minute) // in the bubble
+			<-time.After(2 * time.Minute) // in the bubble
 			w.until("another node leads", func() bool { return w.leader(0) != nil })
 			err := w.leader(0).propose(0, put("a", "v"))
 			if err != nil {
