@@ -61,10 +61,11 @@ var (
 	scheduleChangeSchema = schemaOf[schedules.Change]("ScheduleChange", notes{
 		"": "A new schedule requires name, command, cron, and either group or filter. An empty text selects a field's " +
 			"default. The fields that describe the state are ignored. Unless paused is the only field, the caller becomes the editor.",
-		"command":      "The device commands, one on each line.",
-		"group":        "The ID of a group, whose subgroups are included.",
-		"filter":       "A search filter that selects the devices, or * for all devices.",
-		"cron":         "The minute, hour, day of the month, month and day of the week, such as 30 2 * * *.",
+		"command": "The device commands, one on each line.",
+		"group":   "The ID of a group, whose subgroups are included.",
+		"filter":  "A search filter that selects the devices, or * for all devices.",
+		"cron": "The minute, hour, day of the month, month and day of the week, such as 30 2 * * *. " +
+			"An expression that runs at other times than it seems to say, such as */90 * * * *, is rejected with advice.",
 		"timeZone":     "The time zone of the cron expression. The default is UTC.",
 		"maxDelay":     "How late a run may start. The default is 1h.",
 		"expiresAfter": "How long after the start of a run its commands expire. By default, they expire when the next run is due.",

@@ -49,6 +49,9 @@ func (e examiner) Diagnose(ctx context.Context, cachedScans bool) (api.Diagnosis
 	asking.Go(func() { facts.Subscriptions, facts.SubscriptionsUnread = e.readSubscriptions(ctx) })
 	asking.Go(func() { facts.DTLS = e.a.certificateSources().ReadDTLS(ctx) })
 	facts.TenantsKeepingOperations = e.a.tenantsKeepingOperations()
+	misleading, err := e.a.schedules.Misleading()
+	facts.MisleadingSchedules = misleading
+	facts.SchedulesUnread = err != nil
 	// A fact that cannot be read keeps its zero value, and the diagnosis reports it as not checked.
 	if shards, err := cluster.Shards(ctx); err == nil {
 		facts.Shards = shards

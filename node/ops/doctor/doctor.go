@@ -10,6 +10,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/ops/health"
 	"dormouse/node/ops/sealkeys"
+	"dormouse/node/service/schedules"
 )
 
 // Facts holds the information that one node has gathered about its cluster, as the input to Diagnose.
@@ -24,6 +25,9 @@ type Facts struct {
 	SubscriptionsUnread bool           // some subscriptions could not be read
 
 	TenantsKeepingOperations []string // the tenants whose finished operations never expire
+
+	MisleadingSchedules []schedules.Misleading // of all tenants
+	SchedulesUnread     bool                   // some schedules could not be read
 
 	DTLS   DTLS
 	Health health.Model
@@ -90,6 +94,7 @@ const (
 	topicBackup        = "backup"
 	topicRetention     = "retention"
 	topicSubscriptions = "subscriptions"
+	topicSchedules     = "schedules"
 	topicObservations  = "observations"
 	topicSessions      = "sessions"
 	topicBootstrap     = "bootstrap"
@@ -127,6 +132,7 @@ func Diagnose(f Facts) api.Diagnosis {
 		{topicBackup, false, e.checkBackup},
 		{topicRetention, false, e.checkRetention},
 		{topicSubscriptions, false, e.checkSubscriptions},
+		{topicSchedules, false, e.checkSchedules},
 		{topicObservations, true, e.checkObservations},
 		{topicSessions, true, e.checkSessions},
 		{topicBootstrap, true, e.checkBootstrap},

@@ -1,7 +1,10 @@
 package schedules
 
 import (
+	"cmp"
 	"errors"
+	"regexp"
+	"strconv"
 	"strings"
 	"time"
 
@@ -25,7 +28,7 @@ func parseCalendar(expression string, zone *time.Location) (calendar, error) {
 	if strings.Contains(expression, "=") { // the library's prefix TZ=
 		return calendar{}, errors.New("the time zone belongs in its own field")
 	}
-	parsed, err := cron.ParseStandard(expression)
+	parsed, err := cron.ParseStandard(withSundayAsZero(expression))
 	if err != nil {
 		return calendar{}, err
 	}
@@ -39,6 +42,38 @@ func parseCalendar(expression string, zone *time.Location) (calendar, error) {
 		return calendar{}, errors.New("no date matches it")
 	}
 	return calendar{readings, zone}, nil
+}
+
+// untilSunday matches a range of days of the week that ends on Sunday, with an optional step.
+var untilSunday = regexp.MustCompile(`(?i)^([0-6]|mon|tue|wed|thu|fri|sat|sun)-(7|0|sun)(/[1-6])?$`)
+
+// withSundayAsZero rewrites the days of the week for the library, whose week goes from 0 to 6. It returns an expression
+// that the library accepts as it is.
+func withSundayAsZero(expression string) string {
+	fields := strings.Fields(expression)
+	if len(fields) != len(cronFields) || weekdayField.values(fields[4]) != nil {
+		return expression
+	}
+	items := strings.Split(fields[4], ",")
+	for i, item := range items {
+		parts := untilSunday.FindStringSubmatch(item)
+		switch {
+		case weekdayField.values(item) != nil:
+		case item == "7-7":
+			items[i] = "0"
+		case item == "7" || strings.HasPrefix(item, "7-"):
+			items[i] = "0" + item[1:]
+		case parts != nil:
+			step, _ := strconv.Atoi(cmp.Or(strings.TrimPrefix(parts[3], "/"), "1")) // the pattern allows only a digit
+			var days []string
+			for day := weekdayField.values(parts[1])[0]; day <= 7; day += step {
+				days = append(days, strconv.Itoa(day%7))
+			}
+			items[i] = strings.Join(days, ",")
+		}
+	}
+	fields[4] = strings.Join(items, ",")
+	return strings.Join(fields, " ")
 }
 
 func (c calendar) namesAllHours() bool {

@@ -150,7 +150,7 @@ func (d *Definition) parse() (p plan, err error) {
 	p.calendar, err = parseCalendar(d.Cron, zone)
 	if err != nil {
 		return p, invalid("cron", "%.64q is not valid: %v. Give the minute, hour, day of the month, month and day of the week "+
-			"(0 to 6, or SUN to SAT), as in \"30 2 * * *\".", d.Cron, err)
+			"(0 to 7, or SUN to SAT), as in \"30 2 * * *\".", d.Cron, err)
 	}
 	const day = 24 * time.Hour
 	for _, f := range []struct {

@@ -76,7 +76,7 @@ func (s *Service) edit(ctx context.Context, by *access.Principal, d *definition,
 	r := &d.Record
 	before := r.Definition
 	r.apply(c, by.Actor(), s.now())
-	p, err := s.validate(by, &r.Definition)
+	p, err := s.validate(by, &r.Definition, &before)
 	if err != nil {
 		return nil, err
 	}
@@ -112,11 +112,15 @@ func (s *Service) edit(ctx context.Context, by *access.Principal, d *definition,
 	return review(&r.Definition)
 }
 
-// validate checks everything about a definition that does not depend on the tenant's devices and groups.
-func (s *Service) validate(by *access.Principal, d *Definition) (p plan, err error) {
+// validate checks everything about a definition that does not depend on the tenant's devices and groups. The
+// argument stored is the definition that it replaces, and is zero for a new schedule.
+func (s *Service) validate(by *access.Principal, d, stored *Definition) (p plan, err error) {
 	err = by.Must(d.permissions())
 	if err == nil {
 		p, err = d.parse()
+	}
+	if err == nil {
+		err = s.checkTimes(d, stored)
 	}
 	if err == nil && d.Filter != "" {
 		err = checkFilter(d.Filter)
@@ -162,9 +166,13 @@ func (s *Service) CheckSave(_ context.Context, by *access.Principal, name string
 	if err := system.CheckName(name); err != nil {
 		return result, err
 	}
+	stored, _, err := kind.Get(s.o.Group, by.Tenant, name)
+	if err != nil {
+		return result, err
+	}
 	var r record
 	r.apply(&c, by.Actor(), s.now())
-	_, err = s.validate(by, &r.Definition)
+	_, err = s.validate(by, &r.Definition, &stored.Record.Definition)
 	if err == nil {
 		result.Item, err = json.Marshal(Schedule{Name: name, Definition: r.Definition, Paused: r.isPaused()})
 	}

@@ -1,12 +1,15 @@
 package schedules_test
 
 import (
+	"bytes"
 	"errors"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"dormouse/actors/operations"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -337,6 +340,62 @@ func TestARunNamesItsSchedule(t *testing.T) {
 		origin, err := w.bulk.Origin(w.runNow().BulkOperation)
 		if err != nil || origin != `the schedule "night"` {
 			t.Errorf("the origin is %s: %v", origin, err)
+		}
+	})
+}
+
+// An upgrade finds a schedule that an earlier release has saved.
+func TestAStoredScheduleKeepsItsMisleadingTimes(t *testing.T) {
+	scenario(t, func(w *world) {
+		c := nightly("*")
+		c.Cron = new("0 */48 * * *")
+		_, err := w.schedules.Create(w.Context(), ann, c, accept)
+		if !errors.Is(err, api.ErrUnprocessable) || !strings.Contains(err.Error(), "selects only 0") {
+			t.Errorf("a new schedule gets the error %v", err)
+		}
+		w.create(nightly("*"))
+		w.ok(wire.EachRecord(w.node.Store.Clone(), ids.System, wire.ClassDefinition, nil, func(key, value []byte) error {
+			w.node.Store.Put(ids.System, wire.ClassDefinition, key, bytes.ReplaceAll(value, []byte("30 2 * * *"), []byte(*c.Cron)))
+			return nil
+		}))
+
+		c.Command = new("read /3/0/0")
+		_, err = w.schedules.CheckSave(w.Context(), ann, "night", c)
+		w.ok(err)
+		w.update(c)
+		shown := w.get()
+		if len(shown.Warnings) != 1 || !strings.Contains(shown.Warnings[0], "48 hours") || shown.NextRuns[1].Sub(shown.NextRuns[0]) != 24*time.Hour {
+			t.Errorf("the schedule is shown as %+v", shown)
+		}
+		found, err := w.schedules.Misleading()
+		if err != nil || len(found) != 1 || found[0].Name != "night" || found[0].Tenant != tenant {
+			t.Errorf("the misleading schedules are %+v: %v", found, err)
+		}
+		for _, other := range []schedules.Change{{Cron: new("*/90 * * * *")}, {TimeZone: new("Etc/GMT+1")}} {
+			if _, err := w.schedules.Update(w.Context(), ann, "night", other, accept); !errors.Is(err, api.ErrUnprocessable) {
+				t.Errorf("other misleading times get the error %v", err)
+			}
+		}
+	})
+}
+
+func TestSevenForSundayWaitsForTheUpgrade(t *testing.T) {
+	scenario(t, func(w *world) {
+		var isFinalized atomic.Bool
+		w.stop()
+		w.node.Door.Env.Level = func() format.Level {
+			return map[bool]format.Level{false: format.Eighth, true: format.Ninth}[isFinalized.Load()]
+		}
+		w.start()
+		c := nightly("*")
+		c.Cron = new("0 3 * * 7")
+		if _, err := w.schedules.Create(w.Context(), ann, c, accept); !errors.Is(err, format.ErrUpgrade) {
+			t.Errorf("the error is %v", err)
+		}
+		isFinalized.Store(true)
+		w.create(c)
+		if shown := w.get(); shown.Cron != *c.Cron || shown.NextRuns[0].Weekday() != time.Sunday {
+			t.Errorf("the schedule is shown as %+v", shown)
 		}
 	})
 }

@@ -67,6 +67,9 @@ func (s *Service) show(ctx context.Context, tenant string, defined ...definition
 		if d.Record.Group != "" && len(d.Record.Groups) > 0 {
 			one.GroupPath = groups.path(d.Record.Groups[0])
 		}
+		if advice := d.Record.advice(); advice != "" {
+			one.Warnings = append(one.Warnings, advice)
+		}
 		stateErr := s.addState(one, &d, &when, groups)
 		runsErr := s.addRuns(ctx, one, &d, &when)
 		if err := cmp.Or(stateErr, runsErr); err != nil {
