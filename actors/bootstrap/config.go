@@ -48,6 +48,8 @@ type Config struct {
 	IsClosed bool
 	// MayGoElsewhere means that no server is known to be this cluster, which may therefore never see the device use its keys.
 	MayGoElsewhere bool
+
+	isSMSRejected bool // the session has removed the servers' SMSNumber
 }
 
 // Mode is a security mode of /0/x/2.
@@ -105,6 +107,8 @@ type Server struct {
 	// Binding "" is U, or UQ where the device says that it is of version 1.0. A device of a
 	// later version gets no Q.
 	Binding string
+	// SMSNumber is the MSISDN from which the device gets the SMS that wakes it, or "" if it gets none.
+	SMSNumber string
 }
 
 // Account is the device's account at the bootstrap server.

@@ -13,6 +13,7 @@ type step struct {
 	method coap.Code // POST is Finish; GET of the root is Discover
 	path   lwm2m.Path
 	nodes  []lwm2m.Node // of a Write
+	hasSMS bool         // the nodes depend on Server.SMSNumber
 }
 
 // plan is what a session asks, in order. It follows from its arguments alone, so a
@@ -43,7 +44,7 @@ func newPlan(c *Config, f *found, known []uint16) *plan {
 	for i := range c.Servers {
 		s := &c.Servers[i]
 		at := lwm2m.NewPath(objectSecurity, n.servers[i])
-		p.add(coap.PUT, at, securityInstance(at, s.URI, false, &s.Security, s.ShortID, f.version))
+		p.addServer(s, at, s.accountNodes(at, f.version))
 	}
 	a := &c.Account
 	account, isCertain := certainAccount(c, f, known)
@@ -62,7 +63,7 @@ func newPlan(c *Config, f *found, known []uint16) *plan {
 	}
 	for i := range c.Servers {
 		at := lwm2m.NewPath(objectServer, uint16(i))
-		p.add(coap.PUT, at, serverNodes(at, &c.Servers[i], f.version))
+		p.addServer(&c.Servers[i], at, serverNodes(at, &c.Servers[i], f.version))
 	}
 	access := accessRules(c, f)
 	for i, r := range access {
@@ -93,7 +94,12 @@ func certainAccount(c *Config, f *found, known []uint16) (instance uint16, isCer
 }
 
 func (p *plan) add(method coap.Code, path lwm2m.Path, nodes []lwm2m.Node) {
-	p.steps = append(p.steps, step{method, path, nodes})
+	p.steps = append(p.steps, step{method: method, path: path, nodes: nodes})
+}
+
+// addServer adds the Write of a server's instance of /0 or /1.
+func (p *plan) addServer(s *Server, path lwm2m.Path, nodes []lwm2m.Node) {
+	p.steps = append(p.steps, step{coap.PUT, path, nodes, s.SMSNumber != ""})
 }
 
 // digest tells plans apart by what they ask where, without any value.
@@ -181,7 +187,7 @@ func packNodes(c *Config, acc, known []uint16) (nodes []lwm2m.Node, n numbers) {
 	for i := range c.Servers {
 		s := &c.Servers[i]
 		at := lwm2m.NewPath(objectSecurity, n.servers[i])
-		nodes = append(nodes, securityInstance(at, s.URI, false, &s.Security, s.ShortID, lwm2m.V1_2)...)
+		nodes = append(nodes, s.accountNodes(at, lwm2m.V1_2)...)
 	}
 	for i := range c.Servers {
 		nodes = append(nodes, serverNodes(lwm2m.NewPath(objectServer, uint16(i)), &c.Servers[i], lwm2m.V1_2)...)

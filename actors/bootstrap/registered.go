@@ -28,7 +28,7 @@ func (s *Session) registered(now time.Time, ev Registered, fx *Effects) {
 
 // succeed ends the session with success. The remark is appended to the text of the notice.
 func (s *Session) succeed(now time.Time, remark string, fx *Effects) {
-	remark = s.withheld() + remark // end drops the configuration
+	remark = s.withheld() + s.config.smsRemark() + remark // end drops the configuration
 	s.end(now, Done, "", fx)
 	s.notice(End, fmt.Sprintf("%d instances written, %d requests rejected%s", len(s.r.Taken), len(s.r.Refused), remark), fx)
 }

@@ -53,9 +53,8 @@ func serverNodes(at lwm2m.Path, s *Server, version lwm2m.Version) []lwm2m.Node {
 	number(3, s.MaxPeriod)
 	number(5, s.DisableTimeout)
 	store := s.StoreNotifications == nil || *s.StoreNotifications
-	return append(nodes,
-		lwm2m.Node{Path: at.Child(6), Value: lwm2m.Boolean(store)},
-		lwm2m.Node{Path: at.Child(7), Value: lwm2m.String(binding(s.Binding, version))})
+	nodes = append(nodes, lwm2m.Node{Path: at.Child(6), Value: lwm2m.Boolean(store)})
+	return append(nodes, s.bindingNodes(at, version)...)
 }
 
 // binding is what is configured; else U, with queue mode where that is a binding of the

@@ -283,6 +283,9 @@ func (s *Session) done(t *step, r *exchange.Result, fx *Effects) {
 	case (code.Class() == 5 || code == coap.NotFound) && !s.keyless && len(withoutKeys(t.nodes)) < len(t.nodes):
 		s.keyless = true
 		return
+	case t.hasSMS && !ok:
+		s.dropSMS(Refusal{t.method, t.path, code}, fx)
+		return
 	case t.method == coap.PUT && ok:
 		s.r.Taken = append(s.r.Taken, t.path)
 		if s.r.Found.version.IsZero() && s.r.Format != lwm2m.FormatTLV { // the other fallbacks came with 1.1
@@ -354,7 +357,7 @@ func (s *Session) finished(now time.Time, r *exchange.Result, fx *Effects) {
 		s.succeed(now, "", fx)
 	case r.Outcome == exchange.Answered && r.Response.Code == coap.NotAcceptable:
 		s.fail(now, "the device rejected the configuration as inconsistent (4.06 in response to Bootstrap-Finish)"+
-			s.refusals()+s.withheld()+s.missingKey(), fx)
+			s.refusals()+s.withheld()+s.missingKey()+s.config.smsAsCause(), fx)
 	default:
 		s.fail(now, "Finish: "+ending(r)+s.refusals(), fx)
 	}

@@ -28,6 +28,8 @@ type Configs struct {
 	Server, Bootstrap func(secure bool) string
 	// Certificates are those of the cluster; nil: there are none.
 	Certificates Certificates
+	// SMSSender returns the MSISDN from which a tenant, given by its stored name, wakes its devices, or "". It may be nil.
+	SMSSender func(tenant string) (string, error)
 }
 
 // readProvision reads what the operator said of an endpoint, its keys sealed.
@@ -86,7 +88,27 @@ func (c *Configs) Config(name string) (*bootstrap.Config, error) {
 		out.Servers = append(out.Servers, server)
 	}
 	out.MayGoElsewhere = !slices.ContainsFunc(out.Servers, c.isOwnServer)
+	if d.WakeNumber != "" && c.SMSSender != nil {
+		own := max(slices.IndexFunc(out.Servers, c.isOwnServer), 0) // a device finds the account of an SMS by its sender
+		out.Servers[own].SMSNumber, err = c.smsSenderOf(id)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the sender of the SMS that wakes the device: %w", storeError{err})
+	}
 	return out, nil
+}
+
+// smsSenderOf returns the MSISDN from which the tenant of a device wakes its devices, or "".
+func (c *Configs) smsSenderOf(id ids.Endpoint) (string, error) {
+	raw, found, err := c.Env.State.Get(c.Env.Shards.Of(id), wire.ClassRegistration, wire.EndpointKey(id), nil)
+	if err != nil || !found {
+		return "", err
+	}
+	record, err := endpoint.ParseRegistration(raw)
+	if err != nil {
+		return "", err
+	}
+	return c.SMSSender(record.Tenant)
 }
 
 // account is how the device reaches the bootstrap server.

@@ -92,3 +92,17 @@ func TestNoConfig(t *testing.T) {
 		t.Errorf("without a server: %v", err)
 	}
 }
+
+func TestOnlyTheOwnAccountOfADeviceWithANumberGetsTheSender(t *testing.T) {
+	for number, want := range map[string]string{"": "", "+49170111": "49171000"} {
+		w := newWorld(t)
+		w.boot.Configs.(*Configs).SMSSender = func(string) (string, error) { return "49171000", nil }
+		w.announce(provision.Device{Mode: provision.NoSec, WakeNumber: number, Servers: []provision.Server{
+			{URI: "coap://other", ShortServerID: provision.Some(uint16(1))}, {URI: "coap://h:5783", ShortServerID: provision.Some(uint16(2))},
+		}})
+		got, err := w.boot.Configs.Config(testName)
+		if err != nil || got.Servers[0].SMSNumber != "" || got.Servers[1].SMSNumber != want {
+			t.Errorf("with the number %q, the configuration is %+v: %v", number, got, err)
+		}
+	}
+}
