@@ -30,6 +30,8 @@ type Wake struct {
 	State  WakeState `json:"state"`
 	Time   time.Time `json:"time,omitzero"`    // when the webhook was called, or when the server decided against a call
 	Reason string    `json:"reason,omitempty"` // the provider's error, or why there was no call, as a clause without a full stop
+	// Response is an excerpt, without secrets, of the response with which the provider has accepted the call.
+	Response string `json:"response,omitempty"`
 }
 
 // WakeState is a machine-readable code for the progress of waking a device.
@@ -55,19 +57,26 @@ func (w *Wake) IsUnsuccessful() bool {
 func (w *Wake) Describe(format func(time.Time) string) string {
 	switch w.State {
 	case WakeRequested:
-		return "The device will be woken if it is asleep."
+		return "The provider will be called to wake the device if it is asleep."
 	case WakeCalling:
 		return "The provider was called at " + format(w.Time) + " to wake the device, and has not responded yet."
 	case WakeAccepted:
-		return "The device was woken at " + format(w.Time) + ", not heard yet."
+		return "The provider accepted the call to wake the device at " + format(w.Time) + ". The device has not been heard yet." + w.quoteResponse()
 	case WakeHeard:
-		return "The device was woken at " + format(w.Time) + ", and has been heard since."
+		return "The provider accepted the call to wake the device at " + format(w.Time) + ". The device has been heard since."
 	case WakeFailed:
 		return "Waking the device failed at " + format(w.Time) + ": " + w.Reason + "."
 	case WakeUnknown:
-		return "It is not known whether the device was woken at " + format(w.Time) + ": " + w.Reason + ". The call is not repeated."
+		return "It is not known whether the provider accepted the call to wake the device at " + format(w.Time) + ": " + w.Reason + ". The call is not repeated."
 	}
 	return "The device was not woken, because " + w.Reason + "."
+}
+
+func (w *Wake) quoteResponse() string {
+	if w.Response == "" {
+		return ""
+	}
+	return " The provider's response was “" + w.Response + "”."
 }
 
 // Wake returns the progress of waking the operation's device, or nil if the operation is not waiting for that.

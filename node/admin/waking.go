@@ -31,16 +31,21 @@ func WakingRoutes(service *wakeup.Service) RouteSet {
 
 var (
 	wakingChangeSchema = schemaOf[wakeup.Change]("WakingChange", notes{
-		"":                 "A new webhook requires url. The fields state, pauseReason, secretNames, callsToday, failedToday and lastFailure are ignored.",
+		"":                 "A new webhook requires url. The fields state, pauseReason, secretNames, callsToday, failedToday, lastFailure and warnings are ignored.",
 		"url":              "The provider's URL. Its path and query may have placeholders such as {{number}}.",
 		"method":           "POST, PUT or GET. The default is POST.",
 		"headers":          "All further headers. Their values may have placeholders such as {{secret.token}}.",
 		"contentType":      "The type of the body, which decides how values are escaped. The default is application/json.",
+		"success":          "A regular expression that the body of a 2xx response must match. Without it, a call fails if the body reports an error in a common form.",
+		"sender":           "The number from which the provider sends the SMS. Bootstrap writes it to /0/x/9 of the devices that have a wakeNumber.",
+		"tokenUrl":         "The token endpoint for OAuth 2.0 client credentials. It requires clientId and the secret client_secret.",
+		"scope":            "The scopes of the access token, separated by spaces.",
+		"audience":         "The parameter audience of the request for an access token, which some token endpoints require.",
 		"perDevice":        "The most calls for one device in a day, which begins at midnight UTC. The default is 3.",
 		"perDay":           "The most calls for the whole tenant in a day. The default is 100.",
 		"ca":               "The CA certificates to trust instead of the system's, as PEM text.",
 		"allowUnencrypted": "Allows secrets to be sent to an http:// URL.",
-		"secrets":          "New values of the secrets that the template names. They are never shown, and must be entered again if url, ca, or a header or body that names them changes.",
+		"secrets":          "New values of the secrets that the template names, and of client_secret. They are never shown, and must be entered again if url, tokenUrl, ca, or a header or body that names them changes.",
 	})
 	wakingSchema = schemaOf[wakeup.Settings]("Waking", notes{
 		"callsToday":  "The number of calls that were counted since midnight UTC. Omitted if there were none.",

@@ -52,9 +52,38 @@ func TestWakingRequests(t *testing.T) {
 		`{"secrets":{"unused":"a"}}`:                                  "not named in the template",
 		`{"secrets":{"key":"a\nb"}}`:                                  "control characters",
 		`{"body":"{\"text\":\"{{secret.key}}\"}"}`:                    "could then reveal it",
-		`{"perDay":0}`: "from 1 to",
+		`{"perDay":0}`:                                                          "from 1 to",
+		`{"success":"("}`:                                                       "regular expression",
+		`{"sender":"dormouse"}`:                                                 "3 to 15 digits",
+		`{"body":"\"{{sender}}\""}`:                                             "3 to 15 digits",
+		`{"clientId":"c"}`:                                                      "tokenUrl: is required",
+		`{"tokenUrl":"https://id.example.com/"}`:                                "clientId: is required",
+		`{"tokenUrl":"https://id.example.com/","clientId":"c"}`:                 "client_secret, which must be entered",
+		`{"tokenUrl":"http://id.example.com/","clientId":"c"}`:                  "tokenUrl: must begin with https://",
+		`{"tokenUrl":"https://127.0.0.1/","clientId":"c"}`:                      "--outbound-targets",
+		`{"tokenUrl":"https://u:p@id.example.com/","clientId":"c"}`:             "user name or password",
+		`{"tokenUrl":"https://id.example.com/?client_secret=a","clientId":"c"}`: "must not contain a secret",
+		`{"tokenUrl":"https://id.example.com/","clientId":"c","headers":{"authorization":"{{secret.key}}"}}`: "carries the access token",
 	} {
 		if got := w.want(422, "PUT", wakeup.Path, body).body; !strings.Contains(got, cause) {
+			t.Errorf("%s: %s", body, got)
+		}
+	}
+}
+
+func TestTheClientSecretGoesToNoOtherServer(t *testing.T) {
+	w, _ := inhabited(t, wakeup.Path)
+	saved := w.want(200, "PUT", wakeup.Path, `{"tokenUrl":"https://id.example.com/","clientId":"c","secrets":{"client_secret":"never-shown"}}`).body
+	if !strings.Contains(saved, `"secretNames":["client_secret","key"]`) || strings.Contains(saved, "never-shown") {
+		t.Errorf("the webhook is shown as %s", saved)
+	}
+	w.want(200, "PUT", wakeup.Path, `{"scope":"sms"}`)
+	for _, body := range []string{
+		`{"tokenUrl":"https://other.example.com/"}`,
+		`{"url":"https://other.example.com/"}`, // it would get the access token
+		`{"headers":{"X-Text":"{{secret.client_secret}}"}}`,
+	} {
+		if got := w.want(422, "PUT", wakeup.Path, body).body; !strings.Contains(got, "client_secret must be entered again") {
 			t.Errorf("%s: %s", body, got)
 		}
 	}

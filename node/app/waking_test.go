@@ -137,10 +137,10 @@ func TestWakingCompletesAnUrgentCommand(t *testing.T) {
 	s.provider.awaitCalls(t, "map[]")
 
 	urgent := s.submitWaking(id)
-	s.await(urgent, `"text":"The device was woken at`)
-	s.await(s.submitWaking(id), "not heard yet") // shares the call
+	s.await(urgent, `"text":"The provider accepted the call to wake the device at`)
+	s.await(s.submitWaking(id), "not been heard yet") // shares the call
 	out, _ := s.run(0, "", "operations", "show", filepath.Base(urgent))
-	expectWords(t, out, "pending", "woken at")
+	expectWords(t, out, "pending", "accepted the call")
 	s.provider.awaitCalls(t, "map[+49170111:1]")
 
 	s.run(0, "", "devices", "add", "meter", "wakeNumber=+49170222")
@@ -269,7 +269,7 @@ func TestWakingInConfigurationFiles(t *testing.T) {
 	check(t, os.WriteFile(file, []byte(strings.Replace(text, "perDay: 100", "perDay: 7", 1)), 0o600))
 	s.run(0, "", "apply", dir)
 	s.await(wakeup.Path, `"perDay":7`)
-	s.await(s.submitWaking(s.addAbsent("valve", "100")), "not heard yet") // the provider checks the kept secret
+	s.await(s.submitWaking(s.addAbsent("valve", "100")), "not been heard yet") // the provider checks the kept secret
 
 	check(t, os.WriteFile(file, []byte(strings.Replace(text, "/sms", "/other", 1)), 0o600))
 	_, told := s.run(1, "", "apply", dir)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -64,10 +65,19 @@ func (c *wakingCommand) setFlags(f *flagSet) {
 	declareField(f, &c.edits, "content-type", &c.change.ContentType, optionalText, "the `TYPE` of the body (default application/json)")
 	declareField(f, &c.edits, "per-device", &c.change.PerDevice, asOptionalCount, "allow `N` calls for each device and day (default 3)")
 	declareField(f, &c.edits, "per-day", &c.change.PerDay, asOptionalCount, "allow `N` calls for the tenant each day (default 100)")
-	f.Func("body", "the `TEMPLATE` of the body; none removes it", setOnce(func(text string) error {
-		c.change.Body = new(unlessNone(text))
-		return nil
-	}))
+	removable := func(name string, field **string, help string) {
+		f.Func(name, help+"; none removes it", setOnce(func(text string) error {
+			*field = new(unlessNone(text))
+			return nil
+		}))
+	}
+	removable("body", &c.change.Body, "the `TEMPLATE` of the body")
+	removable("success", &c.change.Success, "a regular `EXPRESSION` that the body of a successful response matches")
+	removable("sender", &c.change.Sender, "the `NUMBER` from which the provider sends the SMS, which bootstrap writes to the devices")
+	removable("token-url", &c.change.TokenURL, "the `URL` at which to get an OAuth 2.0 access token, with --client-id and --secret client_secret=FILE")
+	removable("client-id", &c.change.ClientID, "the OAuth 2.0 client `ID`")
+	removable("scope", &c.change.Scope, "the `SCOPES` of the access token, separated by spaces")
+	removable("audience", &c.change.Audience, "the `AUDIENCE` of the access token")
 	f.StringArrayVar(&c.headers, "header", nil, "send this `HEADER`, as 'Name: value'; may be repeated, and replaces all stored headers; none removes them")
 	f.StringArrayVar(&c.secretFiles, "secret", nil, "read a secret from a file, as `NAME=FILE`, or from standard input if FILE is a dash (-); may be repeated")
 	f.StringVar(&c.caFile, "provider-ca", "", "trust the CA certificates in this `FILE` instead of the system's; none removes them")
@@ -86,6 +96,11 @@ func unlessNone(text string) string {
 
 func (c *wakingCommand) set() (err error) {
 	c.edits.apply()
+	if c.change.TokenURL != nil && *c.change.TokenURL == "" { // the other fields of OAuth are invalid without it
+		for _, field := range []**string{&c.change.ClientID, &c.change.Scope, &c.change.Audience} {
+			*field = cmp.Or(*field, new(""))
+		}
+	}
 	if c.headers != nil {
 		c.change.Headers, err = waking.ParseHeaders(unlessNone(strings.Join(c.headers, "\n")))
 	}
@@ -141,6 +156,7 @@ func (c *wakingCommand) request(method string, body any) error {
 	if s.State == wakeup.Off {
 		return c.say("The tenant has no webhook for waking. To add one, run: dormouse waking set")
 	}
+	c.printWarnings(s.Warnings)
 	out := columns{out: c.Out} // flush reports the errors of all rows
 	_ = out.row("state:", s.State)
 	if s.PauseReason != "" {
@@ -153,6 +169,13 @@ func (c *wakingCommand) request(method string, body any) error {
 	if s.Body != "" {
 		_ = out.row("content type:", printable(s.ContentType))
 		_ = out.row("body:", printable(s.Body))
+	}
+	for _, fact := range [][2]string{
+		{"success:", s.Success}, {"sender:", s.Sender}, {"token URL:", s.TokenURL}, {"client ID:", s.ClientID}, {"scope:", s.Scope}, {"audience:", s.Audience},
+	} {
+		if fact[1] != "" {
+			_ = out.row(fact[0], printable(fact[1]))
+		}
 	}
 	_ = out.row("secrets:", orNone(printable(strings.Join(s.SecretNames, ", "))))
 	_ = out.row("calls today:", fmt.Sprintf("%d of %d, and at most %d for each device", s.CallsToday, s.PerDay, s.PerDevice))

@@ -53,6 +53,7 @@ var guides = []guide{
 	{page: "migrating.md", tools: []string{"jq"}},
 	{page: "replacing-devices.md"},
 	{page: "software.md"},
+	{page: "waking.md", until: "## Sending an urgent command"},
 	{page: "water-utility.md", mails: "004711"},
 }
 

@@ -55,6 +55,8 @@ type Device struct {
 	Count
 	Last   platform.Wake `json:"last"`
 	Callee uint32        `json:"callee,omitempty"` // the result of Subject.Callee for the last call
+	// Revision is that of the webhook at the last call, or 0 if it is not known.
+	Revision uint64 `json:"revision,omitempty,string"`
 }
 
 // Subject describes the operation of a request, and its device.
@@ -77,8 +79,10 @@ type Facts struct {
 	Today  Day
 	Off    string // why the tenant makes no calls, or ""
 	Limits Limits
-	Device Device
-	Tenant Count
+	// Revision is that of the webhook. A call is not shared after a change, which may have repaired the webhook.
+	Revision uint64
+	Device   Device
+	Tenant   Count
 }
 
 // Action is what to do with a request.
@@ -95,7 +99,8 @@ const (
 // Decide returns what to do with a request. For the action Settle, it also returns the operation's status.
 func Decide(f *Facts) (Action, platform.Wake) {
 	last := f.Device.Last
-	mayHaveWoken := last.State != "" && last.State != platform.WakeFailed && f.Device.Callee == f.Callee()
+	isSameCall := f.Device.Callee == f.Callee() && (f.Device.Revision == 0 || f.Device.Revision == f.Revision)
+	mayHaveWoken := last.State != "" && last.State != platform.WakeFailed && isSameCall
 	switch {
 	case !f.IsWaiting:
 		return Drop, platform.Wake{}

@@ -33,7 +33,7 @@ func TestDecide(t *testing.T) {
 		"tenant at its limit":      {func(f *Facts) { f.Tenant = Count{today, 5} }, Settle, "the tenant has reached"},
 		"limits of yesterday":      {func(f *Facts) { f.Device.Count, f.Tenant = Count{today - 1, 2}, Count{today - 1, 5} }, Call, ""},
 		"clock has gone back":      {func(f *Facts) { f.Tenant = Count{today + 1, 5} }, Settle, "the tenant has reached"},
-		"just woken":               {called(platform.WakeAccepted, time.Minute), Settle, "woken at 11:59AM, not heard yet"},
+		"just woken":               {called(platform.WakeAccepted, time.Minute), Settle, "accepted the call to wake the device at 11:59AM. The device has not been heard yet."},
 		"woken long ago":           {called(platform.WakeAccepted, time.Hour), Call, ""},
 		"just failed":              {called(platform.WakeFailed, time.Minute), Call, ""},
 		"outcome unknown":          {called(platform.WakeUnknown, time.Minute), Settle, "not repeated"},
@@ -42,6 +42,10 @@ func TestDecide(t *testing.T) {
 		"number corrected": {func(f *Facts) {
 			called(platform.WakeAccepted, time.Minute)(f)
 			f.Number = "+4918"
+		}, Call, ""},
+		"webhook corrected": {func(f *Facts) {
+			called(platform.WakeAccepted, time.Minute)(f)
+			f.Device.Revision, f.Revision = 4, 5
 		}, Call, ""},
 		"asleep again": {func(f *Facts) {
 			called(platform.WakeAccepted, time.Minute)(f)

@@ -29,9 +29,9 @@ type Template struct {
 
 // Values holds what the placeholders of a Template stand for.
 type Values struct {
-	Number, Endpoint, DeviceID, OperationID string
-	Trigger                                 []byte // a result of the function Trigger
-	Secrets                                 map[string]string
+	Number, Sender, Endpoint, DeviceID, OperationID string
+	Trigger                                         []byte // a result of the function Trigger
+	Secrets                                         map[string]string
 }
 
 const secretPrefix = "secret."
@@ -40,7 +40,7 @@ const secretPrefix = "secret."
 func (v *Values) byName() map[string]string {
 	push := append([]byte(pushHeader), v.Trigger...)
 	all := map[string]string{
-		"number": v.Number, "digits": strings.TrimPrefix(v.Number, "+"),
+		"number": v.Number, "digits": strings.TrimPrefix(v.Number, "+"), "sender": v.Sender,
 		"endpoint": v.Endpoint, "deviceId": v.DeviceID, "operationId": v.OperationID,
 		"trigger.hex": hex.EncodeToString(v.Trigger), "trigger.base64": base64.StdEncoding.EncodeToString(v.Trigger),
 		"wapPush.hex": hex.EncodeToString(push), "wapPush.base64": base64.StdEncoding.EncodeToString(push),
@@ -128,6 +128,9 @@ func (t *Template) UsesSecretLike(old *Template, name string) bool {
 func lines(text string) []string {
 	return strings.Split(strings.ReplaceAll(strings.TrimSpace(text), "\r\n", "\n"), "\n")
 }
+
+// UsesSender reports whether the template needs Values.Sender.
+func (t *Template) UsesSender() bool { return slices.Contains(t.placeholders(), "sender") }
 
 // UsesTrigger reports whether the template needs Values.Trigger.
 func (t *Template) UsesTrigger() bool {

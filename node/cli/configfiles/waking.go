@@ -61,6 +61,11 @@ func prepareWaking(s *session, wanted, stored *item) error {
 		}
 	}
 	wanted.request = toObject(change)
+	for _, field := range []string{"success", "sender", "tokenUrl", "clientId", "scope", "audience"} {
+		if wanted.request[field] == "" && stored.get(field) == nil { // a node of release 0.7.0 does not know the field
+			delete(wanted.request, field)
+		}
+	}
 	return s.checkSave(wanted)
 }
 

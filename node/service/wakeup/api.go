@@ -1,6 +1,10 @@
 package wakeup
 
-import "dormouse/internal/domain/waking"
+import (
+	"slices"
+
+	"dormouse/internal/domain/waking"
+)
 
 // Path is the API path of a tenant's webhook for waking devices.
 const Path = "/service/lwm2m-agent/waking"
@@ -15,7 +19,10 @@ const (
 // Webhook holds the fields that a user enters, apart from the secrets.
 type Webhook struct {
 	waking.Template
+	waking.OAuth
 	waking.Limits
+	Success          string `json:"success,omitempty"`          // a regular expression that the body of a successful response matches
+	Sender           string `json:"sender,omitempty"`           // the number from which the provider sends the SMS
 	CA               string `json:"ca,omitempty"`               // the PEM certificates to trust instead of the system's
 	AllowUnencrypted bool   `json:"allowUnencrypted,omitempty"` // secrets may be sent to an http:// URL
 	Paused           bool   `json:"paused"`
@@ -29,6 +36,7 @@ type Status struct {
 	CallsToday  int      `json:"callsToday,omitempty"`
 	FailedToday int      `json:"failedToday,omitempty"`
 	LastFailure string   `json:"lastFailure,omitempty"` // the time and the error of today's last failed call
+	Warnings    []string `json:"warnings,omitempty"`
 }
 
 // Settings is the API's form of a tenant's webhook.
@@ -45,6 +53,12 @@ type Change struct {
 	Headers          map[string]string `json:"headers,omitzero"` // replaces all headers
 	ContentType      *string           `json:"contentType,omitempty"`
 	Body             *string           `json:"body,omitempty"`
+	Success          *string           `json:"success,omitempty"`
+	Sender           *string           `json:"sender,omitempty"`
+	TokenURL         *string           `json:"tokenUrl,omitempty"`
+	ClientID         *string           `json:"clientId,omitempty"`
+	Scope            *string           `json:"scope,omitempty"`
+	Audience         *string           `json:"audience,omitempty"`
 	PerDevice        *int              `json:"perDevice,omitempty"`
 	PerDay           *int              `json:"perDay,omitempty"`
 	CA               *string           `json:"ca,omitempty"`
@@ -61,8 +75,19 @@ func (w Webhook) Replacement() Change {
 	}
 	return Change{
 		URL: &w.URL, Method: &w.Method, Headers: w.Headers, ContentType: &w.ContentType, Body: &w.Body,
+		Success: &w.Success, Sender: &w.Sender, TokenURL: &w.TokenURL, ClientID: &w.ClientID, Scope: &w.Scope, Audience: &w.Audience,
 		PerDevice: &w.PerDevice, PerDay: &w.PerDay, CA: &w.CA, AllowUnencrypted: &w.AllowUnencrypted, Paused: &w.Paused,
 	}
+}
+
+// NeededSecrets returns the sorted names of the secrets that the template and the token endpoint need.
+func (w *Webhook) NeededSecrets() []string {
+	names := w.SecretNames()
+	if w.TokenURL != "" {
+		names = append(names, waking.ClientSecret)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // NewWebhook returns a webhook that has only the default limits.
@@ -74,6 +99,12 @@ func (c *Change) applyTo(w Webhook) Webhook {
 	assign(&w.Method, c.Method)
 	assign(&w.ContentType, c.ContentType)
 	assign(&w.Body, c.Body)
+	assign(&w.Success, c.Success)
+	assign(&w.Sender, c.Sender)
+	assign(&w.TokenURL, c.TokenURL)
+	assign(&w.ClientID, c.ClientID)
+	assign(&w.Scope, c.Scope)
+	assign(&w.Audience, c.Audience)
 	assign(&w.PerDevice, c.PerDevice)
 	assign(&w.PerDay, c.PerDay)
 	assign(&w.CA, c.CA)

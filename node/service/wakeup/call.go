@@ -54,15 +54,18 @@ func (w *worker) call(ctx context.Context, r waking.Request) error {
 		return err
 	}
 	device := waking.Device{
-		Count:  facts.Device.Add(facts.Today),
-		Callee: facts.Callee(),
-		Last:   platform.Wake{State: platform.WakeCalling, Time: time.Now().UTC().Truncate(time.Millisecond)},
+		Count:    facts.Device.Add(facts.Today),
+		Callee:   facts.Callee(),
+		Revision: webhook.Revision,
+		Last:     platform.Wake{State: platform.WakeCalling, Time: time.Now().UTC().Truncate(time.Millisecond)},
 	}
 	r.RecordCall(b, device)
 	if err := w.commit(ctx, b); err != nil {
 		return err
 	}
-	device.Last.State, device.Last.Reason = w.send(request)
+	outcome := w.send(w.running, request) // the call continues if the shard gets another leader
+	outcome.Time = device.Last.Time
+	device.Last = outcome
 	b = new(wire.Batch)
 	r.RecordCall(b, device)
 	err = w.commit(ctx, b)
@@ -73,13 +76,13 @@ func (w *worker) call(ctx context.Context, r waking.Request) error {
 }
 
 // prepare returns the HTTP request that wakes a device. The text of an error is a reason for the operation's status.
-func (w *worker) prepare(ctx context.Context, r waking.Request, webhook *record, subject *waking.Subject) (*target.Call, error) {
+func (w *worker) prepare(ctx context.Context, r waking.Request, webhook *record, subject *waking.Subject) (*providerCall, error) {
 	secrets, err := w.openSecrets(access.Named(r.Tenant), webhook)
 	if err != nil {
 		return nil, err
 	}
 	values := &waking.Values{
-		Number: subject.Number, Endpoint: subject.Endpoint, Secrets: secrets,
+		Number: subject.Number, Sender: webhook.Sender, Endpoint: subject.Endpoint, Secrets: secrets,
 		DeviceID: r.Endpoint.Object().String(), OperationID: r.Operation.String(),
 	}
 	if webhook.UsesTrigger() {
@@ -93,23 +96,12 @@ func (w *worker) prepare(ctx context.Context, r waking.Request, webhook *record,
 	if err != nil {
 		return nil, errors.New("the template yields an invalid request for it: " + err.Error())
 	}
-	return &target.Call{
-		Server: webhook.server(&filled), Method: filled.Method, ContentType: filled.ContentType, Body: filled.Body,
+	call := &providerCall{success: webhook.Success, Call: target.Call{
+		Server: serverAt(filled.URL, webhook.CA, filled.Headers), Method: filled.Method, ContentType: filled.ContentType, Body: filled.Body,
 		Confidential: values.Confidential(),
-	}, nil
-}
-
-// send makes a call that has been counted, and returns its outcome. The call continues if the shard gets another leader.
-func (w *worker) send(request *target.Call) (state platform.WakeState, reason string) {
-	ctx, cancel := context.WithTimeout(w.running, waking.CallTimeout)
-	defer cancel()
-	err := request.Send(ctx, w.o.Guard)
-	if err == nil {
-		return platform.WakeAccepted, ""
+	}}
+	if webhook.TokenURL != "" {
+		call.grant = &grant{OAuth: webhook.OAuth, Tenant: r.Tenant, Secret: secrets[waking.ClientSecret], CA: webhook.CA, Receiver: webhook.URL}
 	}
-	reason = strings.TrimSuffix(err.Error(), ".")
-	if _, isUnknown := errors.AsType[*target.UnknownOutcomeError](err); isUnknown {
-		return platform.WakeUnknown, reason
-	}
-	return platform.WakeFailed, reason
+	return call, nil
 }

@@ -5,7 +5,7 @@
 //
 //  1. The leader of the system group counts the call against the tenant's limit.
 //  2. The shard counts it against the device's limit, and deletes the request.
-//  3. The node sends the HTTP request, once.
+//  3. The node sends the HTTP request, once. Only a request whose cached access token gets the status 401 is repeated.
 //  4. The shard stores the outcome.
 //
 // A crash can therefore lose a call that was counted, but can never repeat a call or exceed a limit.
@@ -41,9 +41,10 @@ type Options struct {
 
 // Service stores the webhooks of all tenants, and makes their calls. Its methods may be called concurrently.
 type Service struct {
-	o    Options
-	door *owner.Door
-	env  *endpoint.Env
+	o      Options
+	door   *owner.Door
+	env    *endpoint.Env
+	tokens *tokenCache
 
 	dispatcher, sweeper *owner.Runner
 	running             context.Context // ends when the node stops
@@ -58,7 +59,7 @@ type Service struct {
 // New returns the service. It makes calls only while Run is running.
 func New(o Options) *Service {
 	door, _ := o.Group.Door()
-	s := &Service{o: o, door: door, env: door.Env, counting: make(chan struct{}, countsAtOnce)}
+	s := &Service{o: o, door: door, env: door.Env, tokens: newTokenCache(o.Guard), counting: make(chan struct{}, countsAtOnce)}
 	s.dispatcher = door.NewRunner("cannot read the requests to wake devices", s.dispatch)
 	s.sweeper = door.NewMaintenance(owner.Task{Name: "wake-record-sweep", Every: 24 * time.Hour}, s.sweep)
 	return s

@@ -1,15 +1,18 @@
 package wakeup
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"dormouse/actors/operations"
+	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/waking"
 	"dormouse/node/api"
@@ -73,10 +76,13 @@ func (s *Service) Get(tenant string) (Settings, error) {
 
 func (s *Service) show(tenant string, r *record) (Settings, error) {
 	count, err := readCount(s.o.Group, tenant)
-	status := Status{State: On, SecretNames: r.SecretNames(), CallsToday: count.On(s.today())}
+	status := Status{State: On, SecretNames: r.NeededSecrets(), CallsToday: count.On(s.today())}
 	if status.CallsToday > 0 && count.Failed > 0 {
 		status.FailedToday = count.Failed
 		status.LastFailure = operations.FormatTime(count.LastFailure.Time) + ": " + count.LastFailure.Reason
+	}
+	if r.UsesTrigger() && r.Sender == "" {
+		status.Warnings = []string{warnOfNoSender}
 	}
 	if r.URL == "" {
 		status.State = Off
@@ -85,6 +91,15 @@ func (s *Service) show(tenant string, r *record) (Settings, error) {
 		status.PauseReason = r.whyOff()
 	}
 	return Settings{r.Webhook, status, api.SecretsVersion(r.Sealed)}, err
+}
+
+const warnOfNoSender = "The webhook sends an LwM2M trigger, but has no sender. A device that bootstraps here therefore gets no " +
+	"SMS number for its server (/0/x/9), and may ignore the trigger. Set sender to the number from which the provider sends the SMS."
+
+// SMSSender returns the MSISDN from which a tenant, given by its stored name, wakes its devices, or "" if it is not known.
+func (s *Service) SMSSender(tenant string) (string, error) {
+	d, err := s.load(access.Named(tenant))
+	return strings.TrimPrefix(d.Record.Sender, "+"), err
 }
 
 // Update creates or changes the webhook of the user's tenant.
@@ -153,6 +168,9 @@ func (s *Service) change(tenant string, old *record, c *Change) (record, error) 
 	return r, err
 }
 
+// msisdn matches a telephone number in the international form of E.164, or a short code.
+var msisdn = regexp.MustCompile(`^\+?[0-9]{3,15}$`)
+
 // check validates a webhook by the rules for templates, and by those for the servers of subscriptions.
 func (s *Service) check(w *Webhook) error {
 	switch {
@@ -160,29 +178,46 @@ func (s *Service) check(w *Webhook) error {
 		return api.RefuseField(api.ErrUnprocessable, "perDevice", "must be from 1 to %d.", maxPerDevice)
 	case w.PerDay < 1 || w.PerDay > maxPerDay:
 		return api.RefuseField(api.ErrUnprocessable, "perDay", "must be from 1 to %d.", maxPerDay)
+	case (w.Sender != "" || w.UsesSender()) && !msisdn.MatchString(w.Sender):
+		return api.RefuseField(api.ErrUnprocessable, "sender", "must have 3 to 15 digits after an optional plus sign, such as +491710000000.")
 	}
-	if err := w.Check(); err != nil {
+	if err := cmp.Or(w.Check(), w.CheckWith(&w.Template), waking.CheckSuccess(w.Success)); err != nil {
 		return err
 	}
 	sample, err := w.Fill(new(waking.Values))
 	if err != nil {
 		return err
 	}
-	server := w.server(&sample)
-	if server.IsUnencryptedByDefault() && len(w.SecretNames()) > 0 && !w.AllowUnencrypted {
-		return api.RefuseField(api.ErrUnprocessable, "url", "must begin with https://, because the request has secrets; to send them unencrypted, set allowUnencrypted.")
+	err = s.checkServer(w, "url", serverAt(sample.URL, w.CA, sample.Headers))
+	if err == nil && w.TokenURL != "" {
+		err = s.checkServer(w, "tokenUrl", serverAt(w.TokenURL, w.CA, nil))
 	}
-	return server.Check(s.o.Guard)
+	if err == nil && (w.TokenURL != "" || w.Success != "" || w.Sender != "") {
+		err = format.Require(s.o.Group.FormatLevel(), format.Ninth, "use tokenUrl, success or sender in the webhook for waking")
+	}
+	return err
 }
 
-// sendsLike reports whether the webhook sends the same URL, headers and body as another one, and trusts the same CAs.
+// checkServer validates a server to which the webhook sends requests, and whose URL is in the given field.
+func (s *Service) checkServer(w *Webhook, field string, server target.Config) error {
+	if server.IsUnencryptedByDefault() && len(w.NeededSecrets()) > 0 && !w.AllowUnencrypted {
+		return api.RefuseField(api.ErrUnprocessable, field, "must begin with https://, because the request has secrets; to send them unencrypted, set allowUnencrypted.")
+	}
+	err := server.Check(s.o.Guard)
+	if wrong, ok := errors.AsType[*target.FieldError](err); ok && wrong.Field == "url" {
+		wrong.Field = field
+	}
+	return err
+}
+
+// sendsLike reports whether the webhook has the same URLs, headers and body as another one, and trusts the same CAs.
 func (w *Webhook) sendsLike(old *Webhook) bool {
-	return w.URL == old.URL && w.CA == old.CA && w.Body == old.Body && maps.Equal(w.Headers, old.Headers)
+	return w.URL == old.URL && w.TokenURL == old.TokenURL && w.CA == old.CA && w.Body == old.Body && maps.Equal(w.Headers, old.Headers)
 }
 
-// server returns the receiver of a request that was made from the webhook's template.
-func (w *Webhook) server(request *waking.Template) target.Config {
-	return target.Config{Type: "webhook", URL: request.URL, CA: w.CA, Secrets: target.Secrets{Headers: request.Headers}}
+// serverAt returns the receiver of a request.
+func serverAt(url, ca string, headers map[string]string) target.Config {
+	return target.Config{Type: "webhook", URL: url, CA: ca, Secrets: target.Secrets{Headers: headers}}
 }
 
 func asRefusal(err error) error {
@@ -201,7 +236,7 @@ func asRefusal(err error) error {
 func completeSecrets(w *Webhook, entered map[string]string, old *Webhook, stored map[string]string) (map[string]string, error) {
 	refuse := func(format, name string) error { return api.RefuseField(api.ErrUnprocessable, "secrets", format, name) }
 	secrets := map[string]string{}
-	for _, name := range w.SecretNames() {
+	for _, name := range w.NeededSecrets() {
 		value, isEntered := entered[name]
 		switch {
 		case isEntered && (value == "" || len(value) > maxSecret || strings.ContainsFunc(value, unicode.IsControl)):
@@ -209,9 +244,11 @@ func completeSecrets(w *Webhook, entered map[string]string, old *Webhook, stored
 		case isEntered:
 			secrets[name] = value
 		case stored[name] == "":
-			return nil, refuse("the template names the secret %s, which must be entered.", name)
+			return nil, refuse("the webhook needs the secret %s, which must be entered.", name)
 		case w.URL != old.URL || w.CA != old.CA:
 			return nil, refuse("%s must be entered again because the URL or the CA has changed, and stored secrets are never sent to a different server.", name)
+		case name == waking.ClientSecret && w.TokenURL != old.TokenURL:
+			return nil, refuse("%s must be entered again because tokenUrl has changed, and stored secrets are never sent to a different server.", name)
 		case !w.UsesSecretLike(&old.Template, name):
 			return nil, refuse("%s must be entered again because a header or body that names it has changed, and the provider could then reveal it.", name)
 		default:

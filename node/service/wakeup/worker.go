@@ -164,7 +164,7 @@ func (w *worker) decide(r waking.Request, webhook *system.Defined[record], b *wi
 	}
 	facts := &waking.Facts{
 		Subject: subject, Now: now.UTC().Truncate(time.Millisecond), Today: w.today(),
-		Off: webhook.Record.whyOff(), Limits: webhook.Record.Limits, Device: device, Tenant: count.Count,
+		Off: webhook.Record.whyOff(), Limits: webhook.Record.Limits, Revision: webhook.Revision, Device: device, Tenant: count.Count,
 	}
 	action, status := waking.Decide(facts)
 	switch action {

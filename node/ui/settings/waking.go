@@ -57,6 +57,15 @@ func wakingInputs(s *wakeup.Settings) []web.Input {
 			Hint: "For example, Authorization: Bearer {{secret.token}}"},
 		{Name: "contentType", Label: "Content type", Value: s.ContentType, Hint: "The default is application/json."},
 		{Name: "body", Label: "Body", Type: "textarea", Value: s.Body, Hint: `For example, {"to":"{{number}}","hex":"{{trigger.hex}}"}`},
+		{Name: "success", Label: "Pattern for success", Value: s.Success,
+			Hint: `A regular expression that the body of a successful response matches, such as "status":"0".`},
+		{Name: "sender", Label: "Sender's number", Value: s.Sender,
+			Hint: "The number from which the provider sends the SMS. Bootstrap writes it to the devices that have a number for waking."},
+		{Name: "tokenUrl", Label: "OAuth token URL", Value: s.TokenURL,
+			Hint: "Only for a provider that needs OAuth 2.0 client credentials. Enter the client secret as the secret client_secret."},
+		{Name: "clientId", Label: "OAuth client ID", Value: s.ClientID},
+		{Name: "scope", Label: "OAuth scopes", Value: s.Scope, Hint: "Separate them with spaces."},
+		{Name: "audience", Label: "OAuth audience", Value: s.Audience},
 	}
 	for _, name := range s.SecretNames {
 		inputs = append(inputs, web.Input{Name: secretInput + name, Label: "Secret " + name, Type: "password",
@@ -64,7 +73,7 @@ func wakingInputs(s *wakeup.Settings) []web.Input {
 	}
 	return append(inputs,
 		web.Input{Name: "newSecrets", Field: "secrets", Label: "New secrets", Type: "password",
-			Hint: "Enter the value of the secret that you have added to the template. For several, enter name=value pairs with spaces between them."},
+			Hint: "Enter the value of the secret that you have added to the template, or the client secret. For several, enter name=value pairs with spaces between them."},
 		web.Input{Name: "perDevice", Label: "Calls per device and day", Value: strconv.Itoa(s.PerDevice), Required: true},
 		web.Input{Name: "perDay", Label: "Calls per day", Value: strconv.Itoa(s.PerDay), Required: true, Hint: "A day begins at midnight UTC."},
 		web.Input{Name: "ca", Label: "CA certificates", Type: "textarea", Value: s.CA, Hint: "Leave empty to trust the system's CAs."},
@@ -85,6 +94,10 @@ func saveWaking(v *web.Visit) (web.APIChange, error) {
 		Template: waking.Template{
 			URL: v.FormText("url"), Method: v.FormText("method"), Headers: headers, ContentType: v.FormText("contentType"), Body: lines("body"),
 		},
+		OAuth: waking.OAuth{
+			TokenURL: v.FormText("tokenUrl"), ClientID: v.FormText("clientId"), Scope: v.FormText("scope"), Audience: v.FormText("audience"),
+		},
+		Success: v.FormText("success"), Sender: v.FormText("sender"),
 		Limits: waking.Limits{PerDevice: int(perDevice), PerDay: int(perDay)},
 		CA:     lines("ca"), AllowUnencrypted: v.FormText("allowUnencrypted") == "true",
 	}
@@ -93,7 +106,7 @@ func saveWaking(v *web.Visit) (web.APIChange, error) {
 	if !web.IsEdited(v, "ca") { // the form has trimmed the text, and a different CA would need the secrets again
 		change.CA = nil
 	}
-	change.Secrets = postedSecrets(v, w.SecretNames())
+	change.Secrets = postedSecrets(v, w.NeededSecrets())
 	return web.APIChange{Method: http.MethodPut, Path: wakeup.Path, Body: change, Secrets: []string{"secrets"}}, cmp.Or(deviceErr, dayErr)
 }
 

@@ -9,7 +9,7 @@ cases:
   - {page: settings/retention, at: "settings/retention?rule={rule}", do: remove}
   - page: settings/waking
     do: save
-    fields: {url: "https://sms.example.com/{{digits}}", headers: "Authorization: Bearer {{secret.token}}", newSecrets: "abc==", perDay: "40"}
+    fields: {url: "https://sms.example.com/{{digits}}", headers: "Authorization: Bearer {{secret.token}}", newSecrets: "abc==", success: "^OK", sender: "+49171000", perDay: "40"}
     rival: {perDay: "50"}
   - {page: settings/waking, do: pause}
   - {page: settings/waking, do: resume}
