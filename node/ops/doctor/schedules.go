@@ -15,7 +15,7 @@ func (e *exam) checkSchedules() string {
 		}
 		e.add(warning, "schedule_times_misleading",
 			fmt.Sprintf("The schedule %s of tenant %s may run at other times than its author meant. %s", s.Name, s.Tenant, s.Advice),
-			fmt.Sprintf("The schedule keeps its times until you run dormouse schedules change %s with --cron or --time-zone in that tenant.", s.Name))
+			fmt.Sprintf("The schedule keeps its times until you run dormouse schedules change %s with --cron in that tenant.", s.Name))
 	}
 	if others != nil {
 		e.add(warning, "schedule_times_misleading", "The times of further schedules are misleading: "+list(others)+".",

@@ -4,11 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"math/bits"
-	"regexp"
-	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/robfig/cron/v3"
 
@@ -17,23 +14,15 @@ import (
 	"dormouse/node/api/access"
 )
 
-// A pitfall is a valid cron expression or time zone that runs at other times than it seems to say. It cannot be saved,
+// A pitfall is a valid cron expression that runs at other times than it seems to say. It cannot be saved,
 // but a schedule that already has one keeps its times.
 
-// advice returns sentences with the cause and the remedy for the pitfalls of a valid definition, or "" if it has none.
-func (d *Definition) advice() string {
-	return strings.TrimSpace(cronPitfall(d.Cron) + " " + zonePitfall(d.TimeZone))
-}
-
-// checkTimes rejects the pitfalls that a valid definition has and the stored one has not, and an expression that the other
-// nodes might not parse.
+// checkTimes rejects a changed cron expression that has a pitfall, and one that the other nodes might not parse.
 func (s *Service) checkTimes(d, stored *Definition) error {
-	ofCron, ofZone := cronPitfall(d.Cron), zonePitfall(d.TimeZone)
+	pitfall := cronPitfall(d.Cron)
 	switch {
-	case ofCron != "" && d.Cron != stored.Cron:
-		return invalid("cron", "%s", ofCron)
-	case ofZone != "" && d.TimeZone != stored.TimeZone:
-		return invalid("timeZone", "%s", ofZone)
+	case pitfall != "" && d.Cron != stored.Cron:
+		return invalid("cron", "%s", pitfall)
 	case withSundayAsZero(d.Cron) != d.Cron:
 		return format.Require(s.o.Group.FormatLevel(), format.Ninth, "use 7 for Sunday, or a range that ends on Sunday, in a cron expression")
 	}
@@ -50,33 +39,12 @@ func (s *Service) Misleading() (found []Misleading, err error) {
 		list, listErr := s.definitions(access.Named(tenant))
 		err = cmp.Or(err, listErr)
 		for _, d := range list {
-			if advice := d.Record.advice(); advice != "" {
+			if advice := cronPitfall(d.Record.Cron); advice != "" {
 				found = append(found, Misleading{d.tenant, d.Name, advice})
 			}
 		}
 	}
 	return found, err
-}
-
-var (
-	// posixZone matches the names in the time zone database whose sign is the opposite of the usual one.
-	posixZone = regexp.MustCompile(`^Etc/GMT([+-])([1-9]\d?)$`)
-	// winterZones has the abbreviations that the database takes as fixed offsets, each with a zone that has daylight saving
-	// time, and with the offset.
-	winterZones = map[string][2]string{"EST": {"America/New_York", "-05:00"}, "MST": {"America/Denver", "-07:00"}}
-)
-
-func zonePitfall(name string) string {
-	if parts := posixZone.FindStringSubmatch(name); parts != nil {
-		hours, _ := strconv.Atoi(parts[1] + parts[2]) // the pattern allows only numbers
-		return fmt.Sprintf("The time zone %s has the offset %+03d:00, because the sign of such names is inverted. "+
-			"Write the offset that you mean, such as %+03d:00, or a name such as Europe/Berlin.", name, -hours, hours)
-	}
-	if instead, found := winterZones[name]; found {
-		return fmt.Sprintf("The time zone %s has no daylight saving time. Write %s to follow the local clocks, or %s for a fixed offset.",
-			name, instead[0], instead[1])
-	}
-	return ""
 }
 
 // cronField describes one of the five fields of a cron expression.
@@ -115,13 +83,13 @@ func (f cronField) values(text string) (values []int) {
 // isAny reports whether the text of a field sets no condition.
 func isAny(text string) bool { return text == "*" || text == "?" || text == "*/1" }
 
-// cronPitfall describes the first pitfall of a valid expression, or returns "".
+// cronPitfall describes the first pitfall of a valid expression and its remedy, or returns "".
 func cronPitfall(expression string) string {
 	fields := strings.Fields(withSundayAsZero(expression))
 	if len(fields) != len(cronFields) { // such as @daily
 		return ""
 	}
-	cause := cmp.Or(dayPitfall(strings.Fields(expression)), itemPitfall(fields), starPitfall(fields), shortMonthPitfall(fields))
+	cause := cmp.Or(dayPitfall(strings.Fields(expression)), itemPitfall(fields))
 	if cause == "" {
 		return ""
 	}
@@ -181,33 +149,4 @@ func (f cronField) stepPitfall(item string) string {
 		return advice + " For runs that are several days apart, name the days, as in \"0 3 * * MON,WED,FRI\" or \"0 3 1,15 * *\"."
 	}
 	return advice + fmt.Sprintf(" For even intervals, write */N with an N that divides %d.", length)
-}
-
-// starPitfall reports a star that was probably meant to say "once".
-func starPitfall(fields []string) string {
-	isRestricted := func(text string) bool { return !isAny(text) }
-	switch {
-	case fields[0] == "*" && slices.ContainsFunc(fields[1:], isRestricted):
-		return "runs 60 times in each of its hours, because its minute is *. Write 0 to run once in each of these hours, or 0-59 to run every minute."
-	case strings.Contains(fields[3], "/") && len(monthField.values(fields[3])) < 12 && isAny(fields[2]) && isAny(fields[4]):
-		return "runs on every day of its months, because its day of the month is *. Write 1 to run once in each of these months, or 1-31 to run daily."
-	}
-	return ""
-}
-
-// shortMonthPitfall reports a selected month that has none of the selected days. Only a schedule for February alone can be
-// meant for leap years.
-func shortMonthPitfall(fields []string) string {
-	days, months := dayField.values(fields[2]), monthField.values(fields[3])
-	if len(days) == 0 || len(months) == 1 {
-		return ""
-	}
-	for _, month := range months {
-		const commonYear = 2001
-		if days[0] > time.Date(commonYear, time.Month(month)+1, 0, 0, 0, 0, 0, time.UTC).Day() {
-			return fmt.Sprintf("skips the months that have no day %d, such as %s. To run at the turn of each month, use day 1 or 28. "+
-				"Otherwise, list only months that have this day.", days[0], time.Month(month))
-		}
-	}
-	return ""
 }

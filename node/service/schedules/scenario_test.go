@@ -371,10 +371,9 @@ func TestAStoredScheduleKeepsItsMisleadingTimes(t *testing.T) {
 		if err != nil || len(found) != 1 || found[0].Name != "night" || found[0].Tenant != tenant {
 			t.Errorf("the misleading schedules are %+v: %v", found, err)
 		}
-		for _, other := range []schedules.Change{{Cron: new("*/90 * * * *")}, {TimeZone: new("Etc/GMT+1")}} {
-			if _, err := w.schedules.Update(w.Context(), ann, "night", other, accept); !errors.Is(err, api.ErrUnprocessable) {
-				t.Errorf("other misleading times get the error %v", err)
-			}
+		_, err = w.schedules.Update(w.Context(), ann, "night", schedules.Change{Cron: new("*/90 * * * *")}, accept)
+		if !errors.Is(err, api.ErrUnprocessable) {
+			t.Errorf("other misleading times get the error %v", err)
 		}
 	})
 }

@@ -67,7 +67,7 @@ func (s *Service) show(ctx context.Context, tenant string, defined ...definition
 		if d.Record.Group != "" && len(d.Record.Groups) > 0 {
 			one.GroupPath = groups.path(d.Record.Groups[0])
 		}
-		if advice := d.Record.advice(); advice != "" {
+		if advice := cronPitfall(d.Record.Cron); advice != "" {
 			one.Warnings = append(one.Warnings, advice)
 		}
 		stateErr := s.addState(one, &d, &when, groups)
