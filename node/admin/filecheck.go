@@ -30,6 +30,9 @@ func (s *site) checkFile(r *http.Request, u api.BulkFile, file []byte) (answer, 
 	switch u.Form {
 	case connector.CSV:
 		csv, err = provision.NewReader(bytes.NewReader(file), provision.Options{Rules: rules, Partial: u.Update})
+		if err == nil {
+			err = csv.CheckUpdate()
+		}
 		lines = csv
 	case connector.Leshan:
 		lines, err = provision.Leshan(file, rules)

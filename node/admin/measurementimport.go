@@ -48,6 +48,7 @@ var importReportSchema = schemaOf[historyimport.Report]("MeasurementImport", not
 	"problems":      "The number of rows and readings that were not imported. The import is complete only if it is 0.",
 	"file":          "How the file was understood.",
 	"firstProblems": fmt.Sprintf("The first %d problems, in the order of their rows.", historyimport.MaxListedProblems),
+	"causes":        "Each cause of the problems once, with the number of its problems, the first of them, and the first rows.",
 })
 
 func importParameters() []parameter {
@@ -58,6 +59,8 @@ func importParameters() []parameter {
 			description: "Replace stored values that differ from those of the file. If there are any, the request needs a confirmation."},
 		{name: historyimport.ParamNotify, schema: boolean, description: "Send the imported readings to subscriptions and streams."},
 		{name: historyimport.ParamOtherUnits, schema: boolean, description: "Store readings even if their series has another unit."},
+		{name: historyimport.ParamOtherCase, schema: boolean,
+			description: "Start a series even if the device has one whose name differs only in upper and lower case."},
 	}
 	for _, f := range source.Fields {
 		schema := tree{"type": "string"}
@@ -84,6 +87,7 @@ func parseImportRequest(r *http.Request) (request historyimport.Request, err err
 	request.Replace = q.bool(historyimport.ParamReplace)
 	request.Notify = q.bool(historyimport.ParamNotify)
 	request.OtherUnits = q.bool(historyimport.ParamOtherUnits)
+	request.OtherCase = q.bool(historyimport.ParamOtherCase)
 	for _, f := range source.Fields {
 		heard(f.Name) // source.ParseOptions reads it
 	}

@@ -66,11 +66,11 @@ To read a certificate or key from a file, write @FILE as the value, for example 
 						"by default, an archive keeps them")
 				}},
 			{Use: "import FILE", Short: "add the devices that are listed in a file", Run: func() error { return p.sendFile(http.MethodPost, file) },
-				Long: "If FILE is a dash (-), the list is read from standard input. The command prints each line that could not be " +
-					"imported, with the reason. docs/device-fields.md lists the columns of a CSV file or an .xlsx workbook.",
+				Long: "If FILE is a dash (-), the list is read from standard input. The command prints the first lines that could not be " +
+					"imported for each reason. docs/device-fields.md lists the columns of a CSV file or an .xlsx workbook.",
 				Flags: func(f *flagSet) {
 					f.StringVar(&file.form, "format", "csv", "the `FORMAT` of the file: csv or xlsx (which are told apart automatically), leshan (a Leshan security store) or wakaama (the accounts of a Wakaama bootstrap server)")
-					file.encodingFlag(f)
+					file.fileFlags(f)
 					f.BoolVar(&file.update, "update", false, "also update devices that already exist; an empty cell leaves the "+
 						"existing value unchanged")
 				}},
@@ -81,7 +81,9 @@ To read a certificate or key from a file, write @FILE as the value, for example 
 			}},
 			{Use: "remove-all FILE", Short: "delete the devices that are listed in a CSV or .xlsx file", Long: "If FILE is a dash (-), the list " +
 				"is read from standard input.",
-				Run: func() error { return p.sendFile(http.MethodDelete, files{form: "csv", encoding: file.encoding}) }, Flags: file.encodingFlag},
+				Run: func() error {
+					return p.sendFile(http.MethodDelete, files{form: "csv", encoding: file.encoding, problems: file.problems})
+				}, Flags: file.fileFlags},
 		}, slices.Concat(replaceVerbs(p), recoverVerbs(p), eraseVerbs(p), desiredVerbs(p), trafficVerbs(p), timelineVerbs(p))...),
 	}
 }

@@ -35,6 +35,7 @@ const maxWorkbookText = 5 * provision.MaxFile
 type files struct {
 	form     string // of what is imported
 	encoding string // of what is imported; "" for Unicode
+	problems string // the path of the list of failed lines, or ""
 	update   bool   // registered devices are changed
 	keys     bool   // are exported, too
 }
@@ -62,27 +63,41 @@ func (p *people) sendFile(method string, f files) error {
 	}
 	// Polling for the progress can exceed the tenant's quota of requests per second.
 	p.api.http.Transport = throttledTransport{cmp.Or(p.api.http.Transport, http.DefaultTransport)}
-	bad := 0
+	problems, err := createProblemsFile(f.problems, p.arguments[0])
+	if err != nil {
+		return err
+	}
+	failed := newFailedLines(problems)
+	err = p.sendParts(method, f, list, failed)
+	err = cmp.Or(err, failed.list.Close(), problems.Close())
+	isShortened := failed.print(p.Out)
+	if isShortened && f.problems == "" {
+		_ = p.say(hintOfProblemsFlag)
+	}
+	if err == nil && failed.count > 0 {
+		return fmt.Errorf("%s of the file could not be processed", human.Count(failed.count, "line"))
+	}
+	return err
+}
+
+func (p *people) sendParts(method string, f files, list []part, failed *failedLines) error {
 	for i, part := range list {
 		if len(list) > 1 {
 			_ = p.say("Uploading part %d of %d.", i+1, len(list))
 		}
-		n, err := p.sendPart(method, f, part)
+		err := p.sendPart(method, f, part, failed)
 		if err != nil && i+1 < len(list) {
 			return fmt.Errorf("%w\nThe parts after part %d were not uploaded, so run the command again", err, i+1)
 		} else if err != nil {
 			return err
 		}
-		bad += n
-	}
-	if bad > 0 {
-		return fmt.Errorf("%s of the file could not be processed", human.Count(int64(bad), "line"))
 	}
 	return nil
 }
 
-// encodingFlag declares the flag that names the encoding of a file of devices.
-func (f *files) encodingFlag(flags *flagSet) {
+// fileFlags declares the flags of all commands that read a file of devices.
+func (f *files) fileFlags(flags *flagSet) {
+	declareProblemsFlag(flags, &f.problems)
 	flags.StringVar(&f.encoding, "encoding", "", "the `ENCODING` of a text file that is not UTF-8 and has no byte order mark, "+
 		"such as windows-1252 or windows-1250")
 }
@@ -115,19 +130,19 @@ func (p *people) read(name string) ([]byte, error) {
 	return text, nil
 }
 
-// sendPart waits for the end of its operation and returns how many lines are not done.
-func (p *people) sendPart(method string, f files, sent part) (bad int, err error) {
+// sendPart waits for the end of its operation and adds the lines that are not done to failed.
+func (p *people) sendPart(method string, f files, sent part, failed *failedLines) error {
 	query := url.Values{"format": {f.form}}
 	if f.update {
 		query.Set("update", "true")
 	}
 	answer, err := p.api.do(method, bulkPath+"?"+query.Encode(), sent.text)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	op, err := platform.ParseOperation(answer)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	accepted := op.ID
 	began := time.Now()
@@ -142,14 +157,14 @@ func (p *people) sendPart(method string, f files, sent part) (bad int, err error
 		}
 	}
 	if err != nil {
-		return 0, fmt.Errorf("%w\nThe node had already accepted the upload, and continues to process it, also after a "+
+		return fmt.Errorf("%w\nThe node had already accepted the upload, and continues to process it, also after a "+
 			"restart. To see the result, run: dormouse operations show %s", err, accepted)
 	}
 	if op.Result == "" && op.Failure != "" {
-		return 0, errors.New(op.Failure)
+		return errors.New(op.Failure)
 	}
 	p.tellUnknown(sent.text, op.Result)
-	return p.printFaults(op.ID, sent.before)
+	return p.collectFaults(op.ID, sent.before, failed)
 }
 
 // tellUnknown names the columns that are no fields, where the node did not.
@@ -167,12 +182,12 @@ func filePollPause(waited time.Duration) time.Duration {
 	return min(max(waited/24, 15*time.Millisecond), 500*time.Millisecond)
 }
 
-// printFaults prints the outcomes of lines that are not done; before is how many lines of
+// collectFaults adds the lines that are not done to failed; before is how many lines of
 // the file came in other parts.
-func (p *people) printFaults(id ids.Operation, before int) (bad int, err error) {
+func (p *people) collectFaults(id ids.Operation, before int, failed *failedLines) error {
 	var results bytes.Buffer
 	if err := p.api.copy(bulkPath+"/"+id.String()+"/results?withCodes=true", &results); err != nil {
-		return 0, err
+		return err
 	}
 	r := csv.NewReader(&results)
 	r.Comma = ';'
@@ -182,7 +197,7 @@ func (p *people) printFaults(id ids.Operation, before int) (bad int, err error) 
 		err = io.ErrUnexpectedEOF
 	}
 	if err != nil {
-		return 0, fmt.Errorf("the device file was uploaded, but the server's report of the results cannot be read: %w", err)
+		return fmt.Errorf("the device file was uploaded, but the server's report of the results cannot be read: %w", err)
 	}
 	endpoint := provision.Fields()[0].Column
 	hint := false
@@ -197,15 +212,17 @@ func (p *people) printFaults(id ids.Operation, before int) (bad int, err error) 
 		if result := row[2]; result == "created" || result == "updated" || result == "deleted" || result == "duplicate" && row[3] == endpoint && !differs {
 			continue // it was done, or has been before
 		}
-		bad++
 		line, _ := strconv.Atoi(row[0])
-		fmt.Fprintf(p.Out, "line %d: %s %s: %s %s\n", line+before, orNone(shown(provision.Unguard(row[1]))), row[2], row[3], row[4])
+		err = failed.add(line+before, provision.Unguard(row[1]), row[2], row[3], row[4])
+		if err != nil {
+			return fmt.Errorf("cannot write the list of problems: %w", err)
+		}
 	}
 	if hint {
 		_ = p.say("To change existing devices whose settings differ from the file, use --update.")
 	}
 	p.tellOtherGroups(inSeveralGroups)
-	return bad, nil
+	return nil
 }
 
 // tellOtherGroups names the devices whose PATH has changed, but that have not left all their other groups.
@@ -240,14 +257,14 @@ func parts(text []byte, most int) (list []part) {
 	if err != nil {
 		return []part{{bytes.ToValidUTF8(text[:most], nil), 0}} // the node says what is wrong with the header
 	}
-	header, text := text[:r.Offset()], text[r.Offset():]
+	header := text[:r.Offset()]
 	var body []byte
 	lines, before := 0, 0
-	for len(text) > 0 {
-		n := provision.RecordLength(text)
-		line := text[:n]
-		text = text[n:]
-		if len(header)+len(body)+n > most && len(body) > 0 {
+	for r.Offset() < len(text) {
+		start := r.Offset()
+		r.SkipRecord()
+		line := text[start:r.Offset()]
+		if len(header)+len(body)+len(line) > most && len(body) > 0 {
 			list = append(list, part{append(header[:len(header):len(header)], body...), before})
 			body, before = nil, lines
 		}

@@ -63,3 +63,18 @@ func TestImportSaysThatTheNodeHadAcceptedTheFile(t *testing.T) {
 		t.Errorf("status %d: %s", status, &told)
 	}
 }
+
+func TestOnlyTheFirstLinesOfEachCauseArePrinted(t *testing.T) {
+	var list, out strings.Builder
+	failed := newFailedLines(&list)
+	for line := 2; line < 1000; line++ {
+		_ = failed.add(line, fmt.Sprint("m", line), "error", "securityMode", "is missing")
+	}
+	_ = failed.add(1000, "n", "error", "name", "is too long")
+	err := failed.list.Close()
+	isShortened := failed.print(&out)
+	const end = "line 6: m6 error: securityMode is missing\n  In all, 998 lines have this cause.\nline 1000: n error: name is too long\n"
+	if err != nil || !isShortened || !strings.HasSuffix(out.String(), end) || strings.Count(list.String(), "\n") != 1000 {
+		t.Errorf("%v, with %d listed lines:\n%s", err, strings.Count(list.String(), "\n"), &out)
+	}
+}

@@ -28,9 +28,11 @@ import (
 type measurementImport struct {
 	*invocation
 	dryRun, json bool
+	problemsPath string
 
 	progress *byteProgress
-	problems []source.Problem // that have not been printed
+	causes   historyimport.CauseTally
+	problems view.ImportProblemFile
 }
 
 func declareMeasurementImport(inv *invocation) command {
@@ -42,12 +44,13 @@ func declareMeasurementImport(inv *invocation) command {
 		}
 	}
 	return command{
-		Use: "import FILE", Short: "import past readings from an export, or from another system's CSV or xlsx file",
+		Use: "import FILE", Short: "import past readings from an export, or from another system's CSV, xlsx or Parquet file",
 		Run: m.run, Flags: m.declareFlags, Once: strings.Join(once, " "),
 		Long: `dormouse's own exports need no flags. Another table has one value in each row, or one series in each column.
 Name a column by its header or by its number. A FILE of - is standard input. Begin with --dry-run.
 
-Importing a file again stores each reading once. Each row that is not imported is printed with the cause, and makes the exit status 1.
+Importing a file again stores each reading once. A row that is not imported makes the exit status 1.
+Each cause is printed once, with its first rows, and --problems lists all rows in a file.
 
   dormouse measurements import january.parquet
   dormouse measurements import old.csv --device-column Meter --time-column Date --zone Europe/Berlin \
@@ -72,6 +75,7 @@ func (m *measurementImport) declareFlags(f *flagSet) {
 		f.Bool(field.Flag, false, field.Help)
 	}
 	f.BoolVar(&m.dryRun, "dry-run", false, "show how the file is understood and what would be imported, and store nothing")
+	declareProblemsFlag(f, &m.problemsPath)
 	f.BoolVar(&m.json, "json", false, "print the report as JSON")
 }
 
@@ -122,9 +126,15 @@ func (m *measurementImport) run() error {
 		return err
 	}
 	defer stop()
+	list, err := createProblemsFile(m.problemsPath, m.arguments[0])
+	if err != nil {
+		return err
+	}
+	m.problems = view.NewImportProblemFile(list)
 	m.progress = m.showProgress("Sending the file")
 	report, err := m.send(ctx, query, file)
-	m.printProblems()
+	err = cmp.Or(err, m.problems.Close(), list.Close())
+	m.printCauses()
 	switch {
 	case err != nil && ctx.Err() != nil:
 		_ = m.say("The import was interrupted. Repeat the command to complete it.")
@@ -186,24 +196,37 @@ func (m *measurementImport) send(ctx context.Context, query url.Values, file io.
 		case e.Progress != nil:
 			m.progress.updateText(view.DescribeImportProgress(e.Progress))
 		case e.Problem != nil:
-			m.problems = append(m.problems, *e.Problem)
+			err = m.noteProblem(*e.Problem)
 		}
-		if len(m.problems) == historyimport.MaxListedProblems {
-			m.printProblems()
+		if err != nil {
+			return nil, fmt.Errorf("cannot write the list of problems: %w", err)
 		}
 	}
 }
 
-// printProblems prints the problems that have arrived, in the order of their rows.
-func (m *measurementImport) printProblems() {
-	m.progress.end()
-	slices.SortStableFunc(m.problems, func(a, b source.Problem) int { return cmp.Compare(a.Row, b.Row) })
-	var lines strings.Builder
-	for _, p := range m.problems {
-		lines.WriteString(withImportFlags(p.String()) + "\n")
+func (m *measurementImport) noteProblem(p source.Problem) error {
+	m.causes.Add(p)
+	if m.problemsPath == "" {
+		return nil
 	}
-	fmt.Fprint(m.Err, lines.String())
-	m.problems = m.problems[:0]
+	p.Cause = withImportFlags(p.Cause)
+	return m.problems.Add(p)
+}
+
+// printCauses prints the first problem of each cause, and says how many others have it.
+func (m *measurementImport) printCauses() {
+	m.progress.end()
+	isShortened := false
+	for _, c := range m.causes.Causes() {
+		fmt.Fprintln(m.Err, withImportFlags(c.First.String()))
+		if c.Count > 1 {
+			fmt.Fprintln(m.Err, "  "+view.DescribeImportCause(c))
+			isShortened = true
+		}
+	}
+	if isShortened && m.problemsPath == "" {
+		_ = m.say(hintOfProblemsFlag)
+	}
 }
 
 func (m *measurementImport) printReport(report *historyimport.Report) error {

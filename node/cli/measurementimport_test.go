@@ -20,6 +20,7 @@ func TestMeasurementImport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	list := filepath.Join(t.TempDir(), "problems.csv")
 	description := source.Description{
 		Delimiter: "semicolon", Columns: []source.Column{{Name: "Ort", Use: source.NotImported}},
 		Examples: []source.Example{{Row: 2, Device: "m", Series: "w.v", Value: "1.5"}},
@@ -44,6 +45,10 @@ func TestMeasurementImport(t *testing.T) {
 		{"problems", "", "",
 			[]historyimport.Event{problem(7, "use the option timeZone"), problem(3, "use the option otherUnits"), report(false, historyimport.Totals{Problems: 2})},
 			Failed, "2 rows or values were left out", "row 3: use --other-units\nrow 7: use --zone\n"},
+		{"one cause in many rows", "--problems " + list, "",
+			[]historyimport.Event{problem(7, `"x" needs the option timeZone`), problem(3, `"y" needs the option timeZone`), report(false, historyimport.Totals{Problems: 2})},
+			Failed, "", "row 3: \"y\" needs --zone\n  2 rows or values have this cause, beginning with rows 3 and 7.\n"},
+		{"a list in place of the input", "--problems " + file, "", nil, Usage, "", "would overwrite the input file"},
 		{"a response that breaks off", "", "", []historyimport.Event{problem(3, "unknown")}, Failed, "", "repeat the command"},
 		{"an error", "", "", []historyimport.Event{{Error: &platform.Fault{Message: "Specify the option encoding."}}}, Failed, "", "Specify --encoding."},
 		{"two columns of values", "--value-column a --value-column b", "", nil, Usage, "", "only once"},
@@ -64,5 +69,9 @@ func TestMeasurementImport(t *testing.T) {
 				t.Errorf("status %d\n%s\n%s", status, out, told)
 			}
 		})
+	}
+	listed, err := os.ReadFile(list)
+	if err != nil || string(listed) != "\ufeffrow,column,cause\r\n7,,\"\"\"x\"\" needs --zone\"\r\n3,,\"\"\"y\"\" needs --zone\"\r\n" {
+		t.Errorf("the list of problems is %q: %v", listed, err)
 	}
 }

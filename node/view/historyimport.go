@@ -2,9 +2,12 @@ package view
 
 import (
 	"fmt"
+	"io"
+	"strconv"
 	"strings"
 
 	"dormouse/internal/util/human"
+	"dormouse/node/core/table"
 	"dormouse/node/service/historyimport"
 	"dormouse/node/service/historyimport/source"
 )
@@ -15,6 +18,8 @@ var ImportSwitches = []source.Field{
 		Help: "replace stored values that differ from those of the file, after a confirmation"},
 	{Name: historyimport.ParamOtherUnits, Flag: "other-units", Label: "Accept other units",
 		Help: "store readings whose unit differs from that of their series; values are never converted"},
+	{Name: historyimport.ParamOtherCase, Flag: "other-case", Label: "Accept series that differ only in case",
+		Help: "start a series even if the device has one whose name differs only in upper and lower case"},
 	{Name: historyimport.ParamNotify, Flag: "notify", Label: "Send the readings to subscriptions",
 		Help: "also send the imported readings to subscriptions and streams"},
 }
@@ -61,6 +66,36 @@ func SummarizeImport(r *historyimport.Report) string {
 	}
 	return strings.Join(sentences, " ")
 }
+
+// DescribeImportCause returns the sentence that follows the first problem of a cause, or "" if it has only one.
+func DescribeImportCause(c historyimport.Cause) string {
+	if c.Count == 1 {
+		return ""
+	}
+	var rows []string
+	for _, row := range c.Rows {
+		rows = append(rows, strconv.Itoa(row))
+	}
+	return fmt.Sprintf("%d rows or values have this cause, beginning with %s %s.", c.Count, human.OneOrMany(len(rows), "row", "rows"), human.And(rows))
+}
+
+// ImportProblemFile writes the problems of an import of readings as CSV.
+type ImportProblemFile struct{ rows table.Writer }
+
+// NewImportProblemFile begins a file with its header.
+func NewImportProblemFile(w io.Writer) ImportProblemFile {
+	rows := table.Download(w)
+	_ = rows.Row(table.Text("row"), table.Text("column"), table.Text("cause")) // the header fits into the buffer
+	return ImportProblemFile{rows}
+}
+
+// Add writes a problem.
+func (f ImportProblemFile) Add(p source.Problem) error {
+	return f.rows.Row(table.Number(strconv.Itoa(p.Row)), table.Text(p.Column), table.Text(p.Cause))
+}
+
+// Close completes the file. It does not close the underlying writer.
+func (f ImportProblemFile) Close() error { return f.rows.Close() }
 
 // DescribeImportProgress returns a sentence about a running import of readings.
 func DescribeImportProgress(p *historyimport.Progress) string {

@@ -3,6 +3,8 @@ package provision
 import (
 	"encoding/hex"
 	"strings"
+
+	"dormouse/internal/domain/tabletext"
 )
 
 // RemarkColumn is the column for remarks in an exported file. A Reader looks in it for guardedRemark,
@@ -97,7 +99,7 @@ func (d *Device) cell(c *column[Device]) string {
 // AppendCell appends a cell of a CSV file, in quotes where a Reader would take it for
 // something else (RFC 4180).
 func AppendCell(dst []byte, s string) []byte {
-	if s == "" || !strings.ContainsAny(s, ";,\"\r\n\t") && strings.TrimFunc(s, padding) == s {
+	if s == "" || !strings.ContainsAny(s, ";,\"\r\n\t") && tabletext.TrimPadding(s) == s {
 		return append(dst, s...)
 	}
 	dst = append(dst, '"')

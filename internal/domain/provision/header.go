@@ -1,12 +1,14 @@
 package provision
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"unicode"
+
+	"dormouse/internal/domain/attributes"
+	"dormouse/internal/domain/tabletext"
 )
 
 // ErrHeader is wrapped where the first line of a file does not name columns: no
@@ -19,6 +21,7 @@ const MaxColumns = 256
 // header says which field each column has.
 type header struct {
 	delimiter byte
+	cells     []string
 	fields    []int // index into the table; -1: none; unnamed: none so far
 	unknown   []string
 	known     int // columns that are fields
@@ -28,8 +31,6 @@ type header struct {
 
 // unnamed is the field of a column without a name. It is unknown once there is text in it.
 const unnamed = -2
-
-var delimiters = []byte{',', ';', '\t', '|'}
 
 // columnNames are the fields by what plainName makes of their names in CSV and in JSON.
 var columnNames = func() map[string]int {
@@ -64,7 +65,7 @@ const maxPreamble = 20
 
 // findHeader reads the first line that is a header. n is where it ends. If there is none,
 // the error is about the line that names the most columns.
-func findHeader(b []byte, o Options) (h header, n int, err error) {
+func findHeader(b string, o Options) (h header, n int, err error) {
 	most := -1
 	for range maxPreamble + 1 {
 		candidate, length, fault := parseHeader(b[n:], o)
@@ -74,29 +75,29 @@ func findHeader(b []byte, o Options) (h header, n int, err error) {
 		if candidate.known > most {
 			most, err = candidate.known, fault
 		}
-		n += firstLine(b[n:])
+		n += tabletext.LineLength(b[n:])
 	}
 	return h, 0, err
 }
 
 // parseHeader reads the first line; the delimiter is the one that makes the most
 // names of columns out of it. n is where the line ends.
-func parseHeader(b []byte, o Options) (h header, n int, err error) {
-	var csv cellReader
+func parseHeader(b string, o Options) (h header, n int, err error) {
 	best, reason := 0, ""
-	for _, delimiter := range delimiters {
-		cells, end, fault := csv.read(b, delimiter)
+	for _, delimiter := range []byte(tabletext.Delimiters) {
+		csv := tabletext.Splitter{Delimiter: delimiter}
+		end, fault := csv.Split(b)
 		if fault != "" {
 			reason = fault
 			continue
 		}
-		if candidate, known := headerOf(cells, delimiter); known > best {
+		if candidate, known := headerOf(csv.Cells, delimiter); known > best {
 			h, n, best = candidate, end, known
 			h.known = known
 		}
 	}
 	switch {
-	case len(bytes.TrimSpace(b)) == 0:
+	case strings.TrimSpace(b) == "":
 		return h, 0, fmt.Errorf("%w is missing: the file is empty", ErrHeader)
 	case best > 0 && slices.ContainsFunc(h.unknown, func(name string) bool { return strings.Contains(name, "\r") }):
 		return h, 0, fmt.Errorf("%w has no valid line ending: lines must end with LF or CR LF, not with CR alone", ErrHeader)
@@ -115,6 +116,7 @@ func parseHeader(b []byte, o Options) (h header, n int, err error) {
 // headerOf looks the cells up; known counts those that are columns.
 func headerOf(cells []string, delimiter byte) (h header, known int) {
 	h.delimiter = delimiter
+	h.cells = cells
 	for i, name := range cells {
 		field, found := columnNames[plainName(name)]
 		switch {
@@ -123,12 +125,12 @@ func headerOf(cells []string, delimiter byte) (h header, known int) {
 		case name == "":
 			field = unnamed
 		case isDetailColumn(plainName(name)):
-			field, h.details = -1, append(h.details, detailColumn{i, plainName(name)})
+			field, h.details = -1, append(h.details, detailColumn{i, strings.Clone(plainName(name))})
 		case plainName(name) == RemarkColumn:
 			field, h.remark = -1, i+1
 		default:
 			field = -1
-			h.unknown = append(h.unknown, name)
+			h.unknown = append(h.unknown, strings.Clone(name))
 		}
 		h.fields = append(h.fields, field)
 	}
@@ -163,6 +165,22 @@ func (h *header) check(names bool) error {
 		return fmt.Errorf("%w has no column %s. %s", ErrHeader, strings.Join(missing, " and no column "), usualHeader)
 	}
 	return h.checkDetails()
+}
+
+// CheckUpdate returns an error that wraps ErrHeader if the file is read as an update, and could neither add a device nor
+// change one.
+func (r *Reader) CheckUpdate() error {
+	h := &r.header
+	isSetting := func(field int) bool { return field >= 0 && field != devices.names["endpointId"] }
+	if !r.partial || r.names || len(h.details) > 0 || slices.ContainsFunc(h.fields, isSetting) {
+		return nil
+	}
+	if len(h.unknown) == 0 {
+		return fmt.Errorf("%w has no column besides the endpoint name, so the update would change nothing. "+
+			"Add a column for each value that you want to change", ErrHeader)
+	}
+	return fmt.Errorf("%w has no known column besides the endpoint name, so the update would change nothing. The column %.60q is unknown: "+
+		"correct its name, or write %s before the name to store its values as an attribute", ErrHeader, h.unknown[0], attributes.Prefix)
 }
 
 func (h *header) has(field int) bool {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/internal/domain/tabletext"
 	"dormouse/internal/testkit/suite"
 )
 
@@ -26,9 +27,9 @@ var badLines = []struct {
 	{func(int) string { return "first;NO_SEC;;;;;;" }, "endpoint id is already used in line 2"},
 	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;UX;;", i) }, "bindingMode must be U, UQ or T"},
 	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;1h;;;", i) }, "registrationLifetime must be a whole number of seconds from 0 to 4294967295"},
-	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;;a\"b;", i) }, bareQuote},
+	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;;\"a\" b;", i) }, tabletext.AfterQuote},
 	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;;;;", i) }, "has too many columns: it has 9, but the header has 8"},
-	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;;\"a\"b;", i) }, afterQuote},
+	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;;\"a\"b;", i) }, tabletext.AfterQuote},
 }
 
 func goodLine(i int) string {

@@ -1,13 +1,14 @@
 package provision
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
+
+	"dormouse/internal/domain/tabletext"
 )
 
 // Bounds of a file, in bytes.
@@ -51,7 +52,7 @@ type Line struct {
 //
 // It holds the text of the file, and some 40 bytes for every name.
 type Reader struct {
-	text     []byte
+	text     string
 	offset   int // of the next line of text
 	header   header
 	rules    Rules
@@ -59,7 +60,7 @@ type Reader struct {
 	partial  bool
 	isSheet  bool // the file is a converted worksheet
 	number   int  // of the next line of text
-	csv      cellReader
+	csv      tabletext.Splitter
 	cells    []string // of the current line
 	builder  builder
 	earlier  earlier
@@ -77,11 +78,12 @@ func NewReader(r io.Reader, o Options) (*Reader, error) {
 	if int64(len(file)) > limit {
 		return nil, fmt.Errorf("%w: the limit is %d bytes", ErrTooLarge, limit)
 	}
-	text, err := decodeText(file, "")
+	decoded, err := decodeText(file, "")
 	if err != nil {
 		return nil, err
 	}
-	if firstLine(text) > MaxLine {
+	text := string(decoded)
+	if tabletext.LineLength(text) > MaxLine {
 		return nil, fmt.Errorf("%w is longer than %d bytes", ErrHeader, MaxLine)
 	}
 	reader := &Reader{text: text, rules: o.Rules, names: o.Names, partial: o.Partial, number: 1, earlier: newEarlier()}
@@ -91,12 +93,22 @@ func NewReader(r io.Reader, o Options) (*Reader, error) {
 		return nil, err
 	}
 	reader.header = header
+	reader.csv.Delimiter = header.delimiter
 	reader.take(n)
 	return reader, nil
 }
 
 // Offset is where the next line begins, in the text that Decode returns for the file.
 func (r *Reader) Offset() int { return r.offset }
+
+// SkipRecord moves Offset behind the next line, with the line breaks in its quotes, and does not check it.
+func (r *Reader) SkipRecord() {
+	n, reason := r.readRecord()
+	if reason != "" {
+		n = tabletext.LineLength(r.text[r.offset:])
+	}
+	r.take(n)
+}
 
 // Unknown are the columns that are no fields, in order. They are passed over, and whoever
 // sent the file should be told. A column without a name is one of them once a line with text in it was read;
@@ -131,7 +143,7 @@ func (r *Reader) Next() (Line, error) {
 		line := Line{Number: r.number}
 		n, reason := r.readRecord()
 		if reason != "" {
-			r.take(firstLine(r.text[r.offset:]))
+			r.take(tabletext.LineLength(r.text[r.offset:]))
 			line.Faults = Faults{{Reason: reason}}
 			return line, nil
 		}
@@ -146,37 +158,33 @@ func (r *Reader) Next() (Line, error) {
 // readRecord sets the cells to those of the next record, and returns its length, or the reason why it is invalid.
 func (r *Reader) readRecord() (n int, reason string) {
 	window := r.window()
-	r.cells, n, reason = r.csv.read(window, r.header.delimiter)
+	n, reason = r.csv.Split(window)
+	r.cells = r.cells[:0]
+	for _, cell := range r.csv.Cells {
+		r.cells = append(r.cells, strings.Clone(cell)) // a device must not keep the file and its keys in memory
+	}
 	isCut := len(window) > MaxLine
 	switch {
-	case firstLine(window) > MaxLine, reason == "" && n > MaxLine:
+	case tabletext.LineLength(window) > MaxLine, reason == "" && n > MaxLine:
 		return n, fmt.Sprintf("is longer than the limit of %d bytes", MaxLine)
-	case reason == openQuote && isCut:
+	case reason == tabletext.OpenQuote && isCut:
 		return n, fmt.Sprintf("has a quote that is not closed within %d bytes", MaxLine)
 	}
 	return n, reason
 }
 
 // window returns enough of the unread text to hold a record, or to show that it exceeds MaxLine.
-func (r *Reader) window() []byte { return r.text[r.offset:min(r.offset+MaxLine+1, len(r.text))] }
+func (r *Reader) window() string { return r.text[r.offset:min(r.offset+MaxLine+1, len(r.text))] }
 
 // take is done with the next n bytes of the text.
 func (r *Reader) take(n int) {
-	r.number += bytes.Count(r.text[r.offset:r.offset+n], []byte{'\n'})
+	r.number += strings.Count(r.text[r.offset:r.offset+n], "\n")
 	r.offset += n
 }
 
-// firstLine is the length of the first line of text with its break, or of all.
-func firstLine(b []byte) int {
-	if i := bytes.IndexByte(b, '\n'); i >= 0 {
-		return i + 1
-	}
-	return len(b)
-}
-
-// read makes a device, or faults, out of the cells; false for a blank line.
+// read makes a device, or faults, out of the cells; false for a blank line, and for a repetition of the header.
 func (r *Reader) read(line *Line) bool {
-	if !slices.ContainsFunc(r.cells, func(cell string) bool { return cell != "" }) {
+	if !slices.ContainsFunc(r.cells, func(cell string) bool { return cell != "" }) || slices.Equal(r.cells, r.header.cells) {
 		return false
 	}
 	if r.isSheet {
@@ -243,6 +251,9 @@ func (r *Reader) fill(b *builder) {
 		}
 		if given&(1<<field) == 0 {
 			given |= 1 << field
+			if c.Kind == KindInteger {
+				s = plainInteger(s)
+			}
 			if reason := damaged(&c.Field, s); reason != "" {
 				b.about(c.Name, reason)
 				continue

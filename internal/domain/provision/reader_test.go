@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/iotest"
 	"time"
+
+	"dormouse/internal/domain/tabletext"
 )
 
 // readAll reads a file to its end and writes each line as "3 urn:e", or
@@ -137,9 +139,8 @@ func TestBadLines(t *testing.T) {
 		{"e;PSK;i;0g;x\n", "lwm2m psk_key must contain only hex digits; disableTimeout must be a whole number of seconds from 0 to 4294967295"},
 		{"e;NO_SEC;;\n", "has too few columns: it has 4, but the header has 5"},
 		{"e;NO_SEC;;;;\n", "has too many columns: it has 6, but the header has 5"},
-		{"a\"b;NO_SEC;;;\n", bareQuote},
-		{"\"a\"b;NO_SEC;;;\n", afterQuote},
-		{"\"a;NO_SEC;;;\n", openQuote},
+		{"\"a\"b;NO_SEC;;;\n", tabletext.AfterQuote},
+		{"\"a;NO_SEC;;;\n", tabletext.OpenQuote},
 		{long + ";NO_SEC;;;\n", "is longer than the limit of 65536 bytes"},
 		{"\"" + long + "\";NO_SEC;;;\n", "is longer than the limit of 65536 bytes"},
 		{long + long + long + long + long + long + ";NO_SEC;;;\n", "is longer than the limit of 65536 bytes"},
@@ -153,12 +154,11 @@ func TestBadLines(t *testing.T) {
 		expect(t, header+good(0)+tc.line+good(1)+good(2), want...)
 	}
 	// The bad line is the last one, without a line break.
-	expect(t, header+good(0)+"\"a;NO_SEC", "2 g0", "3 "+openQuote)
-	expect(t, header+good(0)+"a\"", "2 g0", "3 "+bareQuote)
+	expect(t, header+good(0)+"\"a;NO_SEC", "2 g0", "3 "+tabletext.OpenQuote)
 	expect(t, header+long+long, "2 is longer than the limit of 65536 bytes")
 	// Line breaks in quotes count, and what a quote that is not closed swallowed is read.
 	expect(t, header+"\"e\n1\";NO_SEC;;;\n"+good(1), "2 e\n1", "4 g1")
-	expect(t, header+"\"e;NO_SEC;;;\n"+good(1)+"\"e2\";NO_SEC;;;\n"+good(2), "2 "+afterQuote, "3 g1", "4 e2", "5 g2")
+	expect(t, header+"\"e;NO_SEC;;;\n"+good(1)+"\"e2\";NO_SEC;;;\n"+good(2), "2 "+tabletext.AfterQuote, "3 g1", "4 e2", "5 g2")
 	filler := strings.Repeat(";;;;\n", MaxLine/5+1)
 	expect(t, header+"\"e;NO_SEC;;;\n"+filler+good(1), "2 has a quote that is not closed within 65536 bytes", fmt.Sprintf("%d g1", 3+MaxLine/5+1))
 	expect(t, header+"\"e\n\";NO_SEC;;;"+long+"\n"+good(1), "2 is longer than the limit of 65536 bytes", "3 is longer than the limit of 65536 bytes", "4 g1")
@@ -166,6 +166,36 @@ func TestBadLines(t *testing.T) {
 	fits := "e;NO_SEC;;;\"\"" + strings.Repeat(" ", MaxLine-14) + "\n"
 	expect(t, header+fits+good(1), "2 e", "3 g1")
 	expect(t, header+" "+fits+good(1), "2 is longer than the limit of 65536 bytes", "3 g1")
+}
+
+func TestCellsAreReadAsInAFileOfReadings(t *testing.T) {
+	const header = "endpoint id;securityMode;name\n"
+	expect(t, header+"=\"007\";NO_SEC;pipe 3/4\"\n"+header+"b;NO_SEC;\n\x1a", "2 007", "4 b")
+	expect(t, header+"a;NO_SEC;\"\nb;NO_SEC;\nc;NO_SEC;\"\n", "2 "+tabletext.StrayQuote, "3 b", "4 "+tabletext.OpenQuote)
+	for cell, seconds := range map[string]time.Duration{"86 400": 86400, "86'400": 86400, "1.209.600": 1209600, "86.400,00": 86400, "86.400": 0, "86,400": 0} {
+		r, err := NewReader(strings.NewReader("endpoint id;securityMode;registrationLifetime\na;NO_SEC;"+cell), Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		line, err := r.Next()
+		if err != nil || line.Device.Lifetime.Value != seconds*time.Second || (line.Faults != nil) != (seconds == 0) {
+			t.Errorf("%s is read as %v: %v, %v", cell, line.Device.Lifetime.Value, line.Faults, err)
+		}
+	}
+}
+
+func TestAnUpdateThatCanChangeNothingIsRefused(t *testing.T) {
+	for header, want := range map[string]string{
+		"endpoint id;dimlevel": `"dimlevel" is unknown`, "ID;endpoint id;remark;": "no column besides", "endpoint id;dimlevel;attr.x": "", "ID;name;x": "",
+	} {
+		r, err := NewReader(strings.NewReader(header+"\nlamp;40\n"), Options{Partial: true})
+		if err == nil {
+			err = r.CheckUpdate()
+		}
+		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", header, err, want)
+		}
+	}
 }
 
 // TestDuplicates in one file: of good lines alone, so that a line may be put
@@ -288,7 +318,7 @@ func FuzzReader(f *testing.F) {
 			}
 			return
 		}
-		breaks := strings.Count(string(r.text), "\n")
+		breaks := strings.Count(r.text, "\n")
 		for last := 1; ; {
 			line, err := r.Next()
 			if err == io.EOF {

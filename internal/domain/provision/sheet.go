@@ -1,10 +1,11 @@
 package provision
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 	"unicode"
+
+	"dormouse/internal/domain/tabletext"
 )
 
 // A sheet file is the CSV file into which a worksheet is converted for an import (docs/formats/connector.md). After
@@ -37,6 +38,7 @@ const (
 	CellNotCalculated CellFault = 'F'
 	CellError         CellFault = 'E'
 	CellUnreadable    CellFault = 'U'
+	CellInexact       CellFault = 'X' // occurs only in Parquet files
 )
 
 func (f CellFault) reason() string {
@@ -54,6 +56,8 @@ func (f CellFault) reason() string {
 		return "has a number format that the import cannot reproduce" + remedy
 	case CellNotCalculated:
 		return "is a formula without a saved result: recalculate the workbook in a spreadsheet program, and save it"
+	case CellInexact:
+		return "is a floating-point number, which may have lost digits of the name: write the column as text"
 	case CellError:
 		return "has an error, such as #N/A or #REF!, in place of a value: correct the formula"
 	}
@@ -72,17 +76,17 @@ func FieldOfColumn(name string) (f Field, found bool) {
 
 // readSheetMark recognizes a sheet file by its first bytes, and takes over its warnings. It returns the length of the
 // line with the mark, or 0 for any other file.
-func (r *Reader) readSheetMark(head []byte) int {
-	if !bytes.HasPrefix(head, []byte(SheetMark)) {
+func (r *Reader) readSheetMark(head string) int {
+	if !strings.HasPrefix(head, SheetMark) {
 		return 0
 	}
 	// This line is not a row.
 	r.isSheet = true
 	r.number = 0
-	length := firstLine(head)
-	for warning := range strings.FieldsFuncSeq(string(head[len(SheetMark):length]), unicode.IsControl) {
+	length := tabletext.LineLength(head)
+	for warning := range strings.FieldsFuncSeq(head[len(SheetMark):length], unicode.IsControl) {
 		if len(r.warnings) < maxSheetWarnings {
-			r.warn(strings.ToValidUTF8(warning[:min(len(warning), maxSheetWarning)], ""))
+			r.warn(strings.Clone(strings.ToValidUTF8(warning[:min(len(warning), maxSheetWarning)], "")))
 		}
 	}
 	return length

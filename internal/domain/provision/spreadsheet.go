@@ -2,12 +2,14 @@ package provision
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
 	"strings"
 
 	"dormouse/codec/textfile"
+	"dormouse/internal/domain/tabletext"
 )
 
 // ErrNotText is wrapped by the errors of Decode.
@@ -63,6 +65,18 @@ func plainBoolean(cell string) string {
 		return "false"
 	}
 	return cell
+}
+
+// plainInteger converts a number that has only one meaning, such as 86 400 or 1.209.600, to plain digits. It returns other
+// cells unchanged.
+func plainInteger(cell string) string {
+	point := tabletext.Spell(cell, '.').JSON
+	comma := tabletext.Spell(cell, ',').JSON
+	number := cmp.Or(point, comma)
+	if number == "" || comma != "" && comma != number || strings.ContainsAny(number, "eE") {
+		return cell
+	}
+	return number
 }
 
 // scientificNotation matches scientific notation, into which a spreadsheet converts a long numeric name such as an

@@ -36,6 +36,25 @@ type column[T any] struct {
 	dictionaryBytes, pageBytes int
 }
 
+// newColumn returns the column with the given index in the footer's schema.
+func newColumn[T any](f *footer, pages *pageFile, index int, decode decoder[T]) (*column[T], error) {
+	element := &f.Schema[index]
+	if isNested(element) {
+		return nil, unreadable("the column %.40q holds lists or structures; write each value into a column of its own", element.Name)
+	}
+	c := &column[T]{file: pages, isOptional: element.RepetitionType.V == format.Optional, decode: decode}
+	allowance := pages.allowance
+	for _, group := range f.Groups {
+		place := group.Chunks[index].Place
+		if place.ExpandedSize > allowance {
+			return nil, errExpansion
+		}
+		allowance -= max(place.ExpandedSize, 0)
+		c.chunks = append(c.chunks, place)
+	}
+	return c, nil
+}
+
 // beginGroup moves to the next row group.
 func (c *column[T]) beginGroup() (err error) {
 	if c == nil {

@@ -153,7 +153,7 @@ func TestDuckDBReadsAndRewritesAFile(t *testing.T) {
 		{"*", ""},
 		{"*", ", COMPRESSION zstd, PARQUET_VERSION v2"},
 		{"*", ", COMPRESSION gzip, ROW_GROUP_SIZE 1000000"},
-		{"1 AS extra, * REPLACE (source::BIGINT AS source, nullif(unit, '') AS unit)", ", COMPRESSION uncompressed"},
+		{"1 AS extra, [{a: 1, b: 2}] AS nested, * REPLACE (source::BIGINT AS source, nullif(unit, '') AS unit)", ", COMPRESSION uncompressed"},
 	} {
 		rows, err := rewrite(c.columns, c.options)
 		if err != nil || !slices.Equal(rows, want) {
@@ -176,7 +176,7 @@ func TestDuckDBReadsAndRewritesAFile(t *testing.T) {
 		"* REPLACE ('nan'::DOUBLE AS value)":       `"value" is not a finite number`,
 		"* REPLACE (NULL::DOUBLE AS value)":        `"value" is empty`,
 		"* REPLACE (make_timestamp(1001) AS time)": `"time" is more precise than a millisecond`,
-		"*, [1] AS list":                           `holds lists or structures`,
+		"* REPLACE ([1] AS unit)":                  `"unit" must hold text`,
 	} {
 		_, err := rewrite(columns, "")
 		if err == nil || !strings.Contains(err.Error(), want) {

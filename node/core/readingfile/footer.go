@@ -16,6 +16,12 @@ const Magic = "PAR1"
 type footer struct {
 	Schema []format.SchemaElement `thrift:"2,required"`
 	Groups []rowGroup             `thrift:"4,required"`
+	Notes  []footerNote           `thrift:"5,optional"`
+}
+
+// footerNote is an entry that the writing program has added to the metadata.
+type footerNote struct {
+	Key string `thrift:"1,required"`
 }
 
 type rowGroup struct {
@@ -36,7 +42,7 @@ type chunkPlace struct {
 	DictionaryOffset int64                   `thrift:"11,optional"`
 }
 
-// readFooter returns the footer of a file whose columns are not nested. Its Schema has one element for each column.
+// readFooter returns the footer of a file. Its Schema has one element for each chunk of a row group.
 func readFooter(file io.ReaderAt, size int64) (*footer, error) {
 	const tailSize = int64(4 + len(Magic))
 	if size < tailSize {
@@ -65,13 +71,33 @@ func readFooter(file io.ReaderAt, size int64) (*footer, error) {
 	if len(f.Schema) == 0 {
 		return nil, errDamaged
 	}
-	f.Schema = f.Schema[1:] // the first element is the root
-	for _, element := range f.Schema {
-		if element.NumChildren.V != 0 || element.RepetitionType.V == format.Repeated {
-			return nil, unreadable("the column %.40q holds lists or structures", element.Name)
+	f.Schema = leavesOf(f.Schema[1:]) // the first element is the root
+	return f, nil
+}
+
+// leavesOf returns one element for each chunk. A column of lists or structures can have several chunks. The first of them
+// gets the column's own element, and the others get a nested element without a name.
+func leavesOf(schema []format.SchemaElement) []format.SchemaElement {
+	leaves := schema[:0]
+	var column format.SchemaElement
+	missing := int64(0) // the elements of the column that are still to come
+	for _, element := range schema {
+		if missing == 0 {
+			column = element
+			missing = 1
+		}
+		missing += int64(max(element.NumChildren.V, 0)) - 1
+		if element.NumChildren.V <= 0 {
+			leaves = append(leaves, column)
+			column.Name = ""
 		}
 	}
-	return f, nil
+	return leaves
+}
+
+// isNested reports whether a column holds lists or structures.
+func isNested(element *format.SchemaElement) bool {
+	return element.NumChildren.V != 0 || element.RepetitionType.V == format.Repeated
 }
 
 // countRows returns the number of rows, unless that is out of proportion to the size of the file.

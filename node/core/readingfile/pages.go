@@ -24,6 +24,10 @@ type pageFile struct {
 	zstd             *zstd.Decoder
 }
 
+func newPageFile(file io.ReaderAt, size int64) *pageFile {
+	return &pageFile{file: file, size: size, allowance: freeBytes + bytesPerByte*size}
+}
+
 // pageCursor is the part of a column chunk that has not been read yet.
 type pageCursor struct {
 	offset, end int64
@@ -253,7 +257,7 @@ func (p *page) checkCount() error {
 		}
 		return nil
 	}
-	return unreadable("it uses the encoding %s", p.encoding)
+	return unreadable("it uses the encoding %s; write it in version 1 of the format", p.encoding)
 }
 
 // checkRuns fails if run-length encoded numbers of the given width in bits are more than count, apart from padding.

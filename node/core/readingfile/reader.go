@@ -55,7 +55,7 @@ func NewReader(file io.ReaderAt, size int64) (_ *Reader, err error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Reader{footer: f, groups: f.Groups, pages: &pageFile{file: file, size: size, allowance: freeBytes + bytesPerByte*size}}
+	r := &Reader{footer: f, groups: f.Groups, pages: newPageFile(file, size)}
 	r.rows, err = f.countRows(size)
 	if err != nil {
 		return nil, err
@@ -117,20 +117,11 @@ func openColumn[T any](r *Reader, name, kind string, decoderFor func(*format.Sch
 		return nil, nil
 	}
 	element := &r.footer.Schema[index]
-	c := &column[T]{file: r.pages, isOptional: element.RepetitionType.V == format.Optional, decode: decoderFor(element)}
-	if c.decode == nil {
+	decode := decoderFor(element)
+	if decode == nil {
 		return nil, unreadable("the column %q must hold %s", name, kind)
 	}
-	allowance := r.pages.allowance
-	for _, group := range r.groups {
-		place := group.Chunks[index].Place
-		if place.ExpandedSize > allowance {
-			return nil, errExpansion
-		}
-		allowance -= max(place.ExpandedSize, 0)
-		c.chunks = append(c.chunks, place)
-	}
-	return c, nil
+	return newColumn(r.footer, r.pages, index, decode)
 }
 
 func (r *Reader) columnIndex(name string) int {
@@ -142,10 +133,6 @@ func (r *Reader) HasColumn(name string) bool { return r.columnIndex(name) >= 0 }
 
 // Rows returns the number of rows in the file.
 func (r *Reader) Rows() int64 { return r.rows }
-
-// HasLocalTimes reports whether the file's times have no zone, which is never the case for a file from Writer. Row.Time
-// then holds the time on the clock as if it were UTC, and the caller has to apply a zone.
-func (r *Reader) HasLocalTimes() bool { return !r.isUTC }
 
 // Read stores the next row in *row, and returns io.EOF after the last one. After a *RowError, the caller may continue
 // with the next row. Any other error is final. The row's strings stay valid.

@@ -1,8 +1,9 @@
 // Package readingfile defines the rows of exported readings, and writes and reads them as Parquet files.
 //
-// Both directions stream, so their memory does not depend on the number of rows. The reader also accepts a file that
-// another program, such as DuckDB or pandas, has rewritten. The library parquet-go allocates whatever a file's headers
-// ask for, so the reader walks the pages itself, and lets the library decode only what it has checked against limits.
+// Both directions stream, so their memory does not depend on the number of rows. [Reader] reads the rows that [Writer] has
+// written, and [Table] reads the cells of any program's file for an import. The library parquet-go allocates whatever a
+// file's headers ask for, so both walk the pages themselves, and let the library decode only what they have checked against
+// limits.
 package readingfile
 
 import "dormouse/codec/series"

@@ -98,23 +98,9 @@ func timeType(element *format.SchemaElement) (unit time.Duration, isUTC bool) {
 	if element.Type.V != format.Int64 {
 		return 0, false
 	}
-	logical, ok := element.LogicalType.Value.(*format.TimestampType)
+	logical, ok := logicalTypeOf(element).(*format.TimestampType)
 	if !ok {
-		switch element.ConvertedType.V {
-		case deprecated.TimestampMillis:
-			return time.Millisecond, true
-		case deprecated.TimestampMicros:
-			return time.Microsecond, true
-		}
 		return 0, false
 	}
-	switch logical.Unit.Value.(type) {
-	case *format.MilliSeconds:
-		unit = time.Millisecond
-	case *format.MicroSeconds:
-		unit = time.Microsecond
-	case *format.NanoSeconds:
-		unit = time.Nanosecond
-	}
-	return unit, logical.IsAdjustedToUTC
+	return durationOf(logical.Unit), logical.IsAdjustedToUTC
 }

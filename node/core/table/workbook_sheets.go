@@ -145,3 +145,15 @@ func (b *book) formatTime(days float64, format *numberFormat) string {
 	}
 	return strings.TrimSuffix(at.Format("2006-01-02T15:04:05.999"), "T00:00:00")
 }
+
+// FormatSerialDate formats a number of days in the date system of 1900 as the text of a TimeValue, or returns "" if it is
+// no valid date. It rounds to the second, because a CSV file has too few decimals for a finer time.
+func FormatSerialDate(days float64) string {
+	const secondsPerDay = millisPerDay / 1000
+	var b book
+	_, isDate := b.dateOf(days)
+	if !isDate && (days < 0 || days > 1) {
+		return ""
+	}
+	return b.formatTime(math.Round(days*secondsPerDay)/secondsPerDay, general)
+}

@@ -79,7 +79,10 @@ func check(u api.BulkFile, head []byte, end error) error {
 		return nil
 	}
 	o := provision.Options{Names: u.Remove, Partial: u.Update}
-	_, err := provision.NewReader(strings.NewReader(strings.ToValidUTF8(string(head), "")), o) // head may end inside a character
+	r, err := provision.NewReader(strings.NewReader(strings.ToValidUTF8(string(head), "")), o) // head may end inside a character
+	if err == nil {
+		err = r.CheckUpdate()
+	}
 	if err != nil {
 		return api.Refuse(api.ErrUnprocessable, "%s.", sentence(err))
 	}

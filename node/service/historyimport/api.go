@@ -1,7 +1,10 @@
 package historyimport
 
 import (
+	"slices"
+
 	"dormouse/codec/platform"
+	"dormouse/internal/util/causes"
 	"dormouse/node/service/historyimport/source"
 )
 
@@ -18,6 +21,7 @@ const (
 	ParamReplace    = "replace"
 	ParamNotify     = "notify"
 	ParamOtherUnits = "otherUnits"
+	ParamOtherCase  = "otherCase"
 )
 
 // EffectReplace is the code with which a user confirms that stored values are replaced.
@@ -30,6 +34,7 @@ type Request struct {
 	Replace    bool // values that differ from the stored ones replace them, after a confirmation
 	Notify     bool // the readings go to subscriptions and streams
 	OtherUnits bool // a series may get readings in a unit other than its own
+	OtherCase  bool // a device may get a series whose name differs from that of another only in upper and lower case
 }
 
 // MaxListedProblems is the number of problems that a Report lists at most.
@@ -52,6 +57,30 @@ type Report struct {
 	File source.Description `json:"file"`
 	// FirstProblems has up to MaxListedProblems problems, in the order of their rows.
 	FirstProblems []source.Problem `json:"firstProblems"`
+	// Causes has each cause of the problems once, in the order of their first rows.
+	Causes []Cause `json:"causes"`
+}
+
+// Cause sums up the problems that differ only in their rows, columns and cells.
+type Cause struct {
+	Count int            `json:"count"`
+	First source.Problem `json:"first"`
+	Rows  []int          `json:"rows"` // the first few, including that of First
+}
+
+// CauseTally sums up problems, which can arrive in any order. The zero value is ready to use.
+type CauseTally struct{ tally causes.Tally[source.Problem] }
+
+// Add counts a problem.
+func (t *CauseTally) Add(p source.Problem) { t.tally.Add(p.Row, p.Cause, p) }
+
+// Causes returns the causes in the order of their first rows.
+func (t *CauseTally) Causes() []Cause {
+	all := []Cause{}
+	for _, g := range t.tally.Groups() {
+		all = append(all, Cause{Count: g.Count, First: g.First[0], Rows: slices.Compact(slices.Clone(g.Rows))})
+	}
+	return all
 }
 
 // Progress says how far an import has come. It first reads the whole file, and then stores the readings.

@@ -110,7 +110,8 @@ func (c *catalog) lookUp(ctx context.Context, name source.Device) (id ids.Object
 	}
 	switch {
 	case errors.Is(err, api.ErrNotFound):
-		return 0, fmt.Sprintf("the device is unknown: no device has the %s %.100q", what, name.Name), nil
+		return 0, fmt.Sprintf("the device is unknown: no device has the %s %.100q; add the device first, or check the option "+
+			"deviceColumn and the option deviceBy", what, name.Name), nil
 	case errors.Is(err, api.ErrConflict):
 		return 0, fmt.Sprintf("several end devices have the name %.100q, so give the device by its ID", name.Name), nil
 	}

@@ -8,7 +8,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
-	"dormouse/internal/domain/provision"
+	"dormouse/internal/domain/tabletext"
 )
 
 // device holds what an import knows about the series of one device. It is used by one wave at a time.
@@ -16,6 +16,8 @@ type device struct {
 	id      ids.Object
 	series  map[string]*storedSeries // by nameInFiles; nil until the first part is stored
 	targets map[uint32]*target       // by the number of the kind
+	// spellings has, by their lower-case form, up to two names of series that are stored or that the import has begun.
+	spellings map[string][]string
 	// isVerified says that series has only the forms in which values were stored. Before that, it has all that are defined.
 	isVerified   bool
 	measurements int // the number of measurements that have been begun
@@ -44,6 +46,7 @@ func (d *device) load(store Store) error {
 	defined, err := store.DefinedSeries(d.id)
 	d.series = map[string]*storedSeries{}
 	d.targets = map[uint32]*target{}
+	d.spellings = map[string][]string{}
 	d.addForms(defined)
 	return err
 }
@@ -52,11 +55,31 @@ func (d *device) addForms(all []series.Series) {
 	for _, one := range all {
 		s := d.seriesOf(one)
 		s.forms = append(s.forms, one)
+		d.addSpelling(one)
 	}
 }
 
+func (d *device) addSpelling(one series.Series) {
+	name := nameInFiles(one)
+	key := strings.ToLower(name)
+	if len(d.spellings[key]) < 2 && !slices.Contains(d.spellings[key], name) {
+		d.spellings[key] = append(d.spellings[key], name)
+	}
+}
+
+// otherSpelling returns the name of another series of the device that differs from one only in upper and lower case, or "".
+func (d *device) otherSpelling(one series.Series) string {
+	name := nameInFiles(one)
+	for _, other := range d.spellings[strings.ToLower(name)] {
+		if other != name {
+			return other
+		}
+	}
+	return ""
+}
+
 // nameInFiles returns what each kind of file shows of a series: neither the dot that ends the fragment, nor outer blanks.
-func nameInFiles(s series.Series) string { return provision.TrimPadding(joinedName(s)) }
+func nameInFiles(s series.Series) string { return tabletext.TrimPadding(joinedName(s)) }
 
 func isSameName(a, b series.Series) bool { return a.Fragment == b.Fragment && a.Name == b.Name }
 
@@ -71,8 +94,12 @@ func (d *device) seriesOf(one series.Series) *storedSeries {
 // verify drops the forms whose values have all been deleted or have expired. It has to read measurements.
 func (d *device) verify(ctx context.Context, store Store) error {
 	inUse, err := store.SeriesWithValues(ctx, d.id)
+	clear(d.spellings)
 	for _, s := range d.series {
 		s.forms = nil
+		if s.first != nil {
+			d.addSpelling(*s.first)
+		}
 	}
 	isImported := func(one series.Series) bool { return d.seriesOf(one).first != nil }
 	d.addForms(slices.DeleteFunc(inUse, isImported))
@@ -90,17 +117,33 @@ func (j *job) targetOf(ctx context.Context, d *device, number uint32) (*target, 
 	needsChoice := func(form series.Series) bool {
 		return !isSameName(form, s.forms[0]) || !j.OtherUnits && !series.IsSameUnit(form.Unit, k.series.Unit)
 	}
-	if !d.isVerified && slices.ContainsFunc(s.forms, needsChoice) {
+	if !d.isVerified && (slices.ContainsFunc(s.forms, needsChoice) || j.namesake(d, k.series) != "") {
 		if err := d.verify(ctx, j.tenant.Store); err != nil {
 			return nil, err
 		}
 	}
 	t := &target{series: s, shape: series.Shape{Type: k.measurementType}}
 	d.targets[number] = t
+	namesake := j.namesake(d, k.series)
+	if namesake != "" && len(s.forms) == 0 && s.first == nil {
+		t.refusal = fmt.Sprintf("the series %.100q differs from the device's series %.100q only in upper and lower case: use that spelling "+
+			"in the file or in the option series, or set the option otherCase to start a second series", joinedName(k.series), namesake)
+		return t, nil
+	}
+	d.addSpelling(k.series)
 	stored, refusal := j.choose(s, k.series)
 	t.shape.Series = []series.Series{stored}
 	t.refusal = refusal
 	return t, nil
+}
+
+// namesake returns the name of the device's series that a file probably means by inFile, or "". An export has the names
+// that a cluster has stored, so it means them as they are.
+func (j *job) namesake(d *device, inFile series.Series) string {
+	if j.OtherCase || j.report.File.IsExport && len(j.Source.Series) == 0 {
+		return ""
+	}
+	return d.otherSpelling(inFile)
 }
 
 // choose returns the series under which the readings of a file's series are stored, or the cause why they are not.
@@ -125,9 +168,9 @@ func (j *job) choose(s *storedSeries, inFile series.Series) (stored series.Serie
 	fits := func(unit string) bool { return j.OtherUnits || series.IsSameUnit(unit, inFile.Unit) }
 	switch {
 	case !slices.ContainsFunc(units, fits):
-		refusal = fmt.Sprintf("the reading has %s, but the stored series %.100s has %s", unitsText(inFile.Unit), joinedName(inFile), unitsText(units...)) + remedy
+		refusal = fmt.Sprintf("the reading has %s, but the stored series %.100q has %s", unitsText(inFile.Unit), joinedName(inFile), unitsText(units...)) + remedy
 	case len(s.forms) == 0 && !fits(units[0]) && !j.report.File.IsExport: // an export shows what another cluster has accepted
-		refusal = fmt.Sprintf("the reading has %s, but the file's oldest reading of %.100s for this device has %s",
+		refusal = fmt.Sprintf("the reading has %s, but the file's oldest reading of %.100q for this device has %s",
 			unitsText(inFile.Unit), joinedName(inFile), unitsText(units[0])) + remedy
 	}
 	return stored, refusal

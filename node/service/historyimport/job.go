@@ -35,6 +35,7 @@ type job struct {
 	catalog  *catalog
 	sorter   sorter
 	report   Report
+	causes   CauseTally
 	began    time.Time
 
 	sorted  int // the number of readings in the sorter
@@ -70,6 +71,7 @@ func (s *Service) run(ctx context.Context, to Tenant, file *tempFile, r Request,
 	j.report.Devices = len(j.catalog.devices)
 	err = j.storeAll(ctx)
 	j.trimProblems()
+	j.report.Causes = j.causes.Causes()
 	return j.report, err
 }
 
@@ -176,6 +178,7 @@ func (j *job) reject(p source.Problem) error {
 	if j.report.Problems > MaxReadings {
 		return errTooManyReadings
 	}
+	j.causes.Add(p)
 	j.report.FirstProblems = append(j.report.FirstProblems, p)
 	if len(j.report.FirstProblems) == 2*MaxListedProblems {
 		j.trimProblems()

@@ -171,7 +171,7 @@ func explain(r telemetry.ImportRefusal, m *history.Measurement) string {
 		for _, value := range r.Stored {
 			stored = append(stored, value.String())
 		}
-		return fmt.Sprintf("the file differs from what is stored for %.100s at %s: this reading is %s, and the stored values begin with %s; "+
+		return fmt.Sprintf("the file differs from what is stored for %.100q at %s: this reading is %s, and the stored values begin with %s; "+
 			"they stay unless the option replace is set",
 			joinedName(m.Shape.Series[r.Column]), at, m.Values[r.Column], strings.Join(stored, ", "))
 	case telemetry.CauseExpired:

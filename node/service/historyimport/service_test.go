@@ -179,6 +179,10 @@ func TestImports(t *testing.T) {
 		"another spelling":                    {before: "a 5 w.v 1 Cel", file: "a 5 w.v 1 °C, a 6 w.v 2 °C", want: "a 5 v=1Cel, a 6 v=2°C"},
 		"two units in a file":                 {file: "a 1 w.v 1 l, a 2 w.v 2 m3", want: "a 1 v=1l", rows: []int{3}, cause: `unit "l"`},
 		"other units by choice":               {before: "a 5 w.v 1 l", file: "a 1 w.v 2 m3", request: Request{OtherUnits: true}, want: "a 1 v=2m3, a 5 v=1l"},
+		"another case":                        {before: "a 5 W.v 1", file: "a 1 w.v 2, b 1 w.v 3", want: "a 5 v=1, b 1 v=3", rows: []int{2}, cause: `series "W.v"`},
+		"two cases in a file":                 {file: "a 2 w.v 1, a 1 w.V 2", want: "a 1 V=2", rows: []int{2}, cause: `series "w.V"`},
+		"another case by choice":              {before: "a 5 w.V 1", file: "a 1 w.v 2", request: Request{OtherCase: true}, want: "a 1 v=2, a 5 V=1"},
+		"an export with two cases":            {before: "a 5 w.V 1", file: "a 1 w.v 2, a 2 w.V 3", isExport: true, want: "a 1 v=2, a 2 V=3, a 5 V=1"},
 		"a time in the future":                {file: ahead, want: fmt.Sprintf("a %d v=1", now+23), rows: []int{3}, cause: "in the future"},
 		"an export with a time in the future": {file: ahead, isExport: true, want: fmt.Sprintf("a %d v=1, a %d v=2", now+23, now+26)},
 		"an export with two units": {
@@ -258,6 +262,31 @@ func TestAUnitWhoseValuesWereDeletedDoesNotCount(t *testing.T) {
 	w.load(csvOf(false, "a 2 w.v 3 l"), Request{})
 	if got := w.stored(); got != "a 1 v=2m3" {
 		t.Errorf("stored %s", got)
+	}
+}
+
+func TestASpellingWhoseValuesWereDeletedDoesNotCount(t *testing.T) {
+	w := newWorld(t)
+	w.load(csvOf(false, "a 1 w.v 1"), Request{})
+	err := w.node.Telemetry("management").DeleteMeasurements(t.Context(), api.MeasurementFilter{Source: w.devices["a"], HasSource: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.load(csvOf(false, "a 1 w.V 2"), Request{})
+	w.load(csvOf(false, "a 2 w.v 3"), Request{})
+	if got := w.stored(); got != "a 1 V=2" {
+		t.Errorf("stored %s", got)
+	}
+}
+
+func TestEachCauseIsReportedOnce(t *testing.T) {
+	report := newWorld(t).load(csvOf(false, "a -9000 w.v 1, x 1 w.v 1, b -9001 w.v 1, y 2 w.v 1, a 1 w.v 1, a -9002 w.v 1"), Request{})
+	var got []string
+	for _, c := range report.Causes {
+		got = append(got, fmt.Sprint(c.Count, c.First.Row, c.Rows))
+	}
+	if want := []string{"3 2 [2 4 7]", "2 3 [3 5]"}; !slices.Equal(got, want) {
+		t.Errorf("the causes are %+v", report.Causes)
 	}
 }
 

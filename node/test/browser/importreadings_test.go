@@ -37,6 +37,12 @@ func TestImportReadings(t *testing.T) {
 	w.see("<b>Ort")
 	w.see("meter-9")
 	w.picture("import-readings")
+	// The test fetches what the browser would save as a file.
+	ask[bool](w, `!!(HTMLFormElement.prototype.submit = function () {
+		fetch(this.action, { method: "POST", body: new FormData(this) }).then(async (r) => window.saved = r.headers.get("Content-Disposition") + await r.text())
+	})`)
+	w.press("Download all problems as CSV")
+	w.until("the list of problems", `/^attachment.*row,column,cause\s+3,,.*meter-9/s.test(window.saved)`)
 	w.press("Import")
 	w.see("1 reading of 1 device was imported.")
 	w.press("Import")

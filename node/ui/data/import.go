@@ -30,9 +30,16 @@ type importPage struct {
 
 	Report  *historyimport.Report
 	Summary string
-	File    []string          // sentences about the file
+	File    []string // sentences about the file
+	Causes  []importCause
 	Effects []platform.Effect // that the user must confirm before anything is stored
 	Confirm string            // the address to which the form is posted to confirm them
+}
+
+// importCause is the first problem of a cause, with a sentence about the others.
+type importCause struct {
+	source.Problem
+	Others string
 }
 
 // importGroup is a part of the form that is folded away until it is needed.
@@ -58,10 +65,14 @@ func serveImport(v *web.Visit, w http.ResponseWriter) error {
 	}
 	var page importPage
 	if v.Method == http.MethodPost {
+		download := newProblemsDownload(w, v.URL.Query().Has("problems"))
 		err := v.StreamForm(w, func(file *multipart.Part) (err error) {
-			page.Report, err = sendReadings(v, w, file)
+			page.Report, err = sendReadings(v, w, file, download)
 			return err
 		})
+		if download.finish(err) {
+			return nil
+		}
 		page.takeResult(v, err)
 	}
 	page.fillInputs(v.PostForm)
@@ -76,9 +87,9 @@ func (p *importPage) takeResult(v *web.Visit, err error) {
 	if err == nil {
 		p.Summary = view.SummarizeImport(p.Report)
 		p.File = view.DescribeImportFile(&p.Report.File)
-		for i := range p.Report.FirstProblems {
-			problem := &p.Report.FirstProblems[i]
-			problem.Cause = withImportLabels(problem.Cause)
+		for _, c := range p.Report.Causes {
+			c.First.Cause = withImportLabels(c.First.Cause)
+			p.Causes = append(p.Causes, importCause{c.First, view.DescribeImportCause(c)})
 		}
 		return
 	}
@@ -140,14 +151,14 @@ func importQuery(v *web.Visit) url.Values {
 			}
 		}
 	}
-	if v.URL.Query().Has("check") {
+	if v.URL.Query().Has("check") || v.URL.Query().Has("problems") {
 		q.Set(historyimport.ParamDryRun, "true")
 	}
 	return q
 }
 
 // sendReadings passes the file on to the API, and waits for the report.
-func sendReadings(v *web.Visit, w http.ResponseWriter, file *multipart.Part) (*historyimport.Report, error) {
+func sendReadings(v *web.Visit, w http.ResponseWriter, file *multipart.Part, download *problemsDownload) (*historyimport.Report, error) {
 	if file == nil {
 		return nil, web.InvalidInput("Choose a file first.")
 	}
@@ -158,7 +169,10 @@ func sendReadings(v *web.Visit, w http.ResponseWriter, file *multipart.Part) (*h
 	err := v.PostForLines(historyimport.Path+"?"+importQuery(v).Encode(), historyimport.MediaEvents, body, func(line []byte) {
 		last = historyimport.Event{}
 		_ = json.Unmarshal(line, &last) // a response without a report is an error below
-		if last.Progress != nil && v.Header.Get("HX-Request") != "" {
+		if last.Problem != nil {
+			download.add(*last.Problem)
+		}
+		if last.Progress != nil && !download.isWanted && v.Header.Get("HX-Request") != "" {
 			// upload.js shows these comments, which precede the page.
 			w.Header().Set("Content-Type", "text/html; charset=utf-8")
 			fmt.Fprintf(w, "<!--progress %s-->\n", view.DescribeImportProgress(last.Progress))
@@ -174,6 +188,44 @@ func sendReadings(v *web.Visit, w http.ResponseWriter, file *multipart.Part) (*h
 		return nil, web.NewError(http.StatusServiceUnavailable, "The import was interrupted. Import the file again to complete it.")
 	}
 	return last.Report, nil
+}
+
+// problemsDownload responds with all problems of a file as CSV, in place of the page.
+type problemsDownload struct {
+	w        http.ResponseWriter
+	isWanted bool
+	file     view.ImportProblemFile
+	hasBegun bool
+}
+
+func newProblemsDownload(w http.ResponseWriter, isWanted bool) *problemsDownload {
+	return &problemsDownload{w: w, isWanted: isWanted, file: view.NewImportProblemFile(w)}
+}
+
+func (d *problemsDownload) add(p source.Problem) {
+	if !d.isWanted {
+		return
+	}
+	if !d.hasBegun {
+		d.w.Header().Set("Content-Type", "text/csv; charset=utf-8")
+		d.w.Header().Set("Content-Disposition", `attachment; filename="problems.csv"`)
+		d.hasBegun = true
+	}
+	p.Cause = withImportLabels(p.Cause)
+	_ = d.file.Add(p) // nobody is left to tell if the browser has disconnected
+}
+
+// finish ends the file after the check has ended with err, and reports whether there is a file. Without a problem, the page
+// is shown instead.
+func (d *problemsDownload) finish(err error) bool {
+	if !d.hasBegun {
+		return false
+	}
+	if err != nil {
+		d.add(source.Problem{Cause: "INCOMPLETE: the check failed here. " + web.AsError(err).Message})
+	}
+	_ = d.file.Close()
+	return true
 }
 
 // readerFunc is an empty reader that calls a function when it is read.

@@ -7,13 +7,10 @@ import (
 	"strings"
 
 	"dormouse/codec/textfile"
-	"dormouse/internal/domain/provision"
+	"dormouse/internal/domain/tabletext"
 	"dormouse/node/api"
 	"dormouse/node/core/table"
 )
-
-// maxRecordLines bounds the lines of a row whose cells contain line breaks.
-const maxRecordLines = 100
 
 // csvDialect says how the cells of a CSV file are written.
 type csvDialect struct {
@@ -29,10 +26,16 @@ func csvRows(ctx context.Context, file io.ReaderAt, size int64, encoding string,
 			return err
 		}
 		c := csvReader{stream: stream, csvDialect: dialect}
+		c.splitter = tabletext.Splitter{Delimiter: dialect.delimiter, TrustsQuotes: dialect.isExport}
 		for number := 1; ; {
 			err = c.fill(ctx)
 			if err != nil || c.text == "" {
 				return err
+			}
+			if number == 1 && tabletext.DeclaresDelimiter(c.text) {
+				c.text = c.text[tabletext.LineLength(c.text):]
+				number++
+				continue
 			}
 			lines, fault := c.readRecord()
 			err = visit(number, c.cells, fault)
@@ -46,10 +49,11 @@ func csvRows(ctx context.Context, file io.ReaderAt, size int64, encoding string,
 
 type csvReader struct {
 	csvDialect
-	stream  *textfile.Stream
-	text    string // whole lines that have not been read
-	isAtEnd bool   // of the stream
-	cells   []table.Value
+	splitter tabletext.Splitter
+	stream   *textfile.Stream
+	text     string // whole lines that have not been read
+	isAtEnd  bool   // of the stream
+	cells    []table.Value
 }
 
 // maxRecord bounds the bytes of a row whose cells contain line breaks.
@@ -87,119 +91,32 @@ func refuseText(err error) error {
 // readRecord reads the next row into c.cells, and returns the number of its lines. A row with a fault has one line, so that
 // a stray quote hides no other row.
 func (c *csvReader) readRecord() (lines int, fault string) {
-	line := c.text[:lineLength(c.text)]
-	if c.splitSimple(strings.TrimRight(line, "\r\n")) {
-		c.text = c.text[len(line):]
-		return 1, ""
+	n, reason := c.splitter.Split(c.text)
+	lines = strings.Count(c.text[:n-1], "\n") + 1
+	if lines > 1 && n > maxRecord {
+		n = tabletext.LineLength(c.text)
+		reason = tabletext.OpenQuote
 	}
-	record := c.text[:recordLength(c.text)]
-	cells, reason := provision.SplitRecord(record, c.delimiter)
+	record := c.text[:n]
+	c.text = c.text[n:]
 	c.cells = c.cells[:0]
-	if reason == "" && hidesRows(record, len(cells), c.delimiter) {
-		reason = "has a quote that is closed only in a later row"
-	}
-	if reason != "" {
-		c.text = c.text[len(line):]
-		if strings.HasPrefix(line, `"INCOMPLETE:`) {
-			return 1, "the export that wrote this file failed here, so the file is incomplete"
-		}
+	switch {
+	case reason != "" && strings.HasPrefix(record, `"INCOMPLETE:`):
+		return 1, "the export that wrote this file failed here, so the file is incomplete"
+	case reason != "":
 		return 1, "the row " + reason
 	}
-	for _, text := range cells {
-		c.add(text)
+	for _, cell := range c.splitter.Cells {
+		c.add(cell)
 	}
-	c.text = c.text[len(record):]
-	return max(strings.Count(record, "\n"), 1), ""
+	return lines, ""
 }
 
-// hidesRows reports whether each line of a record has the delimiters of a whole row. Two stray quotes, such as ditto marks,
-// have then joined rows.
-func hidesRows(record string, cells int, delimiter byte) bool {
-	lines := 0
-	for line := range strings.Lines(record) {
-		if strings.Count(line, string(delimiter)) < cells-1 && strings.TrimSpace(line) != "" {
-			return false
-		}
-		lines++
-	}
-	return lines > 1 && cells > 1
-}
-
-func lineLength(text string) int {
-	end := strings.IndexByte(text, '\n')
-	if end < 0 {
-		return len(text)
-	}
-	return end + 1
-}
-
-// recordLength returns the length of the first lines that have an even number of quotes, or that of the first line.
-func recordLength(text string) (n int) {
-	quotes := 0
-	for range maxRecordLines {
-		line := text[n : n+lineLength(text[n:])]
-		n += len(line)
-		quotes += strings.Count(line, `"`)
-		if quotes%2 == 0 {
-			return n
-		}
-		if n > maxRecord {
-			break
-		}
-	}
-	return lineLength(text)
-}
-
-// splitSimple splits a line without an allocation, unless a quoted cell has a quote or a line break inside, or blanks
-// around it. A quote inside an unquoted cell, as in a pipe of 3/4", is text.
-func (c *csvReader) splitSimple(line string) bool {
-	c.cells = c.cells[:0]
-	for {
-		var text string
-		if line != "" && line[0] == '"' {
-			end := 1 + strings.IndexByte(line[1:], '"')
-			if end == 0 || end+1 < len(line) && line[end+1] != c.delimiter {
-				return false
-			}
-			text = line[1:end]
-			line = line[end+1:]
-		} else {
-			end := strings.IndexByte(line, c.delimiter)
-			if end < 0 {
-				end = len(line)
-			}
-			text = trimPadding(line[:end])
-			line = line[end:]
-			if text != "" && text[0] == '"' {
-				return false
-			}
-		}
-		c.add(text)
-		if line == "" {
-			return true
-		}
-		line = line[1:]
-	}
-}
-
-// add appends a cell to the row. The caller has already removed any padding outside the cell's quotes.
+// add appends a cell to the row. The splitter has already removed any padding outside the cell's quotes.
 func (c *csvReader) add(cell string) {
-	text := trimPadding(cell)
-	if c.isExport && len(text) < len(cell) {
-		c.cells = append(c.cells, table.Value{Text: text, Name: cell})
-		return
+	text := tabletext.TrimPadding(cell)
+	if !c.isExport {
+		cell = text
 	}
-	if len(text) > 3 && text[0] == '=' && text[1] == '"' && text[len(text)-1] == '"' { // ="007" keeps its zeros in Excel
-		text = text[2 : len(text)-1]
-	}
-	c.cells = append(c.cells, table.Value{Text: text, Name: text})
-}
-
-// trimPadding is a fast path for provision.TrimPadding.
-func trimPadding(text string) string {
-	isVisible := func(b byte) bool { return b > ' ' && b < 0x80 }
-	if text == "" || isVisible(text[0]) && isVisible(text[len(text)-1]) {
-		return text
-	}
-	return provision.TrimPadding(text)
+	c.cells = append(c.cells, table.Value{Text: text, Name: cell})
 }

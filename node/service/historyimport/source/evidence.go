@@ -4,14 +4,16 @@ import (
 	"fmt"
 	"strings"
 
+	"dormouse/internal/domain/tabletext"
 	"dormouse/node/core/table"
 )
 
 // evidence is what the unambiguous cells of a whole file show about its conventions.
 type evidence struct {
-	point, comma markEvidence
-	orders       orders // in which all dates exist
-	orderRow     int    // the last row that has ruled out an order, or 0
+	point, comma   markEvidence
+	hasOtherCommas bool   // a column that is not imported has a decimal comma
+	orders         orders // in which all dates exist
+	orderRow       int    // the last row that has ruled out an order, or 0
 }
 
 // evidence reads the file once more when the first ambiguous cell needs it.
@@ -36,7 +38,7 @@ func (e *evidence) noteDate(l *layout, row int, cells []table.Value) {
 	if l.date != absent {
 		text = cells[l.date].Text
 	}
-	if countDigits(text) >= 4 { // the year comes first
+	if tabletext.CountDigits(text) >= 4 { // the year comes first
 		return
 	}
 	c := scanner{rest: text}
@@ -57,15 +59,25 @@ func (e *evidence) noteDate(l *layout, row int, cells []table.Value) {
 
 func (e *evidence) noteNumbers(l *layout, row int, cells []table.Value) {
 	for i := range l.values {
-		cell := &cells[l.values[i].index]
-		if cell.Kind != table.TextValue || !strings.ContainsAny(cell.Text, ".,") {
-			continue
-		}
-		point := spell(cell.Text, '.')
-		comma := spell(cell.Text, ',')
+		point, comma := spellings(&cells[l.values[i].index])
 		e.point.note(row, point, comma)
 		e.comma.note(row, comma, point)
 	}
+	for i := range min(len(cells), len(l.uses)) {
+		if l.uses[i] == "" && strings.Contains(cells[i].Text, ",") {
+			point, comma := spellings(&cells[i])
+			e.hasOtherCommas = e.hasOtherCommas || comma.JSON != "" && point.JSON == ""
+		}
+	}
+}
+
+// spellings reads the number in a cell with each decimal mark. Any unit may follow the number.
+func spellings(cell *table.Value) (point, comma tabletext.Spelling) {
+	if cell.Kind != table.TextValue || !strings.ContainsAny(cell.Text, ".,") {
+		return point, comma
+	}
+	number, _ := tabletext.CutUnit(cell.Text)
+	return tabletext.Spell(number, '.'), tabletext.Spell(number, ',')
 }
 
 // conclusions are the decisions about a file that its columns do not show.
@@ -93,8 +105,14 @@ func (c *conclusions) notes(s *settings) (notes []string) {
 	if c.hasLocalTimes {
 		notes = append(notes, fmt.Sprintf("Times without an offset are in the zone %s.", s.zone))
 	}
-	if c.hasBareDates {
+	switch {
+	case s.Midnight == midnightEnd:
+		notes = append(notes, "The time 00:00, and a date without a time, stand for the end of that day.")
+	case c.hasBareDates:
 		notes = append(notes, "A date without a time stands for the beginning of that day.")
+	}
+	if s.interval.Count > 0 {
+		notes = append(notes, fmt.Sprintf("Each time is the start of an interval of %s, and the reading is stored at the end of that interval.", s.StartOfInterval))
 	}
 	if c.order.what != "" {
 		notes = append(notes, c.order.sentence("Dates have the order"))

@@ -140,7 +140,7 @@ func TestWorkbooks(t *testing.T) {
 ;meter;time;value
 ;zeros#123;date#45658.16666661;#9.9661000000000008
 ;#490154203237518;date#45658;#1.234
-;m;01.01.2025 12:00;1,234
+;m;01.01.2025 11:00;1,234
 ;m;date#45658;1,5
 ;m;date#45658;date#45789
 ;m;date#45658;percent#0.85
@@ -150,7 +150,7 @@ func TestWorkbooks(t *testing.T) {
 ;m;date#45658
 ;m;date#45956.104166666664;#1`), query,
 		"4 endpoint:00123 2025-01-01T03:00:00 w w/v=9.9661[]", "5 endpoint:490154203237518 2024-12-31T23:00:00 w w/v=1.234[]",
-		"T11:00:00 w w/v=1.234[]", "=1.5[]", "saved as a date", "as a percentage", "#N/A", `"45658" is not a date`, "more than 15 digits",
+		"T10:00:00 w w/v=1.234[]", "=1.5[]", "saved as a date", "as a percentage", "#N/A", `"45658" is not a date`, "more than 15 digits",
 		"the value is missing", "occurs twice")
 
 	split := "meter;date;time;value\nm;date#44196;time#0.25;#1\nm;date#44196;time#1;#2\nm;date#44196;time#0;#3"

@@ -64,6 +64,7 @@ type headerReader struct {
 	*layout
 	plain, bare []string // the plain names of the columns, with and without a unit in brackets
 	found       int      // the number of columns that were recognized
+	numbered    int      // the number of those that an option names by their numbers
 	fault       string   // the first reason why the row is not the header, as sentences
 }
 
@@ -133,6 +134,9 @@ func (h *headerReader) claim(name, use string) int {
 	}
 	h.uses[i] = use
 	h.found++
+	if i == columnNumber(name) {
+		h.numbered++
+	}
 	return i
 }
 

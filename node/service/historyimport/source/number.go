@@ -4,111 +4,12 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
-	"unicode/utf8"
 
 	"dormouse/codec/series"
 	"dormouse/internal/domain/provision"
+	"dormouse/internal/domain/tabletext"
 	"dormouse/node/core/table"
 )
-
-// maxNumber is the length that the text of a number can have. It admits the largest float without an exponent.
-const maxNumber = 500
-
-// spelling is the result of reading a text with one decimal mark.
-type spelling struct {
-	json      string // empty if the text is no number with this mark
-	isGrouped bool   // the other mark separates thousands
-}
-
-// spell reads a number with the given decimal mark. Thousands can be separated by the other mark, blanks or apostrophes.
-// The minus sign can follow the number, as in the lists of accounting systems.
-func spell(text string, mark byte) (s spelling) {
-	if len(text) > maxNumber {
-		return s
-	}
-	original := text
-	text, isNegative := cutSign(text)
-	whole := text[:countDigits(text)]
-	rest := text[len(whole):]
-	canGroup := len(whole) > 0 && len(whole) <= 3 && whole[0] != '0'
-	for separator := groupSeparator(rest, mark); canGroup && separator != ""; {
-		after, isSeparated := strings.CutPrefix(rest, separator)
-		if !isSeparated || countDigits(after) != 3 {
-			break
-		}
-		whole += after[:3]
-		rest = after[3:]
-		s.isGrouped = separator == "." || separator == ","
-	}
-	fraction := ""
-	if rest != "" && rest[0] == mark {
-		fraction = rest[1 : 1+countDigits(rest[1:])]
-		rest = rest[1+len(fraction):]
-	}
-	if whole == "" && fraction == "" || rest != "" && (s.isGrouped || !isExponent(rest)) {
-		return spelling{}
-	}
-	whole = strings.TrimLeft(whole, "0")
-	if whole == "" {
-		whole = "0"
-	}
-	s.json = joinNumber(original, isNegative, whole, fraction, rest)
-	return s
-}
-
-// joinNumber returns a JSON number. That is usually the original text, which needs no allocation.
-func joinNumber(original string, isNegative bool, whole, fraction, exponent string) string {
-	text := make([]byte, 0, 64)
-	if isNegative {
-		text = append(text, '-')
-	}
-	text = append(text, whole...)
-	if fraction != "" {
-		text = append(append(text, '.'), fraction...)
-	}
-	text = append(text, exponent...)
-	if string(text) == original {
-		return original
-	}
-	return string(text)
-}
-
-func cutSign(text string) (rest string, isNegative bool) {
-	for _, minus := range [...]string{"-", "−"} {
-		if strings.HasPrefix(text, minus) {
-			return text[len(minus):], true
-		}
-	}
-	if strings.HasPrefix(text, "+") {
-		return text[1:], false
-	}
-	return strings.CutSuffix(text, "-")
-}
-
-// groupSeparator returns the separator of thousands at the beginning of a text, or "".
-func groupSeparator(text string, mark byte) string {
-	r, size := utf8.DecodeRuneInString(text)
-	if r == rune(mark) || size == 0 || !strings.ContainsRune(".,' ’\u00a0\u2009\u202f", r) {
-		return ""
-	}
-	return text[:size]
-}
-
-func isExponent(text string) bool {
-	digits := text[1:]
-	if digits != "" && (digits[0] == '+' || digits[0] == '-') {
-		digits = digits[1:]
-	}
-	return (text[0] == 'e' || text[0] == 'E') && digits != "" && countDigits(digits) == len(digits)
-}
-
-// countDigits returns the number of digits at the beginning of a text.
-func countDigits(text string) (n int) {
-	for n < len(text) && text[n] >= '0' && text[n] <= '9' {
-		n++
-	}
-	return n
-}
 
 // markEvidence has the first row that can be read only with a certain decimal mark, or 0.
 type markEvidence struct {
@@ -116,14 +17,14 @@ type markEvidence struct {
 	isGrouped bool // such a row separates thousands with the other mark
 }
 
-func (e *markEvidence) note(row int, own, other spelling) {
-	if own.json == "" || other.json != "" {
+func (e *markEvidence) note(row int, own, other tabletext.Spelling) {
+	if own.JSON == "" || other.JSON != "" {
 		return
 	}
 	if e.row == 0 {
 		e.row = row
 	}
-	e.isGrouped = e.isGrouped || own.isGrouped
+	e.isGrouped = e.isGrouped || own.IsGrouped
 }
 
 // roundedNumber matches what Excel saves for a number of twelve or more digits in a narrow column.
@@ -157,7 +58,7 @@ func (r *Reader) readNumber(cell *table.Value, unit string) (n series.Number, ca
 // isPlainNumber is a fast path for the usual numbers, which are JSON numbers and have only one meaning.
 func (r *Reader) isPlainNumber(text string) bool {
 	text = strings.TrimPrefix(text, "-")
-	whole := countDigits(text)
+	whole := tabletext.CountDigits(text)
 	if whole == 0 || whole > 1 && text[0] == '0' {
 		return false
 	}
@@ -165,7 +66,7 @@ func (r *Reader) isPlainNumber(text string) bool {
 		return true
 	}
 	decimals := len(text) - whole - 1
-	if text[whole] != '.' || decimals == 0 || countDigits(text[whole+1:]) != decimals || r.layout.DecimalMark == "comma" {
+	if text[whole] != '.' || decimals == 0 || tabletext.CountDigits(text[whole+1:]) != decimals || r.layout.DecimalMark == "comma" {
 		return false
 	}
 	return decimals != 3 || whole > 3 || r.isOwnCSV // an export always has decimal points
@@ -173,13 +74,11 @@ func (r *Reader) isPlainNumber(text string) bool {
 
 // withoutUnit removes the unit from a text such as "12,5 m³", if it is the expected one.
 func withoutUnit(text, unit string) string {
-	written := strings.TrimLeftFunc(text, func(r rune) bool {
-		return r >= '+' && r <= '9' && r != '/' || strings.ContainsRune("'’− \u00a0\u2009\u202f", r)
-	})
-	if written == "" || written == text || unit == "" || !series.IsSameUnit(written, unit) {
+	number, written := tabletext.CutUnit(text)
+	if unit == "" || !series.IsSameUnit(written, unit) {
 		return text
 	}
-	return provision.TrimPadding(text[:len(text)-len(written)])
+	return number
 }
 
 // spellNumber converts a text into a JSON number.
@@ -188,40 +87,40 @@ func (r *Reader) spellNumber(text string) (json, cause string) {
 		return "", fmt.Sprintf("%s looks like a number that a spreadsheet has rounded: save the file with all digits", quote(text))
 	}
 	mark := r.layout.DecimalMark
-	var point, comma spelling
+	var point, comma tabletext.Spelling
 	if mark != "comma" {
-		point = spell(text, '.')
+		point = tabletext.Spell(text, '.')
 	}
 	if mark != "point" {
-		comma = spell(text, ',')
+		comma = tabletext.Spell(text, ',')
 	}
 	switch {
-	case point.json == "" && comma.json == "" && mark != "":
+	case point.JSON == "" && comma.JSON == "" && mark != "":
 		return "", fmt.Sprintf("%s is not a number with a decimal %s", quote(text), mark)
-	case point.json == "" && comma.json == "":
+	case point.JSON == "" && comma.JSON == "":
 		return "", fmt.Sprintf("%s is not a number", quote(text))
-	case comma.json == "" || comma.json == point.json:
-		return point.json, ""
-	case point.json == "":
-		return comma.json, ""
+	case comma.JSON == "" || comma.JSON == point.JSON:
+		return point.JSON, ""
+	case point.JSON == "":
+		return comma.JSON, ""
 	}
 	return r.chooseSpelling(text, point, comma)
 }
 
 // chooseSpelling decides about a number such as 1,234 by the other numbers of the file. A mark counts as a separator of
 // thousands only if another number uses it as one, because 1,234 among numbers such as 12.5 may have been typed by hand.
-func (r *Reader) chooseSpelling(text string, point, comma spelling) (json, cause string) {
+func (r *Reader) chooseSpelling(text string, point, comma tabletext.Spelling) (json, cause string) {
 	e := r.evidence()
-	isPoint := e.comma.row == 0 && (e.point.row > 0 || r.description.Delimiter == "comma")
+	isPoint := e.comma.row == 0 && (e.point.row > 0 || r.description.Delimiter == "comma" && !e.hasOtherCommas)
 	isComma := e.point.row == 0 && e.comma.row > 0
 	switch {
-	case isPoint && (!point.isGrouped || e.point.isGrouped):
+	case isPoint && (!point.IsGrouped || e.point.isGrouped):
 		r.conclusions.mark = conclusion{"point", e.point.row}
-		return point.json, ""
-	case isComma && (!comma.isGrouped || e.comma.isGrouped):
+		return point.JSON, ""
+	case isComma && (!comma.IsGrouped || e.comma.isGrouped):
 		r.conclusions.mark = conclusion{"comma", e.comma.row}
-		return comma.json, ""
+		return comma.JSON, ""
 	}
 	return "", fmt.Sprintf("%s is %s with a decimal point, and %s with a decimal comma: specify the option decimalMark",
-		quote(text), point.json, strings.Replace(comma.json, ".", ",", 1))
+		quote(text), point.JSON, strings.Replace(comma.JSON, ".", ",", 1))
 }

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 
 	"dormouse/internal/domain/provision"
+	"dormouse/internal/domain/tabletext"
 	"dormouse/node/api"
 	"dormouse/node/core/readingfile"
 	"dormouse/node/core/table"
@@ -17,9 +17,6 @@ import (
 
 // MaxFileSize is the size, in bytes, of the largest file that can be imported.
 const MaxFileSize = 4 << 30
-
-// lastHeaderRow is the last row in which the header is looked for.
-const lastHeaderRow = 50
 
 // rowVisitor receives a row, or the fault why its cells cannot be told apart. It must not keep the slice.
 type rowVisitor func(number int, cells []table.Value, fault string) error
@@ -77,8 +74,7 @@ func openCSV(ctx context.Context, file io.ReaderAt, size int64, s *settings) (*R
 	}
 	best.isGuarded = best.isExport
 	r.isOwnCSV = best.isExport && r.description.Delimiter == "comma"
-	r.adopt(best)
-	return &r, nil
+	return r.adopt(best)
 }
 
 func openWorkbook(ctx context.Context, file io.ReaderAt, size int64, s *settings) (*Reader, error) {
@@ -118,8 +114,7 @@ func openWorkbook(ctx context.Context, file io.ReaderAt, size int64, s *settings
 	if len(names) > 1 {
 		r.description.Notes = []string{"These sheets are not imported: " + listNames(slices.Delete(names, sheet, sheet+1)) + "."}
 	}
-	r.adopt(best)
-	return r, nil
+	return r.adopt(best)
 }
 
 func sheetRows(ctx context.Context, book *table.Workbook, sheet int) rowSource {
@@ -127,8 +122,8 @@ func sheetRows(ctx context.Context, book *table.Workbook, sheet int) rowSource {
 		var visitErr error
 		err := book.EachRow(sheet, func(number int, cells []table.Value) error {
 			for i := range cells {
-				cells[i].Text = trimPadding(cells[i].Text)
-				cells[i].Name = trimPadding(cells[i].Name)
+				cells[i].Text = tabletext.TrimPadding(cells[i].Text)
+				cells[i].Name = tabletext.TrimPadding(cells[i].Name)
 			}
 			visitErr = visit(number, cells, "")
 			return visitErr
@@ -148,90 +143,6 @@ func refuseWorkbook(ctx context.Context, err error) error {
 		return api.Refuse(api.ErrTooLarge, "The file cannot be read, because %v.", err)
 	}
 	return refuse("The file cannot be read, because %v.", err)
-}
-
-// candidate is a row that may be the header. The zero value stands for a table without rows.
-type candidate struct {
-	*headerReader
-	row int // 0 if the table has no header
-}
-
-func (c candidate) isValid() bool { return c.headerReader != nil && c.fault == "" }
-
-// isBetterThan prefers a valid header, and otherwise the row that gives the most helpful refusal.
-func (c candidate) isBetterThan(other candidate) bool {
-	switch {
-	case c.headerReader == nil || other.headerReader == nil:
-		return c.headerReader != nil
-	case c.isValid() || other.isValid():
-		return !other.isValid() || c.isValid() && c.row < other.row
-	case c.found != other.found:
-		return c.found > other.found
-	}
-	return len(c.header) > len(other.header)
-}
-
-func (c candidate) refusal() error {
-	switch {
-	case c.headerReader == nil:
-		return refuse("The file is empty, or has no table in its first %d rows.", lastHeaderRow)
-	case c.row == 0:
-		return refuse("%s", c.fault)
-	}
-	return refuse("%s Row %d has the columns %s.", c.fault, c.row, listNames(c.header))
-}
-
-// findHeader returns the first row that is a valid header, or else the one that comes closest.
-func findHeader(rows rowSource, s *settings) (best candidate, _ error) {
-	errEnough := errors.New("no header can follow")
-	err := rows(func(number int, cells []table.Value, _ string) error {
-		if number > lastHeaderRow {
-			return errEnough
-		}
-		if isEmpty(cells) {
-			return nil
-		}
-		c := newCandidate(s, number, cells)
-		if c.isBetterThan(best) {
-			best = c
-		}
-		if best.isValid() {
-			return errEnough
-		}
-		return nil
-	})
-	if err != errEnough {
-		return best, err
-	}
-	return best, nil
-}
-
-func newCandidate(s *settings, number int, cells []table.Value) candidate {
-	header := make([]string, min(len(cells), maxColumns+1))
-	for i := range header {
-		header[i] = cells[i].Text
-		if s.Header == "no" {
-			header[i] = strconv.Itoa(i + 1)
-		}
-	}
-	c := candidate{readHeader(s, header), number}
-	if s.Header == "no" {
-		c.row = 0
-		return c
-	}
-	if c.isValid() { // columns that are named by their numbers fit any row
-		c.rejectReading(cells)
-	}
-	return c
-}
-
-// rejectReading keeps the first row of a table without a header from being dropped as its header. No later row can be the
-// header either, because it has a time too.
-func (c candidate) rejectReading(cells []table.Value) {
-	text := cells[c.time].Text
-	if countDigits(text) > 0 || cells[c.time].Kind != table.TextValue {
-		c.fail("The table seems to have no header. If so, set the option header to no.")
-	}
 }
 
 func isEmpty(cells []table.Value) bool {

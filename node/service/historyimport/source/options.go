@@ -17,11 +17,13 @@ type Options struct {
 	ExternalIDType string `json:"externalIdType,omitempty"`
 	Device         string `json:"device,omitempty"`
 
-	TimeColumn   string `json:"timeColumn,omitempty"`
-	DateColumn   string `json:"dateColumn,omitempty"`
-	TimeZone     string `json:"timeZone,omitempty"`
-	TimeFormat   string `json:"timeFormat,omitempty"`
-	RepeatedHour string `json:"repeatedHour,omitempty"`
+	TimeColumn      string `json:"timeColumn,omitempty"`
+	DateColumn      string `json:"dateColumn,omitempty"`
+	TimeZone        string `json:"timeZone,omitempty"`
+	TimeFormat      string `json:"timeFormat,omitempty"`
+	RepeatedHour    string `json:"repeatedHour,omitempty"`
+	Midnight        string `json:"midnight,omitempty"`
+	StartOfInterval string `json:"startOfInterval,omitempty"`
 
 	ValueColumn  string   `json:"valueColumn,omitempty"`
 	Series       []string `json:"series,omitempty"`
@@ -36,6 +38,7 @@ type Options struct {
 	Encoding  string `json:"encoding,omitempty"`
 	Sheet     string `json:"sheet,omitempty"`
 	Header    string `json:"header,omitempty"`
+	HeaderRow string `json:"headerRow,omitempty"`
 }
 
 // Field describes one option for the API, the command line and the pages.
@@ -73,12 +76,20 @@ var Fields = []Field{
 		Help: "the time `ZONE` of times without an offset, such as Europe/Berlin, UTC or +01:00",
 		text: func(o *Options) *string { return &o.TimeZone }},
 	{Name: "timeFormat", Flag: "time-format", Label: "Format of the times",
-		Help:    "the `FORMAT` of ambiguous times: the order of day, month and year, or seconds or milliseconds since 1970",
-		Choices: []string{"dmy", "mdy", "ymd", "unix", "unix-ms"}, text: func(o *Options) *string { return &o.TimeFormat }},
+		Help: "the `FORMAT` of ambiguous times: the order of day, month and year, the unit of times that count from 1970, " +
+			"or excel for the serial dates of a spreadsheet",
+		Choices: []string{"dmy", "mdy", "ymd", "unix", "unix-ms", "unix-us", "unix-ns", formatExcel}, text: func(o *Options) *string { return &o.TimeFormat }},
 	{Name: "repeatedHour", Flag: "repeated-hour", Label: "Hour that occurs twice",
-		Help: "`WHICH` of two equal local times is meant when the clocks go back; in-order is for a file that has both hours, " +
-			"oldest first",
-		Choices: []string{"first", "second", "in-order"}, text: func(o *Options) *string { return &o.RepeatedHour }},
+		Help: "`WHICH` of two equal local times is meant when the clocks go back; for a file that has both hours, oldest first, " +
+			"choose in-order if one hour follows the other, and in-pairs if equal times follow each other",
+		Choices: []string{hourFirst, hourSecond, hourInOrder, hourInPairs}, text: func(o *Options) *string { return &o.RepeatedHour }},
+	{Name: "midnight", Flag: "midnight", Label: "Meaning of 00:00",
+		Help:    "`WHETHER` the time 00:00, or a date without a time, is the start or the end of the row's date",
+		Choices: []string{midnightStart, midnightEnd}, text: func(o *Options) *string { return &o.Midnight }},
+	{Name: "startOfInterval", Flag: "start-of-interval", Label: "Times are the starts of intervals of",
+		Help: "each time is the start of an interval of this `LENGTH`, such as 15m, 1h, 1d or 1M, and the amount is stored at its end; " +
+			"with -, the times are stored as they are",
+		text: func(o *Options) *string { return &o.StartOfInterval }},
 	{Name: "valueColumn", Flag: "value-column", Label: "Column of the value",
 		Help: "the `COLUMN` with the value, for a table with one value in each row", text: func(o *Options) *string { return &o.ValueColumn }},
 	{Name: "series", Flag: "series", Label: "Series", IsList: true,
@@ -110,6 +121,9 @@ var Fields = []Field{
 	{Name: "header", Flag: "header", Label: "Header",
 		Help:    "`WHETHER` the table has a header; without one, name the columns by their numbers, from 1",
 		Choices: []string{"yes", "no"}, text: func(o *Options) *string { return &o.Header }},
+	{Name: "headerRow", Flag: "header-row", Label: "Row of the header",
+		Help: "the `NUMBER` of the row that is the header, from 1, if the import chooses another row",
+		text: func(o *Options) *string { return &o.HeaderRow }},
 }
 
 // characterNames are the choices that users can also give as the character itself.

@@ -1,14 +1,13 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
-	"time"
-	"unicode/utf8"
 
+	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
 	"dormouse/node/core/readingfile"
 	"dormouse/node/core/table"
@@ -17,97 +16,61 @@ import (
 // maxParquetRows bounds the rows of a Parquet file, whose size says little about them. A CSV file of MaxFileSize has fewer.
 const maxParquetRows = 200_000_000
 
-// openParquet presents an export as a table, so that the same options and rules apply to it as to a CSV file.
+// openParquet presents a Parquet file as a table, so that the same options and rules apply to it as to a CSV file.
 func openParquet(ctx context.Context, file io.ReaderAt, size int64, s *settings) (*Reader, error) {
-	in, err := readingfile.NewReader(file, size)
+	in, err := readingfile.OpenTable(file, size)
 	if err != nil {
 		return nil, refuseParquet(err)
 	}
 	if in.Rows() > maxParquetRows {
 		return nil, api.Refuse(api.ErrTooLarge, "The file has %d rows, but the limit is %d. Split it into smaller files.", in.Rows(), maxParquetRows)
 	}
-	header := readingfile.Columns()
-	for i, name := range header {
-		if !in.HasColumn(name) {
-			header[i] = ""
-		}
-	}
-	c := candidate{headerReader: readHeader(s, header)}
+	c := candidate{headerReader: readHeader(s, in.Names())}
 	if !c.isValid() {
-		return nil, c.refusal()
+		return nil, refuse("%s The file has the columns %s.", c.fault, listNames(c.header))
 	}
-	r := &Reader{rows: parquetRows(ctx, file, size), description: Description{Format: "Parquet"}}
-	r.adopt(c)
-	return r, nil
+	p := parquetTable{layout: c.layout, value: slices.Index(c.header, readingfile.ColumnValue), exact: absent}
+	if c.isExport && p.value != absent {
+		c.recognize(&p.exact, "", []string{provision.PlainName(readingfile.ColumnExactValue)}, "exact form of rounded values")
+	}
+	r := &Reader{description: Description{Format: "Parquet"}}
+	r.rows = func(visit rowVisitor) error { return refuseParquet(p.eachRow(ctx, file, size, visit)) }
+	return r.adopt(c)
 }
 
-func parquetRows(ctx context.Context, file io.ReaderAt, size int64) rowSource {
-	return func(visit rowVisitor) error {
-		in, err := readingfile.NewReader(file, size)
+// parquetTable reads the columns of a Parquet file that a layout needs.
+type parquetTable struct {
+	*layout
+	value, exact int // exact is absent unless the file is an export
+}
+
+func (p parquetTable) eachRow(ctx context.Context, file io.ReaderAt, size int64, visit rowVisitor) error {
+	in, err := readingfile.OpenTable(file, size)
+	for i := 0; i < len(p.uses) && err == nil; i++ {
+		mayHoldStarts := p.date != absent && i < p.time && in.HasTextsOrClocks(i) // see startsBeforeMidnight
+		if p.uses[i] != "" || mayHoldStarts {
+			err = in.Select(i)
+		}
+	}
+	for number := 1; err == nil; number++ {
+		var cells []table.Value
+		cells, err = in.Read()
+		if err == io.EOF {
+			return nil
+		}
 		if err != nil {
-			return refuseParquet(err)
+			return err
 		}
-		cells := parquetCells{timeLayout: time.RFC3339Nano}
-		if in.HasLocalTimes() {
-			cells.timeLayout = "2006-01-02T15:04:05.999"
+		if p.exact != absent && cells[p.exact].Text != "" {
+			cells[p.value].Text = readingfile.ExactText(cells[p.value].Text, cells[p.exact].Text)
 		}
-		var row readingfile.Row
-		for number := 1; ctx.Err() == nil; number++ {
-			err = in.Read(&row)
-			if err == io.EOF {
-				return nil
-			}
-			invalid, isInvalid := errors.AsType[*readingfile.RowError](err)
-			switch {
-			case isInvalid:
-				err = visit(number, nil, fmt.Sprintf("%s (column %s)", invalid.Cause, invalid.Column))
-			case err != nil:
-				err = refuseParquet(err)
-			default:
-				fault := cells.fill(&row)
-				err = visit(number, cells.values[:], fault)
-			}
-			if err != nil {
-				return err
-			}
-		}
-		return ctx.Err()
+		err = cmp.Or(visit(number, cells, ""), ctx.Err())
 	}
-}
-
-// parquetCells holds a row as cells, in the order of readingfile.Columns.
-type parquetCells struct {
-	timeLayout string
-	values     [9]table.Value
-}
-
-func (c *parquetCells) fill(row *readingfile.Row) (fault string) {
-	text := func(s string) table.Value { return table.Value{Text: s, Name: s} }
-	var deviceTime table.Value
-	if row.DeviceTime != 0 {
-		deviceTime = c.timeCell(row.DeviceTime)
-	}
-	c.values = [...]table.Value{
-		c.timeCell(row.Time),
-		text(row.Source), text(row.DeviceName), text(row.Series),
-		{Text: row.Value.String(), Kind: table.NumberValue},
-		text(row.Unit), text(row.Endpoint), text(row.Type), deviceTime,
-	}
-	isInvalid := func(s string) bool { return len(s) > maxName || !utf8.ValidString(s) }
-	if slices.ContainsFunc([]string{row.Source, row.Series, row.Unit, row.Endpoint, row.Type}, isInvalid) {
-		return fmt.Sprintf("the row has a name that is not valid UTF-8, or is longer than %d bytes", maxName)
-	}
-	return ""
-}
-
-func (c *parquetCells) timeCell(ms int64) table.Value {
-	return table.Value{Text: time.UnixMilli(ms).UTC().Format(c.timeLayout), Kind: table.TimeValue}
+	return err
 }
 
 func refuseParquet(err error) error {
 	switch {
-	case errors.Is(err, readingfile.ErrSummaries):
-		return refuse(refusalOfSummaries)
 	case errors.Is(err, readingfile.ErrTooLarge):
 		return api.Refuse(api.ErrTooLarge, "The file is refused, because %v.", err)
 	case errors.Is(err, readingfile.ErrFormat):

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/internal/domain/provision"
+	"dormouse/internal/domain/tabletext"
 	"dormouse/node/core/readingfile"
 	"dormouse/node/core/table"
 )
@@ -29,6 +30,7 @@ type Reader struct {
 	meanings    meanings
 	order       *orderSurvey     // nil until a row needs it
 	chosenHours map[uint64]int64 // the time of each series' latest reading in a repeated hour
+	clocks      clockTracker
 	offsets     dayOffsets
 
 	visit      func(*Reading) error
@@ -39,7 +41,12 @@ type Reader struct {
 	deviceCell string // the cell from which the device of reading was made
 }
 
-func (r *Reader) adopt(header candidate) {
+// adopt completes r with a valid header, and returns r.
+func (r *Reader) adopt(header candidate) (*Reader, error) {
+	err := header.checkIntervalStarts()
+	if err != nil {
+		return nil, err
+	}
 	r.layout = header.layout
 	r.meanings = meanings{}
 	r.description.IsExport = header.isExport
@@ -49,6 +56,7 @@ func (r *Reader) adopt(header candidate) {
 	for i, name := range header.bare {
 		r.importedNames[name] = r.importedNames[name] || header.row > 0 && name != "" && header.uses[i] != ""
 	}
+	return r, nil
 }
 
 // Describe says how the file is understood. The notes and the examples are complete only after Read.
@@ -91,7 +99,7 @@ func (r *Reader) eachDataRow(visit rowVisitor) error {
 	l := r.layout
 	var padded []table.Value
 	return r.rows(func(number int, cells []table.Value, fault string) error {
-		if number <= r.description.HeaderRow || fault == "" && (isEmpty(cells) || r.isHeader(cells) || isEndMark(cells)) {
+		if number <= r.description.HeaderRow || fault == "" && (isEmpty(cells) || r.isHeader(cells) || r.isAnnotation(cells)) {
 			return nil
 		}
 		if fault == "" && r.description.Delimiter != "" {
@@ -111,8 +119,14 @@ func (r *Reader) isHeader(cells []table.Value) bool {
 		slices.EqualFunc(cells, r.layout.header, func(c table.Value, name string) bool { return c.Text == name })
 }
 
-// isEndMark recognizes the character with which programs from the time of DOS end a file.
-func isEndMark(cells []table.Value) bool { return len(cells) == 1 && cells[0].Text == "\x1a" }
+// isAnnotation recognizes the rows that InfluxDB writes above each header, with their kind in a column of its own.
+func (r *Reader) isAnnotation(cells []table.Value) bool {
+	switch cells[0].Text {
+	case "#group", "#datatype", "#default":
+		return r.layout.uses[0] == ""
+	}
+	return false
+}
 
 // checkCellCount returns the fault of a CSV row whose cells may be in the wrong columns.
 func (r *Reader) checkCellCount(cells []table.Value) string {
@@ -127,7 +141,7 @@ func (r *Reader) checkCellCount(cells []table.Value) string {
 // mayBeSplit reports whether an unquoted decimal comma may have made two cells of a value.
 func (r *Reader) mayBeSplit(cells []table.Value) bool {
 	return r.description.Delimiter == "comma" && slices.ContainsFunc(r.layout.values, func(v valueColumn) bool {
-		return countDigits(cells[v.index+1].Text) > 0 && countDigits(cells[v.index+1].Text) == len(cells[v.index+1].Text)
+		return tabletext.CountDigits(cells[v.index+1].Text) > 0 && tabletext.CountDigits(cells[v.index+1].Text) == len(cells[v.index+1].Text)
 	})
 }
 
@@ -146,9 +160,10 @@ func (r *Reader) readRow(number int, cells []table.Value, fault string) error {
 	if fault != "" {
 		return r.problem(absent, fault)
 	}
-	cause := r.readDevice(cells)
+	device, by := l.deviceColumnOf(cells)
+	cause := r.readDevice(cells, device, by)
 	if cause != "" {
-		return r.problem(l.device, cause)
+		return r.problem(device, cause)
 	}
 	at, cause := r.readTime(cells)
 	if cause != "" {
@@ -167,19 +182,22 @@ func (r *Reader) readRow(number int, cells []table.Value, fault string) error {
 	return nil
 }
 
+// deviceColumnOf returns the column that names the device of a row, or absent, and the kind of the name.
+func (l *layout) deviceColumnOf(cells []table.Value) (column int, by NameKind) {
+	if l.deviceID != absent && cells[l.device].Name == "" && cells[l.device].Fault == 0 {
+		return l.deviceID, ByID
+	}
+	return l.device, l.deviceBy
+}
+
 // readDevice sets the device of r.reading, or returns the cause why the row has none.
-func (r *Reader) readDevice(cells []table.Value) (cause string) {
+func (r *Reader) readDevice(cells []table.Value, column int, by NameKind) (cause string) {
 	l := r.layout
-	if l.device == absent {
-		r.reading.Device = Device{l.deviceBy, l.Device}
+	if column == absent {
+		r.reading.Device = Device{by, l.Device}
 		return ""
 	}
-	cell := &cells[l.device]
-	by := l.deviceBy
-	if cell.Name == "" && cell.Fault == 0 && l.deviceID != absent {
-		cell = &cells[l.deviceID]
-		by = ByID
-	}
+	cell := &cells[column]
 	switch {
 	case cell.Fault != 0:
 		return "the cell " + cell.Fault.Reason()
@@ -189,7 +207,7 @@ func (r *Reader) readDevice(cells []table.Value) (cause string) {
 		return fmt.Sprintf("the name of the device is longer than %d bytes", maxName)
 	case r.deviceCell == cell.Name && r.reading.Device.By == by:
 		return ""
-	case countDigits(cell.Name) > 0 && strings.Contains(cell.Name, "E+") && provision.DamageOfName(cell.Name) != "":
+	case tabletext.CountDigits(cell.Name) > 0 && strings.Contains(cell.Name, "E+") && provision.DamageOfName(cell.Name) != "":
 		return quote(cell.Name) + " " + provision.DamageOfName(cell.Name)
 	}
 	r.deviceCell = cell.Name
@@ -225,6 +243,9 @@ func (r *Reader) readValue(column *valueColumn, cells []table.Value, at instant)
 	var timeCause, cause string
 	if at.first != at.second {
 		r.reading.Time, timeCause = r.chooseHour(at)
+	}
+	if timeCause == "" && l.interval.Count > 0 {
+		r.reading.Time, timeCause = l.endOfInterval(r.reading.Time)
 	}
 	if timeCause != "" {
 		return r.problem(l.time, timeCause)

@@ -3,21 +3,26 @@ package source
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"dormouse/codec/series"
 	"dormouse/codec/textfile"
 	"dormouse/internal/domain/provision"
+	"dormouse/internal/domain/tabletext"
 	"dormouse/node/api"
 )
 
 // settings are options that have been checked and parsed.
 type settings struct {
 	Options
-	by       NameKind       // empty if the options leave it open
-	zone     *time.Location // nil if the options name none
-	mappings []mapping      // the entries of Options.Series
+	by         NameKind        // empty if the options leave it open
+	zone       *time.Location  // nil if the options name none
+	interval   series.Interval // of which each time is the start; zero if the times are stored as they are
+	headerRow  int             // 0 if the options leave it open
+	unixDigits int             // the decimals that a second has in the unit of a Unix time, or absent
+	mappings   []mapping       // the entries of Options.Series
 }
 
 // mapping gives a series to the values of a column, or to those with a certain name in the column of the series.
@@ -64,7 +69,25 @@ func (o Options) compile() (*settings, error) {
 		return nil, badOption("%s is not valid for the option timeZone. Specify a name or an offset, such as Europe/Berlin, UTC or +01:00.",
 			quote(o.TimeZone))
 	}
-	return s, s.parseMappings()
+	s.unixDigits = absent
+	if strings.HasPrefix(o.TimeFormat, "unix") {
+		s.unixDigits = map[string]int{"unix-ms": 3, "unix-us": 6, "unix-ns": 9}[o.TimeFormat]
+	}
+	return s, cmp.Or(s.parseInterval(), s.parseHeaderRow(), s.parseMappings())
+}
+
+func (s *settings) parseHeaderRow() (err error) {
+	if s.HeaderRow == "" {
+		return nil
+	}
+	s.headerRow, err = strconv.Atoi(s.HeaderRow)
+	switch {
+	case err != nil || s.headerRow < 1:
+		return badOption("%s is not valid for the option headerRow. Specify the number of a row, from 1.", quote(s.HeaderRow))
+	case s.Header == "no":
+		return badOption("Specify the option headerRow only for a table that has a header.")
+	}
+	return nil
 }
 
 func (s *settings) parseMappings() error {
@@ -98,7 +121,7 @@ func (s *settings) soleSeries() (sole series.Series, found bool) {
 
 // delimiters returns the delimiters to try. The comma comes last, because it is also a decimal mark.
 func (s *settings) delimiters() (all []byte) {
-	for _, d := range slices.Backward([]byte(provision.Delimiters())) {
+	for _, d := range slices.Backward([]byte(tabletext.Delimiters)) {
 		if s.Delimiter == "" || s.Delimiter == characterNames[string(d)] {
 			all = append(all, d)
 		}

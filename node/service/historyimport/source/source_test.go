@@ -108,6 +108,18 @@ var tables = []struct {
 		[]string{"1 endpoint:m 2025-01-01T01:30:00 w w/v=5.5[]"}},
 	{"a reading is no header", "m,2025-01-01T00:00Z,5\nm,2025-01-02T00:00Z,6\n", "deviceColumn=1&timeColumn=2&valueColumn=3&series=w.v",
 		[]string{"set the option header to no"}},
+	{"columns by number below a title", "sep=,\r\n2025 report,,\r\nSerial,4711,\r\n\r\n,Yield,Feed-in\r\nDD.MM.YYYY,[Wh],Sum [l]\r\nn/a,1,1\r\n31.01.2025,2,3\r\n",
+		"device=m&timeColumn=1&valueColumn=3&series=w.v&timeZone=UTC", []string{`row 7, column "DD.MM.YYYY": "n/a" is not a date`, "8 endpoint:m 2025-01-31T00:00:00 w w/v=3[l]"}},
+	{"a title with another delimiter", "Export; all meters\nWhen,Stand\n31.01.2025,2\n", "device=m&timeColumn=1&valueColumn=2&series=w.v&timeZone=UTC", []string{"=2["}},
+	{"a delimiter line above a table without a header", "sep=;\n31.01.2025;2;x\n", "header=no&device=m&timeColumn=1&valueColumn=2&series=w.v&timeZone=UTC",
+		[]string{"2 endpoint:m"}},
+	{"the row of the header", "31.01.2025;Report\nWhen;Stand [l]\n31.01.2025;2\n", "headerRow=2&device=m&timeColumn=1&valueColumn=2&series=w.v&timeZone=UTC",
+		[]string{"3 endpoint:m 2025-01-31T00:00:00 w w/v=2[l]"}},
+	{"two tables of InfluxDB", strings.Repeat("#group,false,false,false\n#datatype,long,dateTime:RFC3339,double\n#default,,,\n,table,_time,_value\n,0,2025-01-01T00:00:00Z,1\n\n", 2),
+		"device=m&series=w.v", []string{"5 endpoint:m", "11 endpoint:m"}},
+	{"serial dates with a column for the time of day", "meter;date;time;value\nm;45658;0,25;1\nm;45658;06:15;1\nm;45658;1;1\nm;45658;14.30;1\n",
+		"series=w.v&timeZone=UTC&timeFormat=excel", []string{"2025-01-01T06:00:00", "2025-01-01T06:15:00", "2025-01-02T00:00:00", "is not a date"}},
+	{"a decimal comma in a column that is not imported", "meter,time,value,flow\nm,2025-01-01T00:00Z,1.004,\"2,5 l/h\"\n", "series=w.v", []string{"specify the option decimalMark"}},
 	{"a date of a database", "meter;Datum;Zeit;Wert\nm;01.02.2025 00:00:00;6:15;1\nm;01.02.2025;0.25;1\nm;01.02.2025 05:00;06:00;1\n", "series=w.v&timeZone=UTC",
 		[]string{"2025-02-01T06:15:00", "is not a date and time", "is not a date and time"}},
 	{"a forgotten time of day", "meter;Tag;Uhrzeit;Wert\nm;01.02.2025;06:15;1\n", "series=w.v&timeZone=UTC&timeColumn=Tag",
@@ -115,7 +127,7 @@ var tables = []struct {
 	{"cells in the wrong columns", "meter,time,value,remark\nm,2025-01-01T00:00Z,1,5,\nm,2025-01-01T00:00Z\nm,2025-01-01T00:00Z,2,,\n", "series=w.v",
 		[]string{"row 2: the number of cells is 5", "row 3: the number of cells is 2", "=2[]"}},
 	{"stray quotes hide no row", "meter,time,value,remark\nm,2025-01-01T00:00Z,1,\"\nm,2025-01-01T00:00Z,2,\nm,2025-01-01T00:00Z,3,\"\n" +
-		"m, \"2025-01-01T00:00Z\" ,4,\"a \"\"b\"\"\"\n", "series=w.v", []string{"row 2: the row has a quote", "=2[]", "row 4: the row has a quote", "=4[]"}},
+		"m, \"2025-01-01T00:00Z\" ,4,\"a \"\"b\"\"\"\n", "series=w.v", []string{"row 2: the row has a quote", "=2[]", "row 4: the row has text after the closing quote", "=4[]"}},
 	{"a display name", "device_name,time,value\nKitchen,2025-01-01T00:00Z,1\n", "series=w.v", []string{`option deviceColumn, or specify the option device. Row 1 has the columns "device_name"`}},
 	{"one device for a table of many", "meter,time,value\n", "series=w.v&device=m", []string{"would mix their readings"}},
 	{"a column twice", "meter,time,value,Value\n", "series=w.v", []string{"Several columns have the name"}},
@@ -135,6 +147,7 @@ func TestTables(t *testing.T) {
 
 func TestTimes(t *testing.T) {
 	const berlin = "timeZone=Europe/Berlin"
+	const inPairs = berlin + "&repeatedHour=in-pairs"
 	const inOrder = berlin + "&repeatedHour=in-order"
 	for _, c := range []struct{ cells, query, want string }{
 		{"2025-04-03 14:00:00-0530", "", "2025-04-03T19:30:00"},
@@ -155,7 +168,13 @@ func TestTimes(t *testing.T) {
 		{"2025-07-01 14:00 CET", berlin, "is not the one that Europe/Berlin has"},
 		{"01.01.2025 00:00-01:00", berlin, "is not a date and time"},
 		{"14:00", berlin, "is not a date and time"},
-		{"45658", berlin, "is not a date and time"},
+		{"45658", berlin, "set the option timeFormat to excel"},
+		{"45658|45658.04167|45839,5|2025-01-01 12:00|12|45.658", berlin + "&timeFormat=excel",
+			"2024-12-31T23:00:00 |2025-01-01T00:00:00 |2025-07-01T10:00:00 |T11:00:00|is not a date|is not a date"},
+		{"45658.5", "timeFormat=excel", "specify the option timeZone"},
+		{"1735689600500999|1735689600500", "timeFormat=unix-us", "2025-01-01T00:00:00.5 |in the unit of the option"},
+		{"1735689600500999999|1735689600500999|1", "timeFormat=unix-ns", "2025-01-01T00:00:00.5 |in the unit of the option|in the unit of the option"},
+		{"1735689600500999999", "timeFormat=unix-ms", "in the unit of the option"},
 		{"2025-01-01 24:01", berlin, "is not a date and time"},
 		{"2025-02-29", berlin, "does not exist"},
 		{"00.00.0000", berlin, "does not exist"},
@@ -191,6 +210,12 @@ func TestTimes(t *testing.T) {
 		{"26.10.2025 02:00|26.10.2025 02:00|26.10.2025 02:00", inOrder, "not show which|not show which|not show which"},
 		{"26.10.2025 03:00|26.10.2025 02:00|26.10.2025 02:00", inOrder, "T02:00|not show which|not show which"},
 		{"26.10.2025 02:00|26.10.2025 02:00|26.10.2025 01:00", inOrder, "not show which|not show which|25T23:00"},
+		{"26.10.2025 01:45|26.10.2025 02:00|26.10.2025 02:00|26.10.2025 02:15|26.10.2025 02:15|26.10.2025 03:00", inPairs, "25T23:45|T00:00|T01:00|T00:15|T01:15|T02:00"},
+		{"26.10.2025 02:00|26.10.2025 02:00|26.10.2025 02:15", inPairs, "T00:00|T01:00|not show which"},
+		{"26.10.2025 02:00|26.10.2025 02:00|26.10.2025 01:45", inPairs, "not show which|not show which|25T23:45"},
+		{"26.10.2025 02:00|26.10.2025 02:00|26.10.2025 02:15|26.10.2025 02:15", inOrder, "in-pairs|in-pairs|in-pairs|in-pairs"},
+		{"26.10.2025 02:00|26.10.2025 02:00", berlin + "&repeatedHour=first", "several rows have it|several rows have it"},
+		{"26.10.2025 02:00|26.10.2025 02:30|26.10.2025 02:00", berlin + "&repeatedHour=second", "several rows have it|T01:30|several rows have it"},
 		{"26.10.2025 02:30 CEST|26.10.2025 02:30 CET", berlin, "T00:30|T01:30"},
 		{"2025-09-07", "timeZone=America/Santiago", "2025-09-07T04:00"},
 	} {
@@ -213,6 +238,9 @@ func TestNumbers(t *testing.T) {
 		{";", "1,234|12,5|12.5", "", ambiguous + "|=12.5[|=12.5["},
 		{",", `1.234|"1,234"|12.5`, "", "=1.234[|" + ambiguous + "|=12.5["},
 		{",", `1.234`, "", "=1.234["},
+		{",", `"987,5 l"|1.004 l|"1.020,5 l"`, "unit=l", "=987.5[|=1004[|=1020.5["},
+		{",", `"987,5 l"|1.004 l`, "unit=l", "=987.5[|" + ambiguous},
+		{",", `"987,5 m3"|1.004`, "unit=l", "not a number|" + ambiguous},
 		{",", `1.234|"12,5"`, "", ambiguous + "|=12.5["},
 	} {
 		start := strings.ReplaceAll("\nm;2025-01-01T00:00Z;", ";", c.delimiter)
@@ -246,6 +274,7 @@ func TestOptions(t *testing.T) {
 	for _, query := range []string{
 		"timeZone=Mars", "decimalMark=x", "encoding=x", "series=volume", "series=a%3Dw.v&series=A%3Dw.f", "deviceBy=name",
 		"deviceBy=external-id", "deviceBy=id&externalIdType=x", "device=a&deviceColumn=b", "unit=a&unit=b",
+		"startOfInterval=15", "startOfInterval=1d", "startOfInterval=1h&midnight=end", "headerRow=0", "headerRow=2&header=no",
 	} {
 		q, _ := url.ParseQuery(query)
 		_, err := ParseOptions(q)

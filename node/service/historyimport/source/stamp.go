@@ -6,7 +6,7 @@ import (
 	"time"
 	"unicode"
 
-	"dormouse/internal/domain/provision"
+	"dormouse/internal/domain/tabletext"
 )
 
 // orders is a set of orders in which a date can have its day, month and year.
@@ -44,7 +44,7 @@ type scanner struct {
 // parseStamp reads a time in any of the usual spellings. It does not check that the date exists.
 func parseStamp(text string) (s stamp, ok bool) {
 	c := scanner{rest: text}
-	n := countDigits(text)
+	n := tabletext.CountDigits(text)
 	isClock := n > 0 && n < len(text) && text[n] == ':'
 	isISO := false
 	if !isClock {
@@ -84,7 +84,7 @@ func (c *scanner) take(n int) string {
 
 // number reads a number of least to most digits.
 func (c *scanner) number(least, most int) (value int) {
-	n := min(countDigits(c.rest), most)
+	n := min(tabletext.CountDigits(c.rest), most)
 	c.isWrong = c.isWrong || n < least
 	for _, digit := range []byte(c.take(n)) {
 		value = value*10 + int(digit-'0')
@@ -97,7 +97,7 @@ func (c *scanner) word() string {
 }
 
 func (c *scanner) date(s *stamp) {
-	n := countDigits(c.rest)
+	n := tabletext.CountDigits(c.rest)
 	if n == len("20060102") || n == len("200601021504") || n == len("20060102150405") {
 		s.fields = [3]int{c.number(4, 4), c.number(2, 2), c.number(2, 2)}
 		s.digits = [3]int{4, 2, 2}
@@ -113,7 +113,7 @@ func (c *scanner) date(s *stamp) {
 			separator = c.skipAny("./-, ")
 			c.isWrong = c.isWrong || separator == ""
 		}
-		s.digits[i] = countDigits(c.rest)
+		s.digits[i] = tabletext.CountDigits(c.rest)
 		if s.digits[i] == 0 {
 			s.fields[i] = monthNames[strings.ToLower(c.word())]
 		} else {
@@ -146,7 +146,7 @@ func (s *stamp) findOrders() {
 
 // clock reads a time of day.
 func (c *scanner) clock(s *stamp) (hasSeconds bool) {
-	n := countDigits(c.rest)
+	n := tabletext.CountDigits(c.rest)
 	isCompact := n == len("1504") || n == len("150405")
 	hour := c.number(1, 2)
 	separator := ""
@@ -174,7 +174,7 @@ func (c *scanner) fraction() (millis int) {
 	if !c.skip(".") && !c.skip(",") {
 		return 0
 	}
-	digits := c.take(countDigits(c.rest))
+	digits := c.take(tabletext.CountDigits(c.rest))
 	c.isWrong = c.isWrong || digits == ""
 	for i := range 3 {
 		millis *= 10
@@ -187,7 +187,7 @@ func (c *scanner) fraction() (millis int) {
 
 // halfOfDay reads AM or PM, if that follows, and returns the hour from 0 to 23.
 func (c *scanner) halfOfDay(hour int) int {
-	c.rest = provision.TrimPadding(c.rest)
+	c.rest = tabletext.TrimPadding(c.rest)
 	isMorning := c.skip("AM") || c.skip("am") || c.skip("a.m.")
 	if !isMorning && !c.skip("PM") && !c.skip("pm") && !c.skip("p.m.") {
 		c.skip("Uhr")
@@ -224,10 +224,10 @@ func (c *scanner) zone(s *stamp, mayBeNegative bool) {
 	if !isNegative && !c.skip("+") {
 		return
 	}
-	c.isWrong = c.isWrong || countDigits(c.rest) == 3
+	c.isWrong = c.isWrong || tabletext.CountDigits(c.rest) == 3
 	hours := c.number(1, 2)
 	minutes := 0
-	if c.skip(":") || countDigits(c.rest) > 0 {
+	if c.skip(":") || tabletext.CountDigits(c.rest) > 0 {
 		minutes = c.number(2, 2)
 	}
 	c.isWrong = c.isWrong || hours > 23 || minutes > 59
@@ -271,15 +271,17 @@ func (s *stamp) existing(among orders) (valid orders) {
 	return valid
 }
 
-// parseUnix reads seconds or milliseconds since 1970.
-func parseUnix(text string, isMillis bool) (millis int64, ok bool) {
+// parseUnix reads a time since 1970. Its unit is the given decimal of a second: 0 for seconds, 3 for milliseconds and so on.
+func parseUnix(text string, digits int) (millis int64, ok bool) {
 	c := scanner{rest: text}
-	whole, err := strconv.ParseInt(c.take(countDigits(text)), 10, 48)
+	whole := c.take(tabletext.CountDigits(text))
+	finerDigits := max(digits-3, 0)
+	millis, err := strconv.ParseInt(whole[:max(len(whole)-finerDigits, 0)], 10, 48)
 	fraction := c.fraction()
-	if !isMillis {
-		whole = whole*1000 + int64(fraction)
+	if digits == 0 {
+		millis = millis*1000 + int64(fraction)
 	}
-	return whole, err == nil && !c.isWrong && c.rest == ""
+	return millis, err == nil && !c.isWrong && c.rest == ""
 }
 
 // monthNames has the English, German and Polish names of the months, and their abbreviations.

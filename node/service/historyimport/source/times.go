@@ -1,12 +1,15 @@
 package source
 
 import (
+	"cmp"
 	"fmt"
 	"math/bits"
+	"strconv"
 	"strings"
 	"time"
 
 	"dormouse/codec/series"
+	"dormouse/internal/domain/tabletext"
 	"dormouse/node/api"
 	"dormouse/node/core/table"
 )
@@ -16,23 +19,37 @@ type instant struct{ first, second int64 }
 
 // stampOf returns what the cells of a row say about its time. The result text is for messages.
 func (l *layout) stampOf(cells []table.Value) (s stamp, text string, ok bool) {
-	text = cells[l.time].Text
+	text = l.timeText(&cells[l.time])
+	s, ok = parseStamp(text)
 	if l.date == absent {
-		s, ok = parseStamp(text)
 		return s, text, ok && s.possible != 0
 	}
-	s, ok = parseStamp(text)
 	if ok && s.possible != 0 && s.hasClock { // the time includes its date
 		return s, text, true
 	}
-	isClock := ok && s.possible == 0 || len(text) == len("150405") && countDigits(text) == len(text)
-	date := cells[l.date].Text
-	for _, midnight := range [...]string{" 00:00:00", " 00:00", " 0:00"} { // databases add it to every date
+	isClock := ok && s.possible == 0 || len(text) == len("150405") && tabletext.CountDigits(text) == len(text)
+	date := l.timeText(&cells[l.date])
+	for _, midnight := range [...]string{" 00:00:00", " 00:00", " 0:00", "T00:00:00"} { // databases add it to every date
 		date = strings.TrimSuffix(date, midnight)
 	}
 	text = date + " " + text
 	s, ok = parseStamp(text)
 	return s, text, ok && isClock && s.possible != 0
+}
+
+// formatExcel is the value of Options.TimeFormat for the serial dates of spreadsheets.
+const formatExcel = "excel"
+
+// timeText returns the text of a cell with a date or a time, in which a serial date has been converted.
+func (l *layout) timeText(cell *table.Value) string {
+	if l.TimeFormat != formatExcel {
+		return cell.Text
+	}
+	days, err := strconv.ParseFloat(tabletext.Spell(strings.Replace(cell.Text, ",", ".", 1), '.').JSON, 64)
+	if err != nil {
+		return cell.Text
+	}
+	return cmp.Or(table.FormatSerialDate(days), cell.Text)
 }
 
 // readTime returns the time of a row, or the cause why it has none.
@@ -46,20 +63,29 @@ func (r *Reader) readTime(cells []table.Value) (at instant, cause string) {
 		return at, "the time is missing"
 	case l.date != absent && cells[l.date].Text == "":
 		return at, "the date is missing"
-	case strings.HasPrefix(l.TimeFormat, "unix"):
-		return readUnixTime(cell.Text, l.TimeFormat == "unix-ms")
+	case l.unixDigits != absent:
+		return readUnixTime(cell.Text, l.unixDigits)
 	}
 	s, text, ok := l.stampOf(cells)
 	switch {
-	case !ok && countDigits(text) >= 9:
-		return at, fmt.Sprintf("%s is not a date and time: if it counts seconds or milliseconds since 1970, specify the option timeFormat", quote(text))
+	case !ok && tabletext.CountDigits(text) >= 9:
+		return at, fmt.Sprintf("%s is not a date and time: if it counts seconds or parts of a second since 1970, specify the option timeFormat", quote(text))
+	case !ok && tabletext.CountDigits(text) == len("45658") && l.TimeFormat != formatExcel:
+		return at, fmt.Sprintf("%s is not a date and time: if it is the serial date of a spreadsheet, set the option timeFormat to excel", quote(text))
 	case !ok:
 		return at, fmt.Sprintf("%s is not a date and time, such as 2025-01-31 14:00 or 31.01.2025 14:00", quote(text))
 	case !s.hasClock && l.unusedClock != absent && l.TimeColumn != noColumn && l.DateColumn != noColumn:
 		return at, fmt.Sprintf("%s has no time of day: if the column %s has it, name this column with the option dateColumn, and "+
 			"otherwise set the option dateColumn to -", quote(text), quote(l.header[l.unusedClock]))
 	}
-	return r.instantOf(&s, text)
+	day, cause := r.readDay(&s, text)
+	if cause == "" {
+		day, cause = r.dayOfEnd(cells, &s, day, text)
+	}
+	if cause != "" {
+		return at, cause
+	}
+	return r.instantOf(&s, day, text)
 }
 
 // readDeviceTime returns the time that a row of an export has from the device's clock, or 0 if it has none.
@@ -78,19 +104,22 @@ func (r *Reader) readDeviceTime(cells []table.Value) (ms int64, cause string) {
 	if !ok || s.possible == 0 {
 		return 0, fmt.Sprintf("%s is not a date and time, such as 2025-01-31T14:00:00Z", quote(cell.Text))
 	}
-	at, cause := r.instantOf(&s, cell.Text)
-	if cause == "" && at.first != at.second {
-		cause = fmt.Sprintf("%s occurs twice in %s, so it needs its offset from UTC", quote(cell.Text), r.layout.zone)
+	day, cause := r.readDay(&s, cell.Text)
+	if cause != "" {
+		return 0, cause
 	}
-	return at.first, cause
+	at, cause := r.instantOf(&s, day, cell.Text)
+	switch {
+	case cause != "" || at.first == at.second || r.layout.RepeatedHour == hourFirst:
+		return at.first, cause
+	case r.layout.RepeatedHour == hourSecond:
+		return at.second, ""
+	}
+	return 0, fmt.Sprintf("%s occurs twice in %s, so it needs its offset from UTC", quote(cell.Text), r.layout.zone)
 }
 
-// instantOf returns the instant that a stamp with a date stands for.
-func (r *Reader) instantOf(s *stamp, text string) (at instant, cause string) {
-	day, cause := r.readDay(s, text)
-	if cause != "" {
-		return at, cause
-	}
+// instantOf returns the instant that a stamp stands for on a day, which is a result of readDay.
+func (r *Reader) instantOf(s *stamp, day int64, text string) (at instant, cause string) {
 	at, cause = r.place(s, day+s.clock, text)
 	if cause == "" && (at.first < 0 || at.second > series.MaxTime) {
 		cause = outOfRange(text)
@@ -102,9 +131,9 @@ func outOfRange(text string) string {
 	return fmt.Sprintf("the time %s is not between 1970 and 4199", quote(text))
 }
 
-func readUnixTime(text string, isMillis bool) (at instant, cause string) {
+func readUnixTime(text string, digits int) (at instant, cause string) {
 	const year1973 = 100_000_000_000 // any date before it, in milliseconds, is more likely to be a recent one in seconds
-	millis, ok := parseUnix(text, isMillis)
+	millis, ok := parseUnix(text, digits)
 	if !ok || millis < year1973 || millis > series.MaxTime {
 		return at, fmt.Sprintf("%s is not a time between 1973 and 4199 in the unit of the option timeFormat", quote(text))
 	}
@@ -190,10 +219,8 @@ func (r *Reader) place(s *stamp, wall int64, text string) (at instant, cause str
 	case count == 0:
 		return at, fmt.Sprintf("%s does not exist in %s, because the clocks skipped it: if the file ignores summer time, "+
 			"give the option timeZone a fixed offset such as +01:00", quote(text), zone)
-	case count == 1 || r.layout.RepeatedHour == "first":
+	case count == 1:
 		return instant{at.first, at.first}, ""
-	case r.layout.RepeatedHour == "second":
-		return instant{at.second, at.second}, ""
 	case r.layout.RepeatedHour == "":
 		return at, fmt.Sprintf("%s occurs twice in %s, because the clocks went back: specify the option repeatedHour", quote(text), zone)
 	}

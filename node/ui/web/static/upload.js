@@ -23,5 +23,17 @@
     });
     xhr.addEventListener("load", () => showProgress(e, ""));
   });
+  // The response to a button with data-download is a file, so the browser must submit the form instead of htmx.
+  document.addEventListener("click", (e) => {
+    const button = e.target instanceof Element && e.target.closest("button[data-download]");
+    if (!(button instanceof HTMLButtonElement) || !button.form) return;
+    e.preventDefault();
+    const { form } = button;
+    const { action } = form;
+    form.querySelector("input[name=submission]")?.setAttribute("value", crypto.getRandomValues(new Uint32Array(4)).join("-"));
+    form.action = button.formAction;
+    form.submit();
+    form.action = action;
+  });
   document.addEventListener("htmx:sendError", (e) => showProgress(e, "The connection was lost during the upload. Try again."));
 })();

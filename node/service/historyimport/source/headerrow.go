@@ -1,0 +1,138 @@
+package source
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strconv"
+
+	"dormouse/internal/domain/tabletext"
+	"dormouse/node/core/table"
+)
+
+// lastHeaderRow is the last row in which the header is looked for.
+const lastHeaderRow = 50
+
+// candidate is a row that may be the header. The zero value stands for a table without rows.
+type candidate struct {
+	*headerReader
+	row int // 0 if the table has no header
+	// isTentative says that the row fits only because the column of times is named by its number, and that no reading has
+	// followed it yet.
+	isTentative bool
+}
+
+func (c candidate) isValid() bool { return c.headerReader != nil && c.fault == "" }
+
+// isBetterThan prefers a valid header, and otherwise the row that gives the most helpful refusal.
+func (c candidate) isBetterThan(other candidate) bool {
+	switch {
+	case c.headerReader == nil || other.headerReader == nil:
+		return c.headerReader != nil
+	case c.isValid() && other.isValid() && c.isTentative != other.isTentative:
+		return other.isTentative
+	case c.isValid() || other.isValid():
+		return !other.isValid() || c.isValid() && c.row < other.row
+	case c.found != other.found:
+		return c.found > other.found
+	}
+	return len(c.header) > len(other.header)
+}
+
+func (c candidate) refusal() error {
+	switch {
+	case c.headerReader == nil:
+		return refuse("The file is empty, or has no table in its first %d rows. If the header is in another row, specify the option headerRow.", lastHeaderRow)
+	case c.row == 0:
+		return refuse("%s", c.fault)
+	}
+	return refuse("%s Row %d has the columns %s.", c.fault, c.row, listNames(c.header))
+}
+
+// findHeader returns the header, or else the row that comes closest to being one. The header is the first row that has
+// the required columns. If the column of times is named by its number, a title has them too, so the header is then the last
+// such row above the readings.
+func findHeader(rows rowSource, s *settings) (best candidate, _ error) {
+	errEnough := errors.New("no header can follow")
+	err := rows(func(number int, cells []table.Value, _ string) error {
+		switch {
+		case number > cmp.Or(s.headerRow, lastHeaderRow):
+			return errEnough
+		case number < s.headerRow || isEmpty(cells):
+			return nil
+		}
+		c := newCandidate(s, number, cells)
+		isSearching := s.Header != "no" && s.headerRow == 0
+		switch {
+		case best.isTentative && best.hasTime(cells):
+			best.isTentative = false
+		case best.isTentative:
+			if c.isValid() && !c.hasNumbers(cells) && c.found-c.numbered >= best.found-best.numbered {
+				best = c
+			}
+		case c.isValid() && isSearching && c.hasTime(cells): // the first reading must not be dropped as the header
+			c.fail("The table seems to have no header. If so, set the option header to no.")
+			best = c
+			return errEnough
+		case c.isBetterThan(best):
+			best = c
+		}
+		if best.isValid() && !best.isTentative {
+			return errEnough
+		}
+		return nil
+	})
+	if err != errEnough {
+		return best, err
+	}
+	return best, nil
+}
+
+func newCandidate(s *settings, number int, cells []table.Value) candidate {
+	header := make([]string, min(len(cells), maxColumns+1))
+	for i := range header {
+		header[i] = cells[i].Text
+		if s.Header == "no" {
+			header[i] = strconv.Itoa(i + 1)
+		}
+	}
+	c := candidate{headerReader: readHeader(s, header), row: number}
+	if s.Header == "no" {
+		c.row = 0
+		return c
+	}
+	c.isTentative = c.isValid() && s.headerRow == 0 && (c.time == columnNumber(s.TimeColumn) || c.time == columnNumber(s.DateColumn))
+	return c
+}
+
+// columnNumber returns the index of the column that an option names by its number, or absent.
+func columnNumber(option string) int {
+	number, err := strconv.Atoi(option)
+	if err != nil || number < 1 {
+		return absent
+	}
+	return number - 1
+}
+
+// hasTime reports whether a row has a time or a number in the column of the times, as a reading has. A time that cannot be
+// read counts if it begins with a digit and the row has a value.
+func (l *layout) hasTime(cells []table.Value) bool {
+	if l.time >= len(cells) || cells[l.time].Text == "" {
+		return false
+	}
+	cell := &cells[l.time]
+	s, ok := parseStamp(cell.Text)
+	isStamp := ok && (s.possible != 0 || s.hasClock)
+	_, unit := tabletext.CutUnit(cell.Text)
+	return isStamp || unit == "" && isNumber(cell) || tabletext.CountDigits(cell.Text) > 0 && l.hasNumbers(cells)
+}
+
+// hasNumbers reports whether a row has a number in a column of values. It may then be a reading whose time is damaged.
+func (l *layout) hasNumbers(cells []table.Value) bool {
+	return slices.ContainsFunc(l.values, func(v valueColumn) bool { return v.index < len(cells) && isNumber(&cells[v.index]) })
+}
+
+func isNumber(cell *table.Value) bool {
+	number, _ := tabletext.CutUnit(cell.Text)
+	return cell.Kind != table.TextValue || tabletext.Spell(number, '.').JSON != "" || tabletext.Spell(number, ',').JSON != ""
+}
