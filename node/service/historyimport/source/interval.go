@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"hash/maphash"
 	"regexp"
-	"strings"
 	"time"
 
 	"dormouse/codec/series"
@@ -92,10 +91,10 @@ func (r *Reader) dayOfEnd(cells []table.Value, s *stamp, day int64, text string)
 		return day, ""
 	case l.Midnight == midnightEnd && (s.clock == 0 || l.startsBeforeMidnight(cells, s)):
 		return day + millisPerDay, ""
-	case l.Midnight == midnightEnd || s.hasOffset || l.isExport:
+	case l.Midnight == midnightEnd || l.isExport:
 		return day, ""
 	}
-	endsDay := r.clocks.endsDay(nameAt(cells, l.device), nameAt(cells, l.series), day+s.clock)
+	endsDay := !s.hasOffset && r.clocks.endsDay(nameAt(cells, l.device), nameAt(cells, l.series), day+s.clock)
 	if endsDay || l.startsBeforeMidnight(cells, s) {
 		return 0, fmt.Sprintf("%s follows a later time of the same date, so it may lie at or after the end of that day: set the option "+
 			"midnight to end if so, and otherwise to start", quote(text))
@@ -109,20 +108,8 @@ func (l *layout) startsBeforeMidnight(cells []table.Value, end *stamp) bool {
 	if l.date == absent {
 		return false
 	}
-	for i := l.time - 1; i >= 0; i-- {
-		if l.uses[i] != "" {
-			continue
-		}
-		text := l.timeText(&cells[i])
-		if !strings.Contains(text, ":") {
-			continue
-		}
-		start, ok := parseStamp(text)
-		if ok && start.possible == 0 {
-			return end.clock == 0 || start.clock-end.clock > millisPerDay/2
-		}
-	}
-	return false
+	column, start := l.lastUnusedClock(cells[:l.time])
+	return column != absent && (end.clock == 0 || start-end.clock > millisPerDay/2)
 }
 
 // clockTracker follows the local times of each series. It has room for maxOrderedSeries, and then starts again.

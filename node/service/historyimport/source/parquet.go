@@ -47,8 +47,8 @@ type parquetTable struct {
 func (p parquetTable) eachRow(ctx context.Context, file io.ReaderAt, size int64, visit rowVisitor) error {
 	in, err := readingfile.OpenTable(file, size)
 	for i := 0; i < len(p.uses) && err == nil; i++ {
-		mayHoldStarts := p.date != absent && i < p.time && in.HasTextsOrClocks(i) // see startsBeforeMidnight
-		if p.uses[i] != "" || mayHoldStarts {
+		mayHoldClocks := slices.Contains(p.uses, "date") && in.HasTextsOrClocks(i) // see lastUnusedClock
+		if p.uses[i] != "" || mayHoldClocks {
 			err = in.Select(i)
 		}
 	}

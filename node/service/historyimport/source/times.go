@@ -74,9 +74,11 @@ func (r *Reader) readTime(cells []table.Value) (at instant, cause string) {
 		return at, fmt.Sprintf("%s is not a date and time: if it is the serial date of a spreadsheet, set the option timeFormat to excel", quote(text))
 	case !ok:
 		return at, fmt.Sprintf("%s is not a date and time, such as 2025-01-31 14:00 or 31.01.2025 14:00", quote(text))
-	case !s.hasClock && l.unusedClock != absent && l.TimeColumn != noColumn && l.DateColumn != noColumn:
-		return at, fmt.Sprintf("%s has no time of day: if the column %s has it, name this column with the option dateColumn, and "+
-			"otherwise set the option dateColumn to -", quote(text), quote(l.header[l.unusedClock]))
+	case !s.hasClock:
+		cause = l.checkBareDate(cells, text)
+	}
+	if cause != "" {
+		return at, cause
 	}
 	day, cause := r.readDay(&s, text)
 	if cause == "" {
@@ -86,6 +88,47 @@ func (r *Reader) readTime(cells []table.Value) (at instant, cause string) {
 		return at, cause
 	}
 	return r.instantOf(&s, day, text)
+}
+
+// checkBareDate returns a cause if a row has a date without a time, and seems to have the time in a column that is not imported.
+func (l *layout) checkBareDate(cells []table.Value, text string) (cause string) {
+	if l.TimeColumn == noColumn || l.DateColumn == noColumn {
+		return ""
+	}
+	column := l.unusedClock
+	if column == absent {
+		column, _ = l.lastUnusedClock(cells)
+	}
+	switch {
+	case column == absent:
+		return ""
+	case l.TimeColumn == "" && l.uses[l.time] == "date":
+		return fmt.Sprintf("%s has no time of day: if the column %s has it, name that column with the option timeColumn, and "+
+			"otherwise set the option timeColumn to -", quote(text), quote(l.columnName(column)))
+	}
+	return fmt.Sprintf("%s has no time of day: if the column %s has it, name that column with the option timeColumn and this one with "+
+		"the option dateColumn, and otherwise set the option dateColumn to -", quote(text), quote(l.columnName(column)))
+}
+
+// lastUnusedClock returns the last of the cells that is not imported and holds a time of day, or absent.
+func (l *layout) lastUnusedClock(cells []table.Value) (column int, clock int64) {
+	for i := min(len(cells), len(l.uses)) - 1; i >= 0; i-- {
+		if l.uses[i] != "" {
+			continue
+		}
+		text := cells[i].Text
+		if l.date != absent { // only then is a fraction likely to be a serial time
+			text = l.timeText(&cells[i])
+		}
+		if !strings.Contains(text, ":") {
+			continue
+		}
+		s, ok := parseStamp(text)
+		if ok && s.possible == 0 {
+			return i, s.clock
+		}
+	}
+	return absent, 0
 }
 
 // readDeviceTime returns the time that a row of an export has from the device's clock, or 0 if it has none.
