@@ -75,6 +75,9 @@ type PasswordChange struct {
 func ParseUserReference(body []byte) (string, error) {
 	r := newReader(body)
 	user := r.object("user")
+	if user != nil {
+		r.fault(r.fragments.Only("user", "self"))
+	}
 	if r.err == nil && user != nil {
 		r.fragments, r.err = ParseFragments(user)
 		for _, name := range []string{"self", "userName", "id"} {

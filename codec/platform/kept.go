@@ -13,6 +13,9 @@ import (
 // The server must store everything in a request that it acknowledges. The functions in this file detect
 // fields of a request body that would be silently lost, so that the request can be rejected.
 
+// PageFields are the generated fields beside the items of a page, which a client may send back with the items.
+var PageFields = []string{"self", "next", "prev", "statistics"}
+
 // Only returns an error wrapping ErrShape if f has a field that is not listed in names. Fields with an
 // empty value (null, false, "", {} or []) are allowed.
 func (f Fragments) Only(names ...string) error {

@@ -1,6 +1,7 @@
 package platform
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 
@@ -120,7 +121,7 @@ func ParseReferences(body []byte) (objects []ids.Object, many bool, err error) {
 		return []ids.Object{id}, false, nil
 	}
 	objects, err = parseReferences(raw)
-	return objects, true, err
+	return objects, true, cmp.Or(err, f.Without(PageFields...).Without("count").Only(ReferencesList))
 }
 
 func parseReferences(raw json.RawMessage) (objects []ids.Object, err error) {
@@ -150,5 +151,5 @@ func parseReference(f Fragments) (ids.Object, error) {
 	if err == nil && !named {
 		err = fmt.Errorf("%w: managedObject is missing", ErrShape)
 	}
-	return id, err
+	return id, cmp.Or(err, f.Only("managedObject", "self"))
 }

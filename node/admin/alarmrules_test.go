@@ -9,6 +9,7 @@ import (
 
 	"dormouse/actors/alarmrule"
 	"dormouse/codec/model"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
 	"dormouse/node/core/system"
@@ -26,7 +27,9 @@ func init() {
 			noGroups := func(context.Context, string, ...search.Search) ([]search.Groups, error) {
 				return []search.Groups{nil}, nil
 			}
-			return admin.AlarmRuleRoutes(alarmrules.New(alarmrules.Options{Group: group, ResolveGroups: noGroups, Data: telemetry.New(telemetry.Options{Door: door, Env: door.Env})}))
+			noMeasurement := func(_, _, _ string) *devicetype.Measurement { return nil }
+			return admin.AlarmRuleRoutes(alarmrules.New(alarmrules.Options{Group: group, ResolveGroups: noGroups, FieldMeasurement: noMeasurement,
+				Data: telemetry.New(telemetry.Options{Door: door, Env: door.Env})}))
 		},
 		populate: func(w *world, _ string) map[string]string {
 			w.want(201, "POST", alarmrules.Path, ruleOn("warm", "/3303/*/5700"))

@@ -57,7 +57,7 @@ func (s *site) alarmRoutes() []route {
 			example: `{"source":{"id":"1099511627777"},"time":"2026-12-01T12:00:00.000Z","type":"c8y_SmokeAlarm","text":"Smoke","severity":"MAJOR"}`,
 			status:  http.StatusCreated, answer: shared("Alarm"), transient: true},
 		{id: "updateAlarms", method: "PUT", path: platform.AlarmsPath, serve: need(access.DataWrite, withBody(s.updateAlarms)), scope: filtered,
-			summary: "Change the status of all alarms that match a filter", query: alarmParams, parameters: statusAndGroup, body: shared("AlarmChange"), example: `{"status":"ACKNOWLEDGED"}`,
+			summary: "Change the status of all alarms that match a filter; cleared alarms change only if status or resolved selects them", query: alarmParams, parameters: statusAndGroup, body: shared("AlarmChange"), example: `{"status":"ACKNOWLEDGED"}`,
 			answer: shared("Empty"), changesMany: true, audit: "alarms.changed", quotaFree: true},
 		{id: "deleteAlarms", method: "DELETE", path: platform.AlarmsPath, serve: need(access.DataWrite, s.deleteAlarms), scope: denied,
 			summary: "Delete the alarms of a source or in a time range", query: alarmParams, parameters: statusAndSources, changesMany: true, audit: "alarms.removed"},
@@ -81,7 +81,7 @@ func (p *parameters) reportFilter() api.ReportFilter {
 	p.span(&f.At.From, &f.At.To, "date")
 	p.span(&f.Created.From, &f.Created.To, "created")
 	p.span(&f.Updated.From, &f.Updated.To, "lastUpdated")
-	f.Revert = p.bool("revert") && f.At != (api.Span{}) // as in Cumulocity, revert needs a date
+	f.Revert = p.bool("revert")
 	return f
 }
 
@@ -240,18 +240,21 @@ func (s *site) updateAlarm(_ http.ResponseWriter, r *http.Request, body []byte) 
 
 // sameAsShown returns a function that reports whether a field in an update request is unchanged. The argument
 // shown is the JSON object as the API currently returns it. Clients may send back unchanged fields, even
-// read-only ones.
+// read-only ones, and in another order.
 func sameAsShown(shown []byte) func(name string, value json.RawMessage) bool {
 	members, err := platform.ParseFragments(shown)
 	return func(name string, value json.RawMessage) bool {
-		return err == nil && string(members.Get(name)) == string(value)
+		return err == nil && members.Get(name) != nil && platform.Fragments{{Name: name, Raw: value}}.Other(members) == ""
 	}
 }
 
 // updateAlarms sets the status of all alarms that match the request's filter. It rejects a request
-// without a filter.
+// without a filter. It reopens cleared alarms only if the filter selects them by their status.
 func (s *site) updateAlarms(w http.ResponseWriter, r *http.Request, body []byte) (answer, error) {
 	change, err := platform.ParseAlarmChange(body, func(string, json.RawMessage) bool { return false })
+	if err == nil {
+		err = change.Other.Only("status")
+	}
 	if err != nil {
 		return answer{}, err
 	}
@@ -268,6 +271,9 @@ func (s *site) updateAlarms(w http.ResponseWriter, r *http.Request, body []byte)
 	}
 	if q.err != nil {
 		return answer{}, q.err
+	}
+	if len(f.Statuses) == 0 {
+		f.Statuses = []series.Status{series.Active, series.Acknowledged}
 	}
 	var changed int64
 	err = s.changeOnce(r, body, func(r *http.Request) (err error) {

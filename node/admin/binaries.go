@@ -43,7 +43,7 @@ func (s *site) listBinaries(_ http.ResponseWriter, r *http.Request) (answer, err
 	q := parseQuery(r.URL.RawQuery)
 	q.refuse("fragmentType", "query", "q")
 	q.values.Set("fragmentType", platform.IsBinary)
-	selection, g := q.selection(), q.paging(platform.DefaultPageSize)
+	selection, g := q.selection(false), q.paging(platform.DefaultPageSize)
 	if q.err != nil {
 		return answer{}, q.err
 	}

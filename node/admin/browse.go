@@ -44,7 +44,7 @@ func (s *site) listDeviceObjects(_ http.ResponseWriter, r *http.Request) (answer
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	id, err := objectID(r)
+	id, err := s.deviceNamed(r)
 	if err != nil {
 		return answer{}, err
 	}
@@ -75,6 +75,10 @@ func (s *site) checkCommands(_ http.ResponseWriter, r *http.Request, body []byte
 	var asked api.CommandText
 	if err := json.Unmarshal(body, &asked); err != nil || asked.Text == nil {
 		return answer{}, api.Refuse(api.ErrUnprocessable, `The request body must have the form {"text":"COMMANDS"}, with one command per line.`)
+	}
+	err := onlyFields(body, "text")
+	if err != nil {
+		return answer{}, err
 	}
 	check := api.CommandCheck{Lines: []api.CheckedLine{}}
 	registry := s.definitionsOf(callerOf(r))

@@ -13,7 +13,7 @@ import (
 // Cumulocity's LwM2M agent.
 func (s *site) cancelFirmwareRoutes() []route {
 	return inArea("lwm2m", []route{
-		{id: "cancelFirmwareUpdate", method: "PUT", path: "/service/lwm2m-agent/shell/{tenant}/{id}/cancelFirmwareUpdate", serve: need(access.OperationCreate, onObject(s.cancelFirmware)), scope: denied,
+		{id: "cancelFirmwareUpdate", method: "PUT", path: "/service/lwm2m-agent/shell/{tenant}/{id}/cancelFirmwareUpdate", serve: need(access.OperationCreate, withInput(s.deviceNamed, s.cancelFirmware)), scope: denied,
 			summary: "Cancel the firmware update of a device; responds with 409 if the device has already been told to install, or to uninstall the previous version", answer: operationSchema, audit: "firmware.cancelled",
 			quotaFree: true},
 	})

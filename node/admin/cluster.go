@@ -141,8 +141,12 @@ const confirmLoss = "data may be lost"
 
 // requireAcceptedLoss is api.RequireConfirmation for a request whose body can also confirm its one effect.
 func requireAcceptedLoss(ctx context.Context, body []byte, effect platform.Effect) error {
+	err := onlyFields(body, "confirm")
+	if err != nil {
+		return err
+	}
 	var said api.LossConfirmation
-	err := json.Unmarshal(body, &said)
+	err = json.Unmarshal(body, &said)
 	if err == nil && said.Confirm == confirmLoss {
 		return nil
 	}

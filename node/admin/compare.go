@@ -148,6 +148,10 @@ func (s *site) readProfile(w http.ResponseWriter, r *http.Request) (n api.NewPro
 	if err := decodeStrictJSON(body, &n); err != nil {
 		return n, err
 	}
+	err = checkValueFields(body)
+	if err != nil {
+		return n, err
+	}
 	if (n.Device == "") == (n.Values == nil) {
 		return n, api.Refuse(api.ErrUnprocessable, "To save a profile, specify either the field \"device\" (to copy a device's settings) or the field \"values\", but not both.")
 	}
@@ -187,4 +191,18 @@ func (s *site) saveProfile(w http.ResponseWriter, r *http.Request) (answer, erro
 
 func (s *site) removeProfile(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	return answer{}, s.Profiles.Remove(r.Context(), callerOf(r), r.PathValue("profile"))
+}
+
+// checkValueFields rejects unknown fields in the values of a profile. A client may copy a value from a device's last known
+// values, with all its fields.
+func checkValueFields(body []byte) error {
+	var n struct{ Values []json.RawMessage }
+	_ = json.Unmarshal(body, &n) // the caller has checked the JSON
+	for _, value := range n.Values {
+		err := decodeStrictJSON(value, new(platform.LastValueJSON))
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

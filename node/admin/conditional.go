@@ -31,6 +31,10 @@ type editable struct {
 	// unedited, if set, returns further fields that the tag of a particular resource does not cover.
 	unedited func(platform.Fragments) []string
 
+	// merged, if set, names a field whose handler merges the request into the value that it has read. A request with
+	// that field has the lock for itself.
+	merged string
+
 	// locate, if set, gives a request the path values of the reading route, if its own path lacks them.
 	locate func(r *http.Request, body []byte)
 	// lockKey, if set, names the lock of a resource that has several paths. The default is the path in the caller's tenant.
@@ -148,6 +152,10 @@ func (s *site) lockEditable(v *versioning, w http.ResponseWriter, r *http.Reques
 		if v.locate != nil {
 			v.locate(r, body)
 		}
+		if v.merged != "" {
+			fields, _ := platform.ParseFragments(body) // the handler rejects a malformed body
+			isRequired = isRequired || fields.Get(v.merged) != nil
+		}
 	}
 	lock := claims.Lock{Key: callerOf(r).Tenant + strings.ToLower(r.URL.Path), Tenant: tenantConcerned(r)}
 	if v.lockKey != nil {
@@ -166,8 +174,10 @@ func (v *versioning) check(w http.ResponseWriter, r *http.Request, condition str
 		return err
 	}
 	for tag := range strings.SplitSeq(condition, ",") {
-		tag = strings.TrimPrefix(strings.TrimSpace(tag), "W/") // a proxy that compresses a response weakens its tag
-		if tag == current || tag == "*" {
+		// A proxy that compresses a response either weakens its tag, or appends the encoding, as in "abc-gzip".
+		tag = strings.TrimPrefix(strings.TrimSpace(tag), "W/")
+		hasSuffix := strings.HasPrefix(tag, strings.TrimSuffix(current, `"`)+"-")
+		if tag == current || hasSuffix || tag == "*" {
 			return nil
 		}
 	}

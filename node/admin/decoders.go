@@ -95,12 +95,9 @@ func (s *site) runsInNode(r *http.Request, name string) bool {
 }
 
 // readDecoderChange parses the body of a request that creates or updates a decoder.
-// Unknown fields are rejected unless the decoder is an HTTP service, for which
-// clients may send any field.
 func (s *site) readDecoderChange(w http.ResponseWriter, r *http.Request) (c api.DecoderChange, err error) {
 	members, err := readJSON(w, r, &c)
-	name := r.PathValue("decoder")
-	if err == nil && (c.Script != nil || c.Builtin != nil || c.URL == nil && (name == "" || s.runsInNode(r, name))) {
+	if err == nil {
 		err = refuseUnknownMembers(members, "name script builtin fPort output keepDays url secret authorization timeout",
 			"kind signed hasAuthorization inherited waiting dead redecoding lastRedecode mappings") // a client may send back what it has read
 	}

@@ -52,16 +52,14 @@ var (
 func (s *site) tryDecoder(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var v api.TryValue
 	members, err := readJSON(w, r, &v)
+	if err == nil {
+		err = refuseUnknownMembers(members, "value device resourcePath time script fPort output name", "keepDays")
+	}
 	if err != nil {
 		return answer{}, err
 	}
 	name := r.PathValue("decoder")
 	inNode := name == "" || v.Script != nil || s.runsInNode(r, name)
-	if inNode {
-		if err := refuseUnknownMembers(members, "value device resourcePath time script fPort output name", "keepDays"); err != nil {
-			return answer{}, err
-		}
-	}
 	var t api.DecoderTrial
 	switch value := members.Get("value"); {
 	case name == "" && v.Script == nil:

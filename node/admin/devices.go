@@ -21,12 +21,12 @@ func (s *site) deviceRoutes() []route {
 		{id: "releaseEndpoint", method: "POST", path: platform.DevicesPath + "/{id}/release", serve: need(access.DeviceAdmin, s.releaseEndpoint), scope: denied,
 			summary: "Release an endpoint name; the device's measurements, events and alarms stay with the tenant", audit: "device.released",
 			quotaFree: true},
-		{id: "getRhythm", method: "GET", path: platform.DevicesPath + "/{id}/rhythm", serve: need(access.InventoryRead, onObject(s.getRhythm)), scope: filtered,
+		{id: "getRhythm", method: "GET", path: platform.DevicesPath + "/{id}/rhythm", serve: need(access.InventoryRead, withInput(s.deviceNamed, s.getRhythm)), scope: filtered,
 			summary: "Show when a device last sent messages, when its next check-in is expected, and how it connects", answer: shared("Rhythm")},
 		{id: "suspendDevice", method: "PUT", path: platform.DevicesPath + "/{id}/suspension", serve: need(access.DeviceAdmin, withInput(s.deviceNamed, s.suspendDevice)), scope: denied,
 			summary: "Suspend or resume a device", body: shared("Suspension"), example: `{"suspended":true}`, answer: shared("Suspension"),
 			audit: "device.suspension", quotaFree: true},
-		{id: "listValues", method: "GET", path: platform.DevicesPath + "/{id}/values", serve: need(access.DataRead, onObject(s.listValues)), scope: filtered,
+		{id: "listValues", method: "GET", path: platform.DevicesPath + "/{id}/values", serve: need(access.DataRead, withInput(s.deviceNamed, s.listValues)), scope: filtered,
 			summary: "List the last known resource values of a device", query: pagingParams + "path", answer: pageSchema("values", shared("Value"))},
 	})
 }

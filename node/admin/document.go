@@ -51,11 +51,31 @@ func document(table map[string]resource) []byte {
 		paths[strings.ReplaceAll(pattern, "...}", "}")] = item
 	}
 	all["paths"] = paths
+	all["webhooks"] = webhooks(schemas)
+	openObjects(all)
 	b, err := json.Marshal(all)
 	if err != nil {
 		panic("admin: cannot encode the OpenAPI document: " + err.Error()) // the example of a route is not valid JSON
 	}
 	return b
+}
+
+// openObjects says expressly that an object without described fields may have any. Generators for TypeScript would
+// otherwise give it the type of an empty object.
+func openObjects(value any) {
+	switch v := value.(type) {
+	case []any:
+		for _, item := range v {
+			openObjects(item)
+		}
+	case tree:
+		if v["type"] == "object" && v["properties"] == nil && v["additionalProperties"] == nil {
+			v["additionalProperties"] = true
+		}
+		for _, field := range v {
+			openObjects(field)
+		}
+	}
 }
 
 // components holds the named schemas of the OpenAPI document, by name.
@@ -83,7 +103,12 @@ func (c components) use(s *schema) tree {
 // operation describes a route as an OpenAPI operation, and adds its schemas to c. The argument sharedParameters holds
 // the parameters of openapi.json.
 func (r *route) operation(c components, sharedParameters tree) tree {
-	o := tree{"operationId": r.id, "summary": r.summary, "tags": []string{r.area}, "responses": r.responses(c)}
+	o := tree{"operationId": r.id, "summary": r.summary, "tags": []string{r.area}}
+	usual, onRequest := r.responses(c)
+	o["responses"] = usual
+	if len(onRequest) > 0 {
+		o["x-responses-on-request"] = onRequest
+	}
 	o["x-scope"] = r.scope
 	if r.serve.open {
 		o["security"] = []tree{}
@@ -114,7 +139,7 @@ func (r *route) operation(c components, sharedParameters tree) tree {
 
 var placeholders = regexp.MustCompile(`\{([^}.]+)`)
 
-// describeParameters returns the OpenAPI descriptions of the route's path and query parameters.
+// describeParameters returns the OpenAPI descriptions of the route's parameters.
 func (r *route) describeParameters(sharedParameters tree) (list []tree) {
 	for _, found := range placeholders.FindAllStringSubmatch(r.path, -1) {
 		list = append(list, tree{"name": found[1], "in": "path", "required": true, "schema": tree{"type": "string"}})
@@ -134,35 +159,52 @@ func (r *route) describeParameters(sharedParameters tree) (list []tree) {
 			"name": p.name, "in": "query", "description": p.description, "schema": p.schema, "required": slices.Contains(required, p.name),
 		})
 	}
+	if slices.Contains(repeatable, r.id) {
+		list = append(list, refer("parameters", "idempotencyKeyParam"))
+	}
 	return list
 }
 
-// responses returns the OpenAPI descriptions of a route's responses by status code, and adds their
-// schemas to c.
-func (r *route) responses(c components) tree {
-	all := tree{"4XX": refer("responses", "Refused"), "5XX": refer("responses", "Failed")}
-	add := func(status int, answer *schema, text string) {
-		response := tree{"description": http.StatusText(status)}
-		content := tree{}
-		if answer != nil {
-			content["application/json"] = tree{"schema": c.use(answer)}
+// responses returns the OpenAPI descriptions of a route's responses by status code, and adds their schemas to c.
+//
+// The result onRequest has the successful responses that a client gets only if it asks for them: that of a dry run, and a
+// file in place of JSON. OpenAPI cannot say which request causes which response. If they were listed with the usual
+// response, a generated client would return a union of all, in which no field can be used without a cast.
+func (r *route) responses(c components) (usual, onRequest tree) {
+	usual = tree{"4XX": refer("responses", "Refused"), "5XX": refer("responses", "Failed")}
+	onRequest = tree{}
+	asJSON := func(answer *schema) tree { return tree{"application/json": tree{"schema": c.use(answer)}} }
+	asText := tree{}
+	for media := range strings.FieldsSeq(r.text) {
+		asText[media] = tree{}
+		if r.event != nil {
+			asText[media] = tree{"schema": c.use(r.event)}
 		}
-		for media := range strings.FieldsSeq(text) {
-			content[media] = tree{}
-			if r.event != nil {
-				content[media] = tree{"schema": c.use(r.event)}
-			}
-		}
-		if len(content) > 0 {
-			response["content"] = content
-		}
-		all[strconv.Itoa(status)] = response
 	}
-	add(r.successStatus(), r.answer, r.text)
+	if r.answer == nil {
+		addResponse(usual, r.successStatus(), asText)
+	} else {
+		addResponse(usual, r.successStatus(), asJSON(r.answer))
+	}
+	if r.answer != nil && r.text != "" {
+		addResponse(onRequest, r.successStatus(), asText)
+	}
 	for status, answer := range r.otherAnswers {
-		add(status, answer, "")
+		if status < http.StatusMultipleChoices && !reflect.DeepEqual(answer, r.answer) {
+			addResponse(onRequest, status, asJSON(answer))
+		} else {
+			addResponse(usual, status, asJSON(answer))
+		}
 	}
-	return all
+	return usual, onRequest
+}
+
+func addResponse(responses tree, status int, content tree) {
+	response := tree{"description": http.StatusText(status)}
+	if len(content) > 0 {
+		response["content"] = content
+	}
+	responses[strconv.Itoa(status)] = response
 }
 
 func (r *route) successStatus() int {

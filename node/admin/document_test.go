@@ -104,7 +104,7 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 			}, nil
 		}
 		o.PostOperations, o.Storage = new(commands), room
-		o.Upkeep, o.Processes, o.Doctor = untouched{}, calm{}, calm{}
+		o.Upkeep, o.Processes, o.Doctor = new(sweepSwitch), calm{}, calm{}
 		o.TenantOptions = settings.NewOptions(all.System())
 		decorate(o, func(b api.Backend) api.Backend { return listening{b} })
 		if strings.HasSuffix(page, "/cancelFirmwareUpdate") {
@@ -231,7 +231,9 @@ func TestDocument(t *testing.T) {
 	w.want(200, "GET", strings.TrimPrefix(member(t, w.want(200, "GET", "/", "").body, "openapi"), w.url), "")
 	var known []string
 	for _, p := range theDocument().Components.Parameters {
-		known = append(known, p.Name)
+		if p.In == "query" {
+			known = append(known, p.Name)
+		}
 	}
 	for _, r := range admin.Routes(allFeatures()) {
 		name := r.Method + " " + r.Pattern
@@ -252,6 +254,7 @@ func TestDocument(t *testing.T) {
 				d.requiredParameters()
 			}
 			d.requiredBody()
+			d.idempotencyKey()
 			d.formats()
 			if r.Method == "GET" || !testing.Short() { // each change needs a new world
 				t.Run("parameters", func(t *testing.T) {
@@ -271,6 +274,7 @@ type documented struct {
 	fill                  map[string]string
 	asked                 map[string]bool // parameters, by the last request
 	query                 url.Values      // of the last request
+	headers               []string        // of requests with a JSON body or without a body
 }
 
 func (d *documented) op() described {
@@ -299,7 +303,7 @@ func (d *documented) ask(query string) reply {
 	body, isForm := d.example()
 	body = cmp.Or(fill["body of "+d.name], body) // a feature names a body that no example can show, such as a signature
 	body = strings.ReplaceAll(body, exampleDevice, fill["id"])
-	var headers []string
+	headers := d.headers
 	if isForm {
 		file := "content"
 		switch d.pattern {
@@ -380,7 +384,7 @@ func (d *documented) success() {
 func (d *documented) parameters(known []string) {
 	var said []string
 	for _, p := range d.op().Parameters {
-		if at := strings.LastIndexByte(p.Ref, '/'); at >= 0 {
+		if at := strings.LastIndexByte(p.Ref, '/'); at >= 0 && p.Ref != idempotencyKey {
 			said = append(said, strings.TrimSuffix(p.Ref[at+1:], "Param"))
 		} else if p.In == "query" {
 			said, known = append(said, p.Name), append(slices.Clone(known), p.Name)

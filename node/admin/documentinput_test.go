@@ -4,6 +4,7 @@ import (
 	"maps"
 	"net/http"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 
@@ -57,6 +58,22 @@ func (d *documented) requiredBody() {
 	}
 }
 
+const idempotencyKey = "#/components/parameters/idempotencyKeyParam"
+
+// idempotencyKey checks that the document declares the header Idempotency-Key exactly if the route reads it.
+func (d *documented) idempotencyKey() {
+	if d.method == http.MethodGet {
+		return
+	}
+	d.headers = []string{"Idempotency-Key: " + strings.Repeat("x", 256)}
+	isRead := strings.Contains(d.send("").body, "The header Idempotency-Key")
+	d.headers = nil
+	isDeclared := slices.ContainsFunc(d.op().Parameters, func(p describedParameter) bool { return p.Ref == idempotencyKey })
+	if isRead != isDeclared {
+		d.Errorf("the header Idempotency-Key: read %v, in the document %v", isRead, isDeclared)
+	}
+}
+
 // formats checks that the route accepts each format that the document offers, and declares its media type.
 func (d *documented) formats() {
 	for _, format := range d.queryParameters()["format"].Schema.Enum {
@@ -70,7 +87,7 @@ func (d *documented) formats() {
 
 func TestDocumentDescribesResultsAttributesAndStreamEvents(t *testing.T) {
 	result := command.Result{Line: "read /3/0/0", Code: "2.05", Format: "TLV", Error: "e", Values: []byte(`{"/3/0/0":"Acme"}`), Unlisted: 1}
-	event := feed.Message{ID: "1", Type: feed.TypeTest, Device: 7, Data: []byte("{}")}
+	event := feed.Message{ID: "1", Type: feed.TypeTest, Device: 7, Data: []byte(`{"subscription":"plant"}`)}
 	const results, stream = "components/schemas/Operation/properties/dormouse_Results/items", "paths/~1service~1lwm2m-agent~1stream/get"
 	d := theDocument()
 	d.mu.Lock()

@@ -21,7 +21,7 @@ var editableResources = []editable{
 	},
 	{read: "getPreferences", writes: "updatePreferences", lockKey: usersLock},
 	{read: "getLoginPolicy", writes: "updateLoginPolicy", lockKey: usersLock},
-	{read: "getTenant", writes: "updateTenant deleteTenant", lockKey: usersLock},
+	{read: "getTenant", writes: "updateTenant deleteTenant", merged: "customProperties", lockKey: usersLock},
 	{read: "getOption", writes: "setOption deleteOption"},
 	{read: "getDeviceDefaults", writes: "updateDeviceDefaults"},
 	{read: "getPostOperations", writes: "setPostOperations"},
@@ -51,7 +51,7 @@ var editableResources = []editable{
 		except:   strings.Join(volatileMembers, " ") + " " + present.AlarmCountsFragment + " dormouse_Latest c8y_LatestMeasurements",
 		unedited: reportedFragments,
 	},
-	{read: "getRegistration", writes: "updateRegistration deleteRegistration", except: "lastUpdated", lockKey: deviceLock},
+	{read: "getRegistration", writes: "updateRegistration deleteRegistration", except: "lastUpdated", merged: "attributes", lockKey: deviceLock},
 	{read: "getCredentials", writes: "replaceCredentials deleteCredentials", except: "rotation"},
 	{read: "getDesiredState", writes: "keepProfile stopKeepingProfile", only: "profile revision keep", lockKey: deviceLock},
 }

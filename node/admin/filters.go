@@ -6,8 +6,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-
-	"dormouse/codec/platform"
 )
 
 // ignoredHeader is the name of the response header that lists the request's query parameters that had
@@ -21,7 +19,7 @@ const maxIgnoredName = 64
 // described in openapi.json.
 const (
 	pagingParams      = "currentPage pageSize cursor withTotalPages withTotalElements "
-	selectionParams   = "query q type owner fragmentType text ids onlyRoots childAssetId childDeviceId childAdditionId "
+	selectionParams   = "query q caseSensitive type owner fragmentType text ids onlyRoots childAssetId childDeviceId childAdditionId "
 	viewParams        = "withParents withGroups withChildren withChildrenCount skipChildrenNames "
 	operationParams   = "deviceId agentId fragmentType dateFrom dateTo revert "
 	alarmParams       = reportParams + "severity resolved "
@@ -90,7 +88,7 @@ func (f filterNames) check(m *route, w http.ResponseWriter, r *http.Request) err
 		switch {
 		case known && !reads && isFilter && hasBlank(name, values):
 			q.fault("the query parameter %s must not be empty, because the request could then affect more data than intended", name)
-		case known && !emptyFilter && !q.overridden(r.Pattern, name, reads):
+		case known && !emptyFilter && !q.overridden(name, reads):
 			// The handler applies this parameter.
 		case !known && changesMany:
 			q.fault("unknown query parameter %.64s: the request was rejected because "+
@@ -124,16 +122,13 @@ func hasBlank(name string, values []string) bool {
 // overridden reports whether the named query parameter has no effect because of the request's other
 // parameters, following Cumulocity's rules. For example, a GET request ignores "status" if "resolved" is
 // given.
-func (p *parameters) overridden(pattern, name string, reads bool) bool {
+func (p *parameters) overridden(name string, reads bool) bool {
 	given := func(name string) bool { return p.values.Get(name) != "" }
 	switch name {
 	case "status":
 		return reads && given("resolved")
 	case "aggregationType":
 		return given("aggregationInterval")
-	case "revert":
-		byTime := pattern == platform.MeasurementsPath || pattern == platform.EventsPath || pattern == platform.AlarmsPath
-		return byTime && !given("dateFrom") && !given("dateTo")
 	}
 	return false
 }

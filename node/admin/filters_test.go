@@ -44,7 +44,7 @@ func TestParametersNeverWidenInSilence(t *testing.T) {
 		{"DELETE /alarm/alarms?" + source + "&resolved=false&status=ACKNOWLEDGED", 204, ""},
 		{"DELETE /alarm/alarms?" + source + "&resolved=false&status=CLEARED", 400, ""},
 		{"PUT /alarm/alarms?source=&status=ACTIVE", 400, ""},
-		{"PUT /alarm/alarms?revert=true&withSourceAssets=false", 422, "revert"},
+		{"PUT /alarm/alarms?revert=true&withSourceAssets=false", 422, ""},
 		{"DELETE /devicecontrol/operations?deviceId=&status=PENDING", 400, ""},
 		{"DELETE /inventory/managedObjects/" + fill["id"] + "?dryRun=true", 400, ""},
 		{"DELETE /service/lwm2m-agent/deviceProtocols/40000?version=", 400, ""},
@@ -65,7 +65,7 @@ func TestParametersNeverWidenInSilence(t *testing.T) {
 		{"GET /audit/auditRecords?type=a;b", 400, ""},
 		{"GET /event/events?colour=red&_=1&pagesize=9", 200, "_, colour, pagesize"},
 		{"GET /devicecontrol/operations?status=&source=", 200, "source, status"},
-		{"GET /alarm/alarms?resolved=FALSE&status=CLEARED&revert=True", 200, "revert, status"},
+		{"GET /alarm/alarms?resolved=FALSE&status=CLEARED&revert=True", 200, "status"},
 		{"GET /alarm/alarms?dateFrom=2020-01-01&revert=True&cursor=", 200, ""},
 		{"GET /inventory/managedObjects/" + fill["id"] + "?type=a", 200, "type"},
 	} {

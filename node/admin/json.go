@@ -58,6 +58,13 @@ func readStrictJSON(w http.ResponseWriter, r *http.Request, into any) error {
 	return decodeStrictJSON(body, into)
 }
 
+// onlyFields rejects a request body that has another field than the named ones. It is for a handler that explains a
+// malformed body itself.
+func onlyFields(body []byte, names ...string) error {
+	fields, _ := platform.ParseFragments(body)
+	return fields.Only(names...)
+}
+
 // decodeStrictJSON is readStrictJSON for a body that has been read.
 func decodeStrictJSON(body []byte, into any) error {
 	err := refuseJSON(jsonobject.Decode(body, into))

@@ -11,7 +11,7 @@ import (
 )
 
 // anyCode accepts every request. The real service needs a code that no example can contain.
-type anyCode struct{}
+type anyCode struct{ policy *login.Policy }
 
 func (anyCode) Factor(*access.Principal, string) (login.FactorStatus, error) {
 	return login.FactorStatus{}, nil
@@ -27,8 +27,9 @@ func (anyCode) ConfirmEnrolment(context.Context, *access.Principal, login.Factor
 
 func (anyCode) RemoveFactor(context.Context, *access.Principal, string) error { return nil }
 func (anyCode) ResetFactor(context.Context, *access.Principal, string) error  { return nil }
-func (anyCode) LoginPolicy(string) (login.Policy, error)                      { return login.Policy{}, nil }
-func (anyCode) SetLoginPolicy(context.Context, *access.Principal, login.PolicyChange) error {
+func (c anyCode) LoginPolicy(string) (login.Policy, error)                    { return *c.policy, nil }
+func (c anyCode) SetLoginPolicy(_ context.Context, _ *access.Principal, change login.PolicyChange) error {
+	*c.policy = change.Policy
 	return nil
 }
 
@@ -39,10 +40,9 @@ func init() {
 	} {
 		signed[route] = "node/service/login writes the entry together with the record; here a stand-in replaces it"
 	}
-	routes := admin.LoginRoutes(anyCode{})
 	features["LoginRoutes"] = feature{
-		declared: routes,
-		serve:    func(*testing.T, *system.Group) admin.RouteSet { return routes },
+		declared: admin.LoginRoutes(anyCode{}),
+		serve:    func(*testing.T, *system.Group) admin.RouteSet { return admin.LoginRoutes(anyCode{new(login.Policy)}) },
 		populate: func(*world, string) map[string]string {
 			return map[string]string{"/user/{tenant}/users/{id}/secondFactor": "ann"}
 		},

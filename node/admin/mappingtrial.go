@@ -35,6 +35,9 @@ func (s *site) tryMapping(w http.ResponseWriter, r *http.Request) (answer, error
 		return answer{}, err
 	}
 	body, err := readBody(w, r)
+	if err == nil {
+		err = onlyFields(body, "mapping", "value", "devices")
+	}
 	if err != nil {
 		return answer{}, err
 	}

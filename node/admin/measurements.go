@@ -97,7 +97,7 @@ func (p *parameters) measurementFilter() api.MeasurementFilter {
 		f.Fragment = fragment
 	}
 	f.HasSource = f.Source != 0
-	f.Revert = p.bool("revert") && !(f.From.IsZero() && f.To.IsZero()) // as in Cumulocity, revert needs a date
+	f.Revert = p.bool("revert")
 	return f
 }
 
@@ -133,6 +133,10 @@ func (s *site) createMeasurement(w http.ResponseWriter, r *http.Request, body []
 	collection := members.Get(platform.MeasurementsList)
 	raws := []json.RawMessage{body}
 	if collection != nil {
+		err = members.Without(platform.PageFields...).Only(platform.MeasurementsList)
+		if err != nil {
+			return answer{}, err
+		}
 		if err := json.Unmarshal(collection, &raws); err != nil {
 			return answer{}, api.Refuse(api.ErrUnprocessable, "The field %s must be an array.", platform.MeasurementsList)
 		}

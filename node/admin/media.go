@@ -108,6 +108,14 @@ func readBodyUpTo(w http.ResponseWriter, r *http.Request, limit int) ([]byte, er
 // maxKey bounds an Idempotency-Key, in bytes.
 const maxKey = 255
 
+// repeatable lists the routes that read the header Idempotency-Key, for the OpenAPI document.
+var repeatable = []string{
+	"createManagedObject", "registerDevice", "createOperation", "createBulkOperation", "createCampaign", "retryCampaign", "runSchedule",
+	"triggerBootstrap", "triggerUpdate", "createMeasurement", "updateAlarms",
+	"deleteMeasurements", "deleteEvents", "deleteAlarms", "deleteOperations",
+	"addChildDevices", "addChildAssets", "addChildAdditions", "removeChildDevices", "removeChildAssets", "removeChildAdditions",
+}
+
 // keyOf is the Idempotency-Key of a request to a collection.
 func keyOf(r *http.Request, collection string, body []byte) (api.IdempotencyKey, error) {
 	values := r.Header.Values("Idempotency-Key")

@@ -17,13 +17,13 @@ import (
 // the server.
 func (s *site) messageRoutes() []route {
 	return inArea("lwm2m", []route{
-		{id: "listMessages", method: "GET", path: platform.DevicesPath + "/{id}/messages", serve: need(access.DataRead, onObject(s.listMessages)), scope: denied,
+		{id: "listMessages", method: "GET", path: platform.DevicesPath + "/{id}/messages", serve: need(access.DataRead, withInput(s.deviceNamed, s.listMessages)), scope: denied,
 			summary: "List the recorded messages of a device, newest first, with the likely cause of each rejection; keys are redacted",
 			query:   "after pageSize", answer: messagesSchema},
-		{id: "setMessageRecording", method: "PUT", path: platform.DevicesPath + "/{id}/messages", serve: need(access.DeviceAdmin, onObject(s.recordMessages)), scope: denied,
+		{id: "setMessageRecording", method: "PUT", path: platform.DevicesPath + "/{id}/messages", serve: need(access.DeviceAdmin, withInput(s.deviceNamed, s.recordMessages)), scope: denied,
 			summary: "Start recording a device's messages for one day, or stop the recording", body: shared("NewRecording"), example: `{"recording":true}`,
 			answer: recordingSchema, audit: "messages.recording", quotaFree: true},
-		{id: "exportMessages", method: "GET", path: platform.DevicesPath + "/{id}/messages.pcapng", serve: need(access.MessageExport, onObject(s.exportMessages)), scope: denied,
+		{id: "exportMessages", method: "GET", path: platform.DevicesPath + "/{id}/messages.pcapng", serve: need(access.MessageExport, withInput(s.deviceNamed, s.exportMessages)), scope: denied,
 			summary: "Export the messages of a device, decrypted, for programs such as Wireshark", text: mediaCapture, anyAccept: true},
 	})
 }

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"errors"
+	"mime"
 	"net/http"
 
 	"dormouse/codec/ids"
@@ -53,7 +54,7 @@ func objectAnswer(r *http.Request, status int, m *platform.ManagedObject) answer
 
 func (s *site) listObjects(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	selection, view, g := q.selection(), q.view(), q.paging(platform.DefaultPageSize)
+	selection, view, g := q.selection(s.ignoresCase(q)), q.view(), q.paging(platform.DefaultPageSize)
 	if q.err != nil {
 		return answer{}, q.err
 	}
@@ -67,7 +68,7 @@ func (s *site) listObjects(_ http.ResponseWriter, r *http.Request) (answer, erro
 // countObjects answers with a bare number.
 func (s *site) countObjects(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	selection := q.selection()
+	selection := q.selection(s.ignoresCase(q))
 	if q.err != nil {
 		return answer{}, q.err
 	}
@@ -164,8 +165,20 @@ func (s *site) parseNewObject(r *http.Request, collection string, body []byte) (
 	if err == nil {
 		change, err = platform.ParseObjectChange(body)
 	}
+	if err == nil && isCollection(r, change) {
+		err = api.RefuseField(api.ErrUnprocessable, platform.ManagedObjects,
+			"this server does not create several managed objects in one request. Send each object in a request of its own.")
+	}
 	if err == nil {
 		err = s.checkServerFragments(r, 0, body)
 	}
 	return change, key, err
+}
+
+// isCollection reports whether a request that creates a managed object has a list of objects instead. An object with
+// a name or a type may have a fragment that is called like the list.
+func isCollection(r *http.Request, c platform.ObjectChange) bool {
+	kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")) // readBody has checked the header
+	media, _ := platform.MediaName(kind)
+	return media == platform.MediaObjects || c.Name == nil && c.Type == nil && c.Fragments.Get(platform.ManagedObjects) != nil
 }

@@ -58,6 +58,9 @@ func (t tenantOptions) get(_ http.ResponseWriter, r *http.Request) (answer, erro
 // option.
 func (t tenantOptions) put(_ http.ResponseWriter, r *http.Request, body []byte) (answer, error) {
 	members, err := platform.ParseFragments(body)
+	if err == nil {
+		err = members.Only("category", "key", "value", "self")
+	}
 	if err != nil {
 		return answer{}, err
 	}

@@ -44,6 +44,9 @@ func (s *site) putPostOperations(w http.ResponseWriter, r *http.Request) (answer
 		return answer{}, q.err
 	}
 	body, err := readBody(w, r)
+	if err == nil {
+		err = onlyFields(body, "text", "faults") // a client may send back the response to a dry run
+	}
 	if err != nil {
 		return answer{}, err
 	}

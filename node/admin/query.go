@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
@@ -186,9 +187,15 @@ func (g paging) page() api.Page {
 	return p
 }
 
+// ignoresCase reports whether the wildcards in a request's query match letters of any case. Below format level 9, other
+// nodes would evaluate their part of the query case-sensitively.
+func (s *site) ignoresCase(q *parameters) bool {
+	return !q.bool("caseSensitive") && s.FormatLevel() >= format.Ninth
+}
+
 // selection is which managed objects a list is to show.
-func (p *parameters) selection() filter.Selection {
-	s, err := filter.Language{Groups: true}.Selection(p.values)
+func (p *parameters) selection(anyCase bool) filter.Selection {
+	s, err := filter.Language{Groups: true, AnyCase: anyCase}.Selection(p.values)
 	if p.err == nil {
 		p.err = err
 	}

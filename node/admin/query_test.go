@@ -32,7 +32,7 @@ func FuzzQuery(f *testing.F) {
 	}
 	read := func(raw string) (reading, error) {
 		q := parseQuery(raw)
-		r := reading{q.selection(), q.operationFilter(), q.paging(platform.DefaultPageSize).page()}
+		r := reading{q.selection(true), q.operationFilter(), q.paging(platform.DefaultPageSize).page()}
 		q.below()
 		return r, q.err
 	}

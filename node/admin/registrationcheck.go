@@ -17,7 +17,7 @@ func (s *site) checkRegistration(r *http.Request, body []byte) (answer, error) {
 	if err != nil && !errors.As(err, &faults) {
 		return answer{}, err
 	}
-	c := api.RegistrationCheck{Faults: []api.FieldFault{}, Unknown: d.unknown}
+	c := api.RegistrationCheck{Faults: []api.FieldFault{}}
 	for _, f := range faults {
 		c.Faults = append(c.Faults, api.FieldFault{Field: f.Name, Reason: f.Reason})
 	}

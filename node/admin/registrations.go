@@ -3,7 +3,6 @@ package admin
 import (
 	"errors"
 	"net/http"
-	"slices"
 	"strconv"
 	"unicode/utf8"
 
@@ -74,26 +73,9 @@ func appendRegistration(dst []byte, g *api.Registration, _ string) []byte {
 	return append(append(dst, ','), fields[1:]...) // there is an endpointId at least
 }
 
-// registrationAnswer names the members that the request had and a registration has not.
-func registrationAnswer(status int, g *api.Registration, unknown ...string) answer {
-	body := appendRegistration(nil, g, "")
-	unknown = slices.DeleteFunc(unknown, func(name string) bool { return slices.Contains(shownBeside, name) })
-	if len(unknown) > 0 {
-		body = append(jsontext.AppendMember(body[:len(body)-1], "unknownMembers"), '[')
-		for i, name := range unknown {
-			if i > 0 {
-				body = append(body, ',')
-			}
-			body = jsontext.AppendString(body, name)
-		}
-		body = append(body, ']', '}')
-	}
-	return answer{status: status, media: mediaRegistration, body: body}
+func registrationAnswer(status int, g *api.Registration) answer {
+	return answer{status: status, media: mediaRegistration, body: appendRegistration(nil, g, "")}
 }
-
-// shownBeside are the members of an answer that are no fields: a client may send back what
-// it read.
-var shownBeside = []string{"id", "lastUpdated", "suspended", "unknownMembers"}
 
 func (s *site) listRegistrations(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	list, err := s.in(r).Registrations(r.Context(), g.page())
@@ -135,7 +117,7 @@ func (s *site) registerDevice(w http.ResponseWriter, r *http.Request) (answer, e
 	if err != nil {
 		return answer{}, err
 	}
-	a := registrationAnswer(http.StatusCreated, &g, d.unknown...)
+	a := registrationAnswer(http.StatusCreated, &g)
 	a.location = baseOf(r) + platform.RegistrationAddress(id.String())
 	return a, nil
 }
@@ -158,15 +140,26 @@ func (s *site) changeRegistration(w http.ResponseWriter, r *http.Request, id ids
 	if err != nil {
 		return answer{}, err
 	}
-	var g api.Registration
+	b := s.in(r)
+	g, err := b.Registration(r.Context(), id)
+	if err != nil {
+		return answer{}, err
+	}
+	details, err := parseDeviceChange(r.Context(), b, &g, body)
+	if err != nil {
+		return answer{}, api.RefuseFaults(err)
+	}
 	err = s.editAndWarn(w, r, id, func() (err error) {
-		g, err = s.in(r).ChangeRegistration(r.Context(), id, body)
+		g, err = b.ChangeRegistration(r.Context(), id, body)
+		if err == nil && len(details) > 0 {
+			_, err = b.UpdateObject(r.Context(), id, platform.ObjectChange{Fragments: details})
+		}
 		return err
 	})
 	if err != nil {
 		return answer{}, err
 	}
-	return registrationAnswer(http.StatusOK, &g, provision.Unknown(body)...), nil
+	return registrationAnswer(http.StatusOK, &g), nil
 }
 
 func (s *site) removeRegistration(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {

@@ -152,28 +152,13 @@ func TestRotation(t *testing.T) {
 	w.want(200, "POST", rotate+"?fragmentType=lwm2mEndpoint", "{ }")
 }
 
-// TestUnknownMembers are named in the answer, but for those that answers have themselves.
-func TestUnknownMembers(t *testing.T) {
-	w := newWorld(t)
-	r := w.want(201, "POST", registrationsPath, `{"id":"1","endpointId":"e","serverSecurity":{"securityMode":"NO_SEC","key":1},"registrationlifetime":60}`)
-	if !strings.HasSuffix(r.body, `,"unknownMembers":["serverSecurity.key","registrationlifetime"]}`) {
-		t.Error(r.body)
-	}
-	if r := w.want(200, "PUT", registrationsPath+"/e", r.body); !strings.HasSuffix(r.body, `"serverSecurity":{"securityMode":"NO_SEC"}}`) {
-		t.Errorf("what was read is sent back: %s", r.body)
-	}
-	if r := w.want(200, "PUT", registrationsPath+"/e", `{"colour":"red"}`); !strings.HasSuffix(r.body, `,"unknownMembers":["colour"]}`) {
-		t.Error(r.body)
-	}
-}
-
 // TestRegistrationDryRun tells all faults at once, also beside names that are taken, and makes nothing.
 func TestRegistrationDryRun(t *testing.T) {
 	w := newWorld(t)
 	r := w.want(201, "POST", registrationsPath, `{"endpointId":"a","securityMode":"PSK","lwm2mPskId":"i","lwm2mPskKey":"`+deviceKey+`"}`)
 	holder := `"device":{"id":"` + member(t, r.body, "id") + `","name":"a","creationTime":"TIME"}`
 	for body, want := range map[string]string{
-		`{"endpointId":"b","securityMode":"NO_SEC","colour":"red"}`:                    `{"faults":[],"unknownMembers":["colour"]}`,
+		`{"endpointId":"b","securityMode":"NO_SEC","colour":"red"}`:                    `{"faults":[{"field":"colour","reason":"is not a field of a device configuration"}]}`,
 		`{"endpointId":"a","securityMode":"PSK","lwm2mPskId":"i","lwm2mPskKey":"000"}`: `{"faults":[{"field":"lwm2mPskKey","reason":"has an odd number of hex digits"},{"field":"endpointId","reason":"belongs to another device",` + holder + `}]}`,
 		`{"endpointId":"c","securityMode":"PSK","lwm2mPskId":"i"}`:                     `{"faults":[{"field":"lwm2mPskKey","reason":"is required for the security mode PSK"},{"field":"lwm2mPskId","reason":"belongs to another device",` + holder + `}]}`,
 	} {

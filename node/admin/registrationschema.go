@@ -37,12 +37,12 @@ func registrationSchemas() (created, change, shown *schema) {
 	created = &schema{name: "NewRegistration", tree: tree{"type": "object", "required": []string{"endpointId"}, "properties": withDetailFields(fields),
 		"description": "The field securityMode is also required, either at the top level or in serverSecurity. For all " +
 			"validation rules, see the JSON Schema from the operation getRegistrationSchema."}}
-	change = &schema{name: "RegistrationChange", tree: tree{"type": "object", "properties": fields, "description": "Omitted fields keep their values."}}
+	change = &schema{name: "RegistrationChange", tree: tree{"type": "object", "properties": withDetailFields(fields),
+		"description": "Omitted fields and omitted attributes keep their values, and an empty string removes a value."}}
 	shown = schemaFromJSON("Registration", `{"type": "object", "required": ["id", "lastUpdated", "suspended", "endpointId"], "properties": {
 		"id": {"type": "string", "description": "The ID of the device's managed object."},
 		"lastUpdated": {"type": "string", "format": "date-time"},
-		"suspended": {"type": "boolean"},
-		"unknownMembers": {"type": "array", "items": {"type": "string"}, "description": "The fields of the request that were ignored."}}}`)
+		"suspended": {"type": "boolean"}}}`)
 	maps.Copy(shown.tree["properties"].(tree), fields)
 	return created, change, shown
 }

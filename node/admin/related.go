@@ -48,7 +48,7 @@ func (s *site) relationRoutes() (routes []route) {
 func (s *site) listRelated(relation platform.Relation) handler {
 	return onObject(func(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 		q := parseQuery(r.URL.RawQuery)
-		selection, view, g := q.selection(), q.view(), q.paging(platform.DefaultPageSize)
+		selection, view, g := q.selection(s.ignoresCase(q)), q.view(), q.paging(platform.DefaultPageSize)
 		if q.err != nil {
 			return answer{}, q.err
 		}

@@ -61,7 +61,7 @@ type rotated struct {
 
 func (s *site) rotateSelected(r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	selection, g := q.selection(), q.paging(platform.MaxPageSize)
+	selection, g := q.selection(s.ignoresCase(q)), q.paging(platform.MaxPageSize)
 	if q.err != nil {
 		return answer{}, q.err
 	}

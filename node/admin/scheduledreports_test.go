@@ -34,7 +34,7 @@ func init() {
 				},
 			}
 			return admin.ScheduledReportRoutes(mail.NewReports(mail.ReportOptions{
-				Group: group, Mail: acceptingMailer{}, Exporters: map[string]mail.ReportExporter{mail.TypeAlarms: alarms},
+				Group: group, Mail: acceptingMailer{}, Exporters: map[string]mail.ReportExporter{mail.TypeAlarms: alarms, mail.TypeConsumption: alarms},
 				Suspended: func() map[string]bool { return nil },
 			}))
 		},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
+	"dormouse/codec/platform"
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/api/access/accesstest"
@@ -41,7 +43,8 @@ type apiDocument struct {
 		Parameters map[string]describedParameter
 	}
 
-	mux *http.ServeMux // finds the pattern of a request
+	whole object
+	mux   *http.ServeMux // finds the pattern of a request
 
 	mu      sync.Mutex
 	schemas *jsonschema.Compiler
@@ -51,13 +54,14 @@ var theDocument = sync.OnceValue(func() *apiDocument {
 	w := httptest.NewRecorder()
 	admin.NewHandler(allFeatures()).ServeHTTP(w, httptest.NewRequest("GET", "http://localhost"+admin.DocumentPath, nil))
 	d := &apiDocument{mux: http.NewServeMux(), schemas: jsonschema.NewCompiler()}
-	err := json.Unmarshal(w.Body.Bytes(), d)
-	var whole any
+	whole, err := jsonschema.UnmarshalJSON(w.Body)
 	if err == nil {
-		whole, err = jsonschema.UnmarshalJSON(w.Body)
+		addResponsesOnRequest(whole.(object))
+		err = json.Unmarshal(platform.Encode(whole), d)
 	}
 	if err == nil {
 		closeObjects(whole.(map[string]any)["components"])
+		d.whole = whole.(object)
 		d.schemas.DefaultDraft(jsonschema.Draft2020)
 		err = d.schemas.AddResource("openapi.json", whole)
 	}
@@ -73,6 +77,25 @@ var theDocument = sync.OnceValue(func() *apiDocument {
 	}
 	return d
 })
+
+// object is a decoded JSON object.
+type object = map[string]any
+
+// addResponsesOnRequest lists the responses that a client must ask for among the usual ones.
+func addResponsesOnRequest(document object) {
+	for _, item := range document["paths"].(object) {
+		for _, operation := range item.(object) {
+			usual := operation.(object)["responses"].(object)
+			onRequest, _ := operation.(object)["x-responses-on-request"].(object)
+			for status, response := range onRequest {
+				if usual[status] == nil {
+					usual[status] = response
+				}
+				maps.Copy(usual[status].(object)["content"].(object), response.(object)["content"].(object))
+			}
+		}
+	}
+}
 
 // closeObjects forbids members that a schema does not name, unless it allows them expressly.
 // Clients ignore such members, but a generated client would lack them.
@@ -126,7 +149,7 @@ func checkAnswer(t *testing.T, request *http.Request, r reply) {
 	d := theDocument()
 	_, pattern := d.mux.Handler(request)
 	op, found := d.operation(request.Method, pattern)
-	response, hasStatus := op.Responses[fmt.Sprint(r.status)]
+	response := op.Responses[fmt.Sprint(r.status)]
 	place := fmt.Sprintf("responses/%d", r.status)
 	switch {
 	case !found, pattern == "/" && request.URL.Path != "/", request.Header.Get("X-HTTP-METHOD") != "", !strings.Contains(r.header.Get("Content-Type"), "json"),
@@ -134,7 +157,7 @@ func checkAnswer(t *testing.T, request *http.Request, r reply) {
 		return
 	case response.Content["application/x-ndjson"] != nil && strings.HasPrefix(r.header.Get("Content-Type"), "application/x-ndjson"):
 		return // the document lists lines of JSON as text, without a schema
-	case !hasStatus && r.status >= 400:
+	case response.Content == nil && r.status >= 400:
 		place = ""
 	}
 	if err := d.validate(request.Method, pattern, place, r.body); err != nil {

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"encoding/json"
 	"net/http"
 	"slices"
 
@@ -22,7 +23,14 @@ func (s *site) checkServerFragments(r *http.Request, id ids.Object, body []byte)
 		return api.RefuseField(api.ErrUnprocessable, f[i].Name, "a managed object cannot hold a device's key, because every reader "+
 			"can see its fragments. Set the key in the device configuration, at %s.", platform.RegistrationsPath)
 	}
-	if f.Get("self") != nil || !f.HasServers() {
+	if f.Get("self") != nil {
+		return nil
+	}
+	if relation := wantedRelation(f); relation != "" {
+		return api.RefuseField(api.ErrUnprocessable, relation, "references cannot be changed together with the object. "+
+			"Send them to a list of the parent's children, such as %s/{id}/childAssets.", platform.ObjectsPath)
+	}
+	if !f.HasServers() {
 		return nil
 	}
 	var m platform.ManagedObject
@@ -32,4 +40,24 @@ func (s *site) checkServerFragments(r *http.Request, id ids.Object, body []byte)
 		}
 	}
 	return f.KeptBy(&m)
+}
+
+// wantedRelation returns the name of a field in which a client has listed children or parents, or "" if there is no such
+// field. A list that the client has read from the API has a self link, and does not count.
+func wantedRelation(f platform.Fragments) string {
+	for r := platform.ChildDevices; r <= platform.AdditionParents; r++ {
+		var list struct {
+			Self       string
+			References []json.RawMessage
+		}
+		raw := f.Get(r.String())
+		if raw == nil {
+			continue
+		}
+		err := json.Unmarshal(raw, &list)
+		if err != nil || list.Self == "" && len(list.References) > 0 {
+			return r.String()
+		}
+	}
+	return ""
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/codec/format"
 	"dormouse/codec/model"
 	"dormouse/node/api"
 	"dormouse/node/core/claims"
@@ -95,6 +96,8 @@ type Options struct {
 	Metrics http.Handler
 	// TenantOptions keeps /tenant/options; nil: there is no such address.
 	TenantOptions api.TenantOptions
+	// FormatLevel returns the format level that is in force. If it is nil, the level is the newest of this program.
+	FormatLevel func() format.Level
 	// Version is shown by /version where the build has none of its own.
 	Version string
 	// Timeout bounds one API request, 0 is 30 s.
@@ -131,6 +134,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.Pacer == nil {
 		o.Pacer = &owner.Pacer{Pressure: func() owner.Pressure { return owner.PressureCalm }}
+	}
+	if o.FormatLevel == nil {
+		o.FormatLevel = func() format.Level { return format.Program().Newest }
 	}
 	if o.Bulk == nil {
 		o.Bulk = func(string) api.Bulk { return noBulk{} }

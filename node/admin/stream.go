@@ -15,11 +15,6 @@ import (
 // maxStreamDevices is the maximum number of device IDs in one request for an event stream.
 const maxStreamDevices = 100
 
-// changeEventSchema describes one server-sent event. It lists the schema that only Go code defines as a part.
-var changeEventSchema = &schema{name: "ChangeEvent", parts: []*schema{schemaOf[feed.GapData]("ChangeGap", notes{
-	"": "A time range in which a shard has lost changes.",
-})}}
-
 // StreamRoutes returns the API route that streams the changes of the caller's tenant as server-sent
 // events.
 func StreamRoutes(hub *streams.Hub) RouteSet {
@@ -35,7 +30,7 @@ func StreamRoutes(hub *streams.Hub) RouteSet {
 			return hub.ServeEvents(w, r, q)
 		})
 		return []route{{id: "streamChanges", method: "GET", path: streams.Path, serve: needRaw(0, serve), scope: denied, area: "stream", limit: unlimited,
-			required: "kinds", event: changeEventSchema,
+			required: "kinds", event: changeEventSchema(),
 			summary: "Stream changes as server-sent events in CloudEvents format; the caller " +
 				"needs read permission for each requested kind of change", text: "text/event-stream",
 			parameters: []parameter{

@@ -26,7 +26,8 @@ func detailsOf(t *access.Tenant) (d tenantDetails) {
 }
 
 // withChange returns a copy of the details with the change c applied. Quotas are removed from
-// customProperties, because the tenant's record stores them in a separate field.
+// customProperties, because the tenant's record stores them in a separate field. The other
+// custom properties are merged: null removes one of them, and an empty object removes all.
 func (d tenantDetails) withChange(c *platform.TenantChange) (tenantDetails, error) {
 	setIfGiven := func(field, value *string) {
 		if value != nil {
@@ -45,8 +46,11 @@ func (d tenantDetails) withChange(c *platform.TenantChange) (tenantDetails, erro
 	if err != nil {
 		return d, err
 	}
+	if len(f) > 0 {
+		stored, _ := platform.ParseFragments(d.Custom) // the tenant may have none
+		f = stored.Merge(f.Without("quotas"))
+	}
 	d.Custom = nil
-	f = f.Without("quotas")
 	if len(f) > 0 {
 		d.Custom = f.Append(nil)
 	}

@@ -28,7 +28,7 @@ func (s *site) checkTenantIsEmpty(ctx context.Context, tenant string) error {
 	for _, kind := range leftoverKinds {
 		q := parseQuery("")
 		q.values.Set("query", kind.condition)
-		selection := q.selection()
+		selection := q.selection(false)
 		if q.err != nil {
 			return q.err
 		}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/jsonobject"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/login"
@@ -118,10 +119,29 @@ func wantedTenant(w http.ResponseWriter, r *http.Request, is *access.Tenant) (c 
 		shown := shownTenant(is, baseOf(r))
 		err = platform.CheckTenantBody(body, &shown)
 	}
-	if err == nil && c.Custom != nil && json.Unmarshal(c.Custom, &own) != nil {
-		err = api.Refuse(api.ErrUnprocessable, "customProperties.quotas is not valid: its fields devices, operations, storedBytes and requestsPerSecond must be numbers.")
+	if err == nil {
+		own.Quotas, err = changedQuotas(is.Quotas, c.Custom)
 	}
 	return c, own, err
+}
+
+// changedQuotas returns the quotas with the values in the customProperties of a request, or nil if those have no quotas.
+func changedQuotas(quotas access.Quotas, customProperties json.RawMessage) (*access.Quotas, error) {
+	properties, _ := platform.ParseFragments(customProperties) // the request may have none
+	raw := properties.Get("quotas")
+	if raw == nil {
+		return nil, nil
+	}
+	named, err := platform.ParseFragments(raw)
+	isNull := func(f platform.Fragment) bool { return string(f.Raw) == "null" }
+	if err != nil || slices.ContainsFunc(named, isNull) {
+		return nil, api.RefuseField(api.ErrUnprocessable, "customProperties.quotas", "must be an object with numbers. To lift a quota, set it to 0.")
+	}
+	err = jsonobject.Decode(raw, &quotas)
+	if err != nil {
+		return nil, api.RefuseField(api.ErrUnprocessable, "customProperties.quotas", "%v", err)
+	}
+	return &quotas, nil
 }
 
 // createTenant makes a tenant and, where the body names one, its first user, a

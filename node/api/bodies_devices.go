@@ -33,11 +33,9 @@ type CommandText struct {
 	Faults []LineFault `json:"faults,omitempty"` // set only in the response to a dry run
 }
 
-// RegistrationCheck is the response to a dry run of adding a device. It lists the validation errors and
-// the JSON fields that would be ignored.
+// RegistrationCheck is the response to a dry run of adding a device. It lists the validation errors.
 type RegistrationCheck struct {
-	Faults  []FieldFault `json:"faults"`
-	Unknown []string     `json:"unknownMembers,omitempty"`
+	Faults []FieldFault `json:"faults"`
 }
 
 // FieldFault is one validation error in a device configuration. Field is "" if the error concerns
@@ -113,7 +111,6 @@ type RegistrationJSON struct {
 	Name              string           `json:"name,omitempty"`
 	ServerSecurity    SecurityJSON     `json:"serverSecurity,omitzero"`
 	BootstrapSecurity SecurityJSON     `json:"bootstrapSecurity,omitzero"`
-	Unknown           []string         `json:"unknownMembers,omitempty"` // the fields of the request that were ignored
 	Members           platform.Members `json:"-"`
 }
 

@@ -43,7 +43,7 @@ type Devices interface {
 	// the device.
 	Registration(ctx context.Context, id ids.Object) (Registration, error)
 	// ChangeRegistration replaces fields of a device's configuration with the fields of the JSON object
-	// change (see provision.Device.Change).
+	// change (see provision.Device.Change). A new path moves the device to that group.
 	ChangeRegistration(ctx context.Context, id ids.Object, change []byte) (Registration, error)
 	// Suspend suspends or resumes a device. The server rejects a suspended device, but keeps its data.
 	Suspend(ctx context.Context, id ids.Object, suspended bool) error

@@ -124,7 +124,7 @@ func TestPeopleOnTwoNodes(t *testing.T) {
 	p.at(1, boss, apptest.AdminPassword, 200, "PUT", "/tenant/tenants/acme", `{"status":"ACTIVE","customProperties":{"quotas":{"requestsPerSecond":1}}}`)
 	p.limited("acme/ann", annsNext)
 	p.limited("acme/management/admin", apptest.AdminPassword)
-	p.at(1, boss, apptest.AdminPassword, 200, "PUT", "/tenant/tenants/acme", `{"customProperties":{"quotas":{}}}`)
+	p.at(1, boss, apptest.AdminPassword, 200, "PUT", "/tenant/tenants/acme", `{"customProperties":{"quotas":{"requestsPerSecond":0}}}`)
 	p.at(0, "acme/management/admin", apptest.AdminPassword, 204, "DELETE", platform.ObjectsPath+"/"+textOf(t, made, "id"), "")
 	p.at(1, boss, apptest.AdminPassword, 204, "DELETE", "/tenant/tenants/acme", "")
 	p.at(1, "acme/ann", annsNext, 401, "GET", platform.ObjectsPath, "")

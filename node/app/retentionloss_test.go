@@ -186,3 +186,25 @@ func TestConcurrentChangesOfGroupsAreReviewedOneByOne(t *testing.T) {
 	}
 	u.wantReadings(3)
 }
+
+func TestChangeOfPathThatExpiresDataNeedsConfirmation(t *testing.T) {
+	t.Parallel()
+	u := newUtility(t)
+	u.id = u.create(seller, platform.RegistrationsPath, `{"endpointId":"billed","securityMode":"NO_SEC"}`)
+	configuration := platform.RegistrationAddress(u.id)
+	billing := u.create(seller, platform.ObjectsPath, `{"name":"Billing","c8y_IsDeviceGroup":{}}`)
+	u.create(seller, platform.RetentionPath, `{"maximumAge":3650,"source":"`+billing+`"}`)
+	u.ask(seller, 200, "PUT", configuration, `{"path":"Billing"}`)
+	u.measure(seller, 3)
+
+	const change = `{"path":"Trial","name":"moved"}`
+	u.wantExpiry("PUT", configuration, change)
+	shown := u.ask(seller, 200, "GET", configuration, "")
+	if !strings.Contains(shown, `"path":"Billing"`) || strings.Contains(shown, "moved") {
+		t.Errorf("the rejected request has changed the configuration: %s", shown)
+	}
+	u.wantReadings(3)
+
+	u.confirm(200, "PUT", configuration, change)
+	u.wantReadings(0)
+}

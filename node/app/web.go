@@ -54,7 +54,7 @@ func (a *App) serveHTTP(ctx context.Context) error {
 func (a *App) apiOptions() admin.Options {
 	return admin.Options{
 		Profiles: profiles.New(a.access.System()),
-		Routes:   a.services.Routes(), Defaults: a.deviceDefaults(), Model: a.modelOf,
+		Routes:   a.services.Routes(), Defaults: a.deviceDefaults(), Model: a.modelOf, FormatLevel: a.env.FormatLevel,
 
 		Access: a.access, Backend: a.backend, Bulk: a.bulk, Telemetry: a.reported, Retention: a.retention, Protocols: a.protocols, Decoders: a.decoders, PostOperations: a.postOperations(), Cluster: a.cluster(), Refusals: a.newRefusalCollector().Collect, Ready: a.readiness().Ready, Metrics: a.metrics.Handler(),
 		PartlyReady: a.readiness().Partial, Serving: a.readiness().Serving,

@@ -58,9 +58,7 @@ func TestDeviceIsAddedWithDetails(t *testing.T) {
 			t.Errorf("%s gives %s and %s", fields, dry, real)
 		}
 	}
-	if got := add(201, "", `"attributes":{"a":"1","b":null},"latitude":0,"longitude":7.5`); strings.Contains(got, "unknownMembers") {
-		t.Error(got)
-	}
+	add(201, "", `"attributes":{"a":"1","b":null},"latitude":0,"longitude":7.5`)
 	add(409, "", `"attributes":{"a":"2"}`)
 	n.wantDetails(t, "n2", "map[a:1] &{0 7.5}")
 }

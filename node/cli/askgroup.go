@@ -200,7 +200,7 @@ func (inv *invocation) groupsAtPath(path []string) (found []platform.ManagedObje
 }
 
 func objectQuery(filter string) url.Values {
-	return url.Values{"query": {"$filter=(" + filter + ")"}, "withChildren": {"false"}}
+	return url.Values{"query": {"$filter=(" + filter + ")"}, "withChildren": {"false"}, "caseSensitive": {"true"}}
 }
 
 // groupMembers returns the devices of a group and its subgroups, each once, sorted by endpoint name. It leaves out

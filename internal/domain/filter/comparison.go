@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"dormouse/codec/platform"
 )
@@ -78,6 +79,7 @@ type comparison struct {
 	path Path
 	op   operator
 	literal
+	folded []string // the parts after foldCase, or nil if the case of letters counts
 }
 
 func (n *comparison) match(o Object) bool {
@@ -120,9 +122,23 @@ func (n *comparison) holds(v Value) bool {
 	case v.kind == Time && n.isTime:
 		return v.time.Equal(n.time)
 	case v.kind == Time:
-		return like(v.shown(), n.parts)
+		return n.fits(v.shown())
 	}
-	return v.kind == Text && like(v.text, n.parts)
+	return v.kind == Text && n.fits(v.text)
+}
+
+// fits reports whether a text matches the literal, which may have wildcards.
+func (n *comparison) fits(text string) bool {
+	if n.folded != nil {
+		return like(foldCase(text), n.folded)
+	}
+	return like(text, n.parts)
+}
+
+// foldCase maps texts that differ only in the case of their letters to the same text. The detour through upper case
+// covers letters with two lowercase forms, such as the Greek sigma.
+func foldCase(text string) string {
+	return strings.Map(func(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }, text)
 }
 
 // order of a value and the literal; ok is false where they have none. Texts that

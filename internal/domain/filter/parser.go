@@ -12,6 +12,9 @@ import (
 // groups.
 type Language struct {
 	Groups bool // bygroupid and isinhierarchyof: objects are Grouped
+	// AnyCase makes a comparison with a wildcard ignore the case of letters. Stored conditions must not use it, because
+	// they would select more than they did when they were written.
+	AnyCase bool
 }
 
 // Parse reads a query of the zero Language.
@@ -209,6 +212,11 @@ func (p *parser) comparison(word token) node {
 	p.advance()
 	at := p.token.at
 	n.op, n.literal = op, p.literal()
+	if p.language.AnyCase && len(n.parts) > 1 {
+		for _, part := range n.parts {
+			n.folded = append(n.folded, foldCase(part))
+		}
+	}
 	if op.orders() && n.kind != Number && n.kind != Text {
 		p.fault(ErrSyntax, at, "the operator %s requires a number or a string", operators[op])
 	}

@@ -48,6 +48,9 @@ type Selection struct {
 	// NamesOnly allows the objects to have nothing but their ID and their name.
 	NamesOnly bool
 
+	// AnyCase is that of the Language in which the query was read.
+	AnyCase bool
+
 	said url.Values // what the query and the text were read from
 }
 
@@ -101,7 +104,7 @@ func (v View) Named(r platform.Relation) bool {
 // over.
 func (l Language) Selection(values url.Values) (Selection, error) {
 	r := reader{values: values}
-	s := Selection{Text: r.text("text"), OnlyRoots: r.bool("onlyRoots", false), IDs: r.ids("ids")}
+	s := Selection{Text: r.text("text"), OnlyRoots: r.bool("onlyRoots", false), IDs: r.ids("ids"), AnyCase: l.AnyCase}
 	for _, name := range []string{"query", "q"} {
 		q, err := l.Parse(r.one(name))
 		if err != nil {

@@ -3,6 +3,7 @@ package provision
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"strings"
 
 	"dormouse/codec/platform"
@@ -34,6 +35,37 @@ func ParseDetails(body []byte) (d Details, faults Faults) {
 		faults = append(faults, Fault{Name: f.Column, Reason: f.Reason})
 	}
 	return d, faults
+}
+
+// ChangeDetails returns the fragments that apply the fields attributes, latitude and longitude of a JSON object to a
+// managed object with the stored fragments. Attributes that the JSON object does not name keep their values. Null or an
+// empty string removes one attribute, all attributes, or the position.
+func ChangeDetails(stored platform.Fragments, body []byte) (change platform.Fragments, faults Faults) {
+	wanted, faults := ParseDetails(body)
+	fields, _ := platform.ParseFragments(body)
+	if raw := fields.Get(attributesField); raw != nil {
+		merged := map[string]string{}
+		if !isAbsent(raw) {
+			maps.Copy(merged, attributes.Read(stored.Get(attributes.Fragment)).Map())
+		}
+		named, _ := platform.ParseFragments(raw) // ParseDetails has reported a malformed value
+		for _, f := range named {
+			delete(merged, f.Name)
+		}
+		maps.Copy(merged, wanted.Attributes)
+		if len(merged) > attributes.MaxCount {
+			faults = append(faults, Fault{Name: attributesField, Reason: tooManyAttributes(len(merged)).Reason})
+		}
+		change = append(change, platform.Fragment{Name: attributes.Fragment, Raw: attributes.Encode(merged)})
+	}
+	if fields.Get(latitudeColumn) != nil || fields.Get(longitudeColumn) != nil {
+		position := json.RawMessage("null")
+		if wanted.HasPosition() {
+			position = attributes.EncodePosition(wanted.Latitude, wanted.Longitude)
+		}
+		change = append(change, platform.Fragment{Name: attributes.PositionFragment, Raw: position})
+	}
+	return change, faults
 }
 
 // parseAttributes returns the normalized, nonempty attributes in a JSON object.

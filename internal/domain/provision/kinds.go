@@ -37,6 +37,25 @@ func text[T any](at func(*T) *string) ops[T] {
 	}
 }
 
+// visibleText is a text that lists show as a link, so it must not be blank.
+func visibleText[T any](at func(*T) *string) ops[T] {
+	o := text(at)
+	parse := o.parse
+	o.parse = func(c check, t *T, s string) string {
+		if IsBlank(s) {
+			return BlankReason
+		}
+		return parse(c, t, s)
+	}
+	return o
+}
+
+// BlankReason explains why a name for which [IsBlank] is true is rejected.
+const BlankReason = "must not consist only of spaces or invisible characters"
+
+// IsBlank reports whether a name has characters, but none that can be seen.
+func IsBlank(name string) bool { return name != "" && GroupName(name) == "" }
+
 func (c check) length(s string) string {
 	switch {
 	case !utf8.ValidString(s):

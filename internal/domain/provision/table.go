@@ -42,7 +42,7 @@ var devices = newTable(
 		text(func(d *Device) *string { return &d.Endpoint })},
 	column[Device]{Field{Column: "NAME", Name: "name", Object: true, Kind: KindText, Max: maxName, tag: 2, Example: "Meter 1",
 		Description: "Name of the device's managed object (its inventory entry). Defaults to the endpoint name."},
-		text(func(d *Device) *string { return &d.Name })},
+		visibleText(func(d *Device) *string { return &d.Name })},
 	column[Device]{Field{Column: "type", Name: "type", Object: true, Kind: KindText, Max: maxName, Default: "c8y_lwm2m", tag: 3, Example: "c8y_lwm2m",
 		Description: "Type of the device's managed object."},
 		text(func(d *Device) *string { return &d.Type })},

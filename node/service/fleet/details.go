@@ -118,3 +118,23 @@ func checkNameAndType(device *platform.ManagedObject, c platform.ObjectChange) e
 	}
 	return nil
 }
+
+var errBlankName = api.RefuseField(api.ErrUnprocessable, "name", "%s.", provision.BlankReason)
+
+// checkNewName rejects a change that leaves a managed object without a visible name. Only a group needs a name, because
+// its path consists of names. The name that the object already has may be sent back unchanged.
+func (f *Fleet) checkNewName(ctx context.Context, id ids.Object, name *string) error {
+	if name == nil || provision.GroupName(*name) != "" {
+		return nil
+	}
+	m, err := f.Object(ctx, id)
+	switch {
+	case err != nil || *name == m.Name:
+		return err
+	case *name != "":
+		return errBlankName
+	case m.Has(isGroup):
+		return api.RefuseField(api.ErrUnprocessable, "name", "a group must have a name.")
+	}
+	return nil
+}

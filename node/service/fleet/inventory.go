@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/attributes"
+	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 )
@@ -61,6 +62,9 @@ func (v view) other(id ids.Object) (m platform.ManagedObject, found bool, err er
 
 // CreateObject makes an object that is no device: devices come by registering.
 func (f *Fleet) CreateObject(ctx context.Context, c platform.ObjectChange, once api.IdempotencyKey) (platform.ManagedObject, error) {
+	if c.Name != nil && provision.IsBlank(*c.Name) {
+		return platform.ManagedObject{}, errBlankName
+	}
 	object := createObjectArgs{f.home(once), c, once}
 	if isGroupAfter(nil, c) {
 		return createGroup(ctx, f, newGroupArgs{f.coordinator(), object})
@@ -183,6 +187,10 @@ var updateObject = owner.New("updateObject", owner.Again, (*Fleet).updateObject)
 
 // UpdateObject merges a change.
 func (f *Fleet) UpdateObject(ctx context.Context, id ids.Object, c platform.ObjectChange) (platform.ManagedObject, error) {
+	err := f.checkNewName(ctx, id, c.Name)
+	if err != nil {
+		return platform.ManagedObject{}, err
+	}
 	switch ofGroup, err := f.changesGroup(id, c); {
 	case err != nil:
 		return platform.ManagedObject{}, err

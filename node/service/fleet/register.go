@@ -183,7 +183,11 @@ func (v view) requireProvisioned(id ids.Object) (endpoint.Provision, records, er
 
 // Registration implements api.Devices.
 func (f *Fleet) Registration(_ context.Context, id ids.Object) (api.Registration, error) {
-	p, r, err := f.request().requireProvisioned(id)
+	v := f.request()
+	p, r, err := v.requireProvisioned(id)
+	if err == nil {
+		p.Device.Path, err = v.newGroupLocator().currentPath(id, p.Device.Path)
+	}
 	if err != nil {
 		return api.Registration{}, err
 	}
@@ -226,8 +230,12 @@ func (v view) eachRegistration(ctx context.Context, from ids.Object, expected in
 		records   records
 		found     bool
 	}
+	groups := v.newGroupLocator()
 	load := func(id ids.Object) (e entry, err error) {
 		e.provision, e.records, e.found, err = v.provisioned(id)
+		if e.found {
+			e.provision.Device.Path, err = groups.currentPath(id, e.provision.Device.Path)
+		}
 		return e, err
 	}
 	return listing.EachID(ctx, v.state, expected, v.streamsFrom(class, from), load, func(e entry) (bool, error) {
@@ -237,11 +245,24 @@ func (v view) eachRegistration(ctx context.Context, from ids.Object, expected in
 
 // ChangeRegistration implements api.Devices.
 func (f *Fleet) ChangeRegistration(ctx context.Context, id ids.Object, change []byte) (api.Registration, error) {
-	err := changeRegistration.Do(ctx, f, changeRegistrationArgs{ID: id, Change: change, Call: f.NewCall(), Consent: credentials.ConsentOf(ctx)})
+	fields, err := platform.ParseFragments(change)
+	switch {
+	case err != nil:
+	case fields.Get(pathField) == nil:
+		err = f.changeConfiguration(ctx, id, change)
+	default:
+		err = f.changeConfigurationAndGroup(ctx, id, fields)
+	}
 	if err != nil {
-		return api.Registration{}, credentials.AskForConsent(err)
+		return api.Registration{}, err
 	}
 	return f.Registration(ctx, id)
+}
+
+// changeConfiguration changes the stored record of a device's configuration. It does not change the device's groups.
+func (f *Fleet) changeConfiguration(ctx context.Context, id ids.Object, change []byte) error {
+	args := changeRegistrationArgs{ID: id, Change: change, Call: f.NewCall(), Consent: credentials.ConsentOf(ctx)}
+	return credentials.AskForConsent(changeRegistration.Do(ctx, f, args))
 }
 
 type changeRegistrationArgs struct {
@@ -266,18 +287,23 @@ func (f *Fleet) changeRegistration(ctx context.Context, at owner.Here, a *change
 	if err != nil {
 		return err
 	}
-	current := asObject(d, &r)
-	changed, _, err := current.Change(a.Change, f.Rules())
-	switch {
-	case err != nil:
-		return api.RefuseFaults(err)
-	case changed.Endpoint != d.Endpoint:
-		return api.Refuse(api.ErrUnprocessable, "endpointId cannot be changed. Add the device again under its new name.")
+	changed, err := f.applyChange(asObject(d, &r), a.Change)
+	if err != nil {
+		return err
 	}
 	changed.HasUsedKey = a.HasUsedKey
 	f.prepareKeyPair(&changed)
 	ctx = credentials.WithConsent(ctx, a.Consent)
 	return f.credentials.In(f.whose.tenant).Register(ctx, at, changed, uint64(a.Call), p.Serial)
+}
+
+// applyChange returns a configuration, which must have its keys, with the fields of a JSON object in place of its own.
+func (f *Fleet) applyChange(current provision.Device, change []byte) (provision.Device, error) {
+	changed, _, err := current.Change(change, f.Rules())
+	if err == nil && changed.Endpoint != current.Endpoint {
+		err = api.Refuse(api.ErrUnprocessable, "endpointId cannot be changed. Add the device again under its new name.")
+	}
+	return changed, api.RefuseFaults(err)
 }
 
 // Rules implements api.Devices.

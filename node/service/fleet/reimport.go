@@ -98,7 +98,7 @@ func (f *Fleet) readDeviceWithKeys(id ids.Object) (provision.Device, error) {
 }
 
 // moveToGroup moves a device from one group to another, and leaves it in its other groups. The argument from is zero
-// if the device leaves no group, and storedPath is the path in the device's configuration.
+// if the device leaves no group, and to is zero if it joins none. storedPath is the path in the device's configuration.
 //
 // While the device is in both groups, its configuration has the path of the old one. If the move is interrupted,
 // the next import therefore still sees a difference, and completes the move.
@@ -109,8 +109,7 @@ func (f *Fleet) moveToGroup(ctx context.Context, device ids.Object, storedPath s
 		}
 		storedPath = path
 		change, _ := json.Marshal(map[string]string{"path": path}) // a map of strings cannot fail
-		_, err := f.ChangeRegistration(ctx, device, change)
-		return err
+		return f.changeConfiguration(ctx, device, change)
 	}
 	leaves := from.group != 0 && from.group != to.group
 	if leaves && isImportable(from.path) {
@@ -118,8 +117,11 @@ func (f *Fleet) moveToGroup(ctx context.Context, device ids.Object, storedPath s
 			return err
 		}
 	}
-	if err := f.AddChild(ctx, to.group, platform.ChildAssets, device); err != nil {
-		return err
+	if to.group != 0 {
+		err := f.AddChild(ctx, to.group, platform.ChildAssets, device)
+		if err != nil {
+			return err
+		}
 	}
 	if leaves {
 		err := f.RemoveChild(ctx, from.group, platform.ChildAssets, device)

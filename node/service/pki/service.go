@@ -221,7 +221,7 @@ func parseCA(text string) (*x509.Certificate, error) {
 			"Send each certificate separately, or send them all to trusted-certificates/bulk.", len(all))
 	case len(all[0].Raw) > maxCertificate:
 		return nil, unprocessable("The certificate has %d bytes, but the limit is %d bytes.", len(all[0].Raw), maxCertificate)
-	case all[0].Version >= 3 && !all[0].IsCA && !isSelfIssued(all[0]):
+	case !all[0].IsCA && !isSelfIssued(all[0]):
 		return nil, unprocessable("The certificate %.200q is not a CA certificate. Upload the certificate of its issuer, %.200q, instead.", all[0].Subject, all[0].Issuer)
 	}
 	return all[0], nil

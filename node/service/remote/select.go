@@ -118,6 +118,7 @@ type selectArgs struct {
 	Scope []ids.Object `json:"scope,omitzero"` // empty selects nothing
 
 	ParentsOnly bool `json:"parentsOnly,omitempty"`
+	AnyCase     bool `json:"anyCase,omitempty"` // see filter.Language; from format level 9 on
 }
 
 // rankShape is a fleet.Rank; its key is that of filter.AppendSortKey.
@@ -147,7 +148,7 @@ func selectArgsOf(q fleet.Select, behind bool) (selectArgs, error) {
 		return selectArgs{}, errors.New("remote: the selection cannot be sent to another node, because it was not built from query parameters")
 	}
 	return selectArgs{q.Shard, q.Tenant, behind, q.What.IDs, conditions, q.From, q.Behind, q.Skip, q.Limit, q.Total, q.Best,
-		rankShapeOf(q.After), rankShapeOf(q.Worst), q.Parent, q.What.OnlyRoots, q.Things, q.Scope, q.ParentsOnly}, nil
+		rankShapeOf(q.After), rankShapeOf(q.Worst), q.Parent, q.What.OnlyRoots, q.Things, q.Scope, q.ParentsOnly, q.What.AnyCase}, nil
 }
 
 // request reads the arguments. No IDs are all: a turn for none is not asked for.
@@ -158,7 +159,7 @@ func (a *selectArgs) request() (q fleet.Select, err error) {
 	}
 	q = fleet.Select{Shard: a.Shard, Tenant: a.Tenant, From: a.From, Behind: a.Cursor, Skip: a.Skip, Limit: a.Limit, Total: a.Total, Best: a.Best,
 		Parent: a.Parent, Things: a.Things, Scope: a.Scope, ParentsOnly: a.ParentsOnly}
-	if q.What, err = (filter.Language{Groups: true}).Selection(values); err != nil {
+	if q.What, err = (filter.Language{Groups: true, AnyCase: a.AnyCase}).Selection(values); err != nil {
 		return q, err
 	}
 	q.What.IDs, q.What.OnlyRoots = a.IDs, a.Roots

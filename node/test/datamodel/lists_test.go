@@ -240,7 +240,7 @@ func (w *world) compareTenant(t *tenant) {
 	for _, k := range kinds {
 		path := filter{kind: k}.path()
 		if k == measurements { // without totals, the newest come from an index
-			path := path + "dateFrom=1970-01-02&revert=true&" // revert needs a date
+			path := path + "revert=true&"
 			newest, _ := w.readPages(t, k, path, "", 100, false)
 			w.checkOrder(t, path, newest, true)
 			w.match(t, path, newest, t.visible(k))
@@ -265,7 +265,7 @@ func (w *world) askList(t *tenant, like *record) {
 		return
 	}
 	path, newestFirst := f.path(), f.kind != measurements
-	if (f.from != 0 || f.to != 0) && w.oneIn(2) {
+	if w.oneIn(2) {
 		path, newestFirst = path+"revert=true&", !newestFirst
 	}
 	pageSize := 1 + w.rand.IntN(4) + len(wanted)/6

@@ -33,6 +33,7 @@ type openAPIOperation struct {
 	Parameters                        []openAPIParameter
 	RequestBody                       openAPIBody
 	Responses                         map[string]openAPIBody
+	OnRequest                         map[string]openAPIBody `json:"x-responses-on-request"`
 }
 
 type openAPIParameter struct {
@@ -143,6 +144,10 @@ func (d *openAPIDocument) withDetails(doc operationDoc, o *openAPIOperation, sch
 			forms = []bodyDoc{{Status: status, Description: answer.Description}}
 		}
 		doc.Answers = append(doc.Answers, forms...)
+	}
+	for _, status := range slices.Sorted(maps.Keys(o.OnRequest)) {
+		answer := o.OnRequest[status]
+		doc.Answers = append(doc.Answers, describeBody(&answer, status, schemas)...)
 	}
 	return doc
 }

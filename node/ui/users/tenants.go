@@ -161,8 +161,7 @@ func showTenant(v *web.Visit) (web.View, error) {
 	return web.View{Template: "tenant", Title: "Tenant " + p.ID, Section: "people", Data: p}, err
 }
 
-// saveTenant builds the request that stores the company and the quotas. It keeps the tenant's other
-// custom properties.
+// saveTenant builds the request that stores the company and the quotas.
 func saveTenant(v *web.Visit) (c web.APIChange, err error) {
 	var limits access.Quotas
 	for _, q := range quotaFields(&limits) {
@@ -174,13 +173,8 @@ func saveTenant(v *web.Visit) (c web.APIChange, err error) {
 			return c, err
 		}
 	}
-	var stored platform.Tenant
-	err = v.Get(tenantPath(v), nil, &stored)
-	custom := map[string]json.RawMessage{}     // a PUT replaces all custom properties
-	_ = json.Unmarshal(stored.Custom, &custom) // the tenant may have none
-	custom["quotas"] = platform.Encode(limits)
-	change := platform.TenantChange{Company: new(v.FormText("company")), Custom: platform.Encode(custom)}
-	return web.APIChange{Method: http.MethodPut, Path: tenantPath(v), Body: change}, err
+	change := platform.TenantChange{Company: new(v.FormText("company")), Custom: platform.Encode(api.TenantProperties{Quotas: &limits})}
+	return web.APIChange{Method: http.MethodPut, Path: tenantPath(v), Body: change}, nil
 }
 
 func setTenantStatus(v *web.Visit) (web.APIChange, error) {

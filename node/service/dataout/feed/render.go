@@ -84,6 +84,21 @@ var types = map[changelog.Kinds][3]string{
 // objectTypes holds the CloudEvent types for managed objects that are not LwM2M devices.
 var objectTypes = typesOf("object")
 
+const (
+	typeRelationAdded   = "dormouse.relation.added"
+	typeRelationRemoved = "dormouse.relation.removed"
+)
+
+// Types returns the CloudEvent types of all messages that a stream or a webhook can receive, sorted.
+func Types() []string {
+	all := slices.Concat(objectTypes[:], stepTypes[:], []string{typeRelationAdded, typeRelationRemoved, TypeGap, TypeTest, TypeUnreadable})
+	for _, ofKind := range types {
+		all = append(all, ofKind[:]...)
+	}
+	slices.Sort(all)
+	return slices.DeleteFunc(all, func(name string) bool { return name == "" })
+}
+
 func typesOf(noun string) [3]string {
 	return [3]string{"dormouse." + noun + ".created", "dormouse." + noun + ".updated", "dormouse." + noun + ".deleted"}
 }

@@ -83,9 +83,9 @@ func renderObject(dst []byte, c *changelog.Change, typ, base string) (_ string, 
 		present.SetAlarmCounts(&m, o.Alarms)
 		return typ, platform.AppendManagedObject(dst, &m, base), nil
 	case o.Form == changelog.RelationAdded:
-		typ = "dormouse.relation.added"
+		typ = typeRelationAdded
 	default:
-		typ = "dormouse.relation.removed"
+		typ = typeRelationRemoved
 	}
 	relation := object(nil).text("parentId", o.Parent.String()).text("as", o.Relation.String()).close()
 	return typ, append(object(dst).text("id", c.Device.String()).member("dormouse_Relation"), relation...).close(), nil
