@@ -217,10 +217,10 @@ dataout:
 compat: build
 	COMPAT=yes $(LESS_GC) $(GO) test -vet=off -count=1 -v -run '^TestCompatibleWithRelease$$' -timeout 30m ./internal/testkit/repotest
 
-## openapi: Generates a client from the OpenAPI document with oapi-codegen, and runs it
-##   against a node.
+## openapi: Generates clients for Go and TypeScript from the OpenAPI document, and runs them
+##   against a node. Run `npm ci` in node/test/typescript first.
 openapi: build
-	OPENAPI=yes $(LESS_GC) $(GO) test -vet=off -count=1 -v -run '^TestGeneratedClient$$' ./internal/testkit/repotest
+	OPENAPI=yes $(LESS_GC) $(GO) test -vet=off -count=1 -v -run '^TestGenerated(TypeScript)?Client$$' ./internal/testkit/repotest
 
 ## upgrade: Upgrades a cluster of the last release under load, with data of every kind. It
 ##   builds that release from the git history.

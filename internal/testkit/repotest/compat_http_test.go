@@ -60,10 +60,11 @@ func listAPI(t *testing.T, b build) surface {
 const nodePassword = "of a node under test"
 
 // startNode runs a node on loopback until the test ends, and returns the URL of its API.
-func startNode(t *testing.T, b build) string {
+func startNode(t *testing.T, b build, flags ...string) string {
 	node := exec.Command(filepath.Join(b.programs, "dormouse"), "--data", t.TempDir(), "--admin-password", nodePassword,
 		"--http", "127.0.0.1:0", "--coap", "127.0.0.1:0", "--coaps", "off", "--bootstrap-coap", "off", "--bootstrap-coaps", "off",
 		"--firmware-http", "off", "--firmware-https", "off", "--shards", "1", "--low-space", "2", "--full-space", "1")
+	node.Args = append(node.Args, flags...)
 	node.Env = []string{}
 	log, err := node.StderrPipe()
 	if err == nil {

@@ -74,7 +74,7 @@ func mustRun(t *testing.T, dir, program string, args ...string) string {
 	c.Dir, c.Stderr = dir, &errors
 	out, err := c.Output()
 	if err != nil {
-		t.Fatalf("%s %s: %v\n%s", program, strings.Join(args, " "), err, &errors)
+		t.Fatalf("%s %s: %v\n%s%s", program, strings.Join(args, " "), err, out, &errors)
 	}
 	return string(out)
 }
