@@ -1,13 +1,11 @@
 package endpoint
 
 import (
-	"math/bits"
 	"slices"
 	"time"
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/firmware"
-	"dormouse/actors/overload"
 	"dormouse/codec/coap"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
@@ -149,8 +147,10 @@ func (e basicsWork) isAlreadyRead(p lwm2m.Path) (came bool) {
 	for value, at := range e.values {
 		switch {
 		case !p.Contains(value):
-		case at.Order() >= since || anyValueWillDo:
+		case anyValueWillDo:
 			came = true
+		case at.Order() >= since:
+			came = came || provesRead(value)
 		case value == firmwareVersionPath || firmware.IsSoftwareVersion(value):
 			return false
 		}
@@ -158,29 +158,16 @@ func (e basicsWork) isAlreadyRead(p lwm2m.Path) (came bool) {
 	return came
 }
 
-// Background requests, for which no user is waiting, are rate-limited so that they add little load when a whole fleet
-// registers at once. A shard allows a burst of spareBurst devices, and then one device every spareEvery. The other
-// devices get their requests when they next send a message.
-const (
-	spareBurst = 3
-	spareEvery = time.Second
-)
-
-// spare takes one token from the shard's rate limiter for background requests. It returns false if no token is left or
-// the node is overloaded.
-func (s *Shard) spare(now time.Time) bool {
-	if s.Env.behind(overload.PostponeReads) {
-		return false
-	}
-	if full := now.Add(-spareBurst * spareEvery); s.spared.Before(full) {
-		s.spared = full
-	}
-	if s.spared.Add(spareEvery).After(now) {
-		return false
-	}
-	s.spared = s.spared.Add(spareEvery)
-	return true
+// provesRead reports whether the arrival of a value shows that the Read of its basic path has taken place. Devices also
+// report their battery level or their signal in notifications and Sends, which bring neither the model nor the cell.
+func provesRead(value lwm2m.Path) bool {
+	witnesses, isRestricted := readWitnesses[value.Object()]
+	return !isRestricted || slices.Contains(witnesses, value.Resource())
 }
+
+// readWitnesses lists by object the resources that normally arrive only in the response to a Read: manufacturer, model and
+// serial number, and the bearers, addresses, cell and network.
+var readWitnesses = map[uint16][]uint16{3: {0, 1, 2}, 4: {0, 1, 4, 8, 9, 10}}
 
 // basicTask is an in-flight Read request for one part of a device's basic information, such as its location.
 type basicTask struct {
@@ -191,7 +178,7 @@ type basicTask struct {
 // Next sends the next pending Read of basic information, and reports whether it has sent one.
 func (e basicsWork) Next(now time.Time, fx *Effects) bool {
 	// This check comes before any read of the store, because every device in a registration storm reaches it.
-	if !e.at.Unread || e.silent || !e.campaigns().NeedsBasics() && !e.onlySoftwareIsLeft() && !e.shard.spare(now) {
+	if !e.at.Unread || e.silent || !e.campaigns().NeedsBasics() && !e.admitIdleRequest(now, fx) {
 		return false
 	}
 	set := e.unreadBasics()
@@ -213,15 +200,6 @@ func (e basicsWork) Next(now time.Time, fx *Effects) bool {
 		e.saveContact = true
 	}
 	return false
-}
-
-// onlySoftwareIsLeft reports whether all remaining automatic Reads ask for the device's installed software. Such Reads
-// bypass the rate limit for background requests. It always returns false while the node is overloaded.
-func (e basicsWork) onlySoftwareIsLeft() bool {
-	// These Reads need the bypass because the device's earlier Reads have used up the burst.
-	set := e.own.basics.set
-	return set != 0 && firmware.IsSoftware(basics[bits.TrailingZeros8(set)]) &&
-		!e.shard.Env.behind(overload.PostponeReads)
 }
 
 // readText returns the command that reads p, such as "read /3/0". The text is the key for counting how often a device

@@ -4,7 +4,8 @@ import "time"
 
 // A Read of basics is disturbed if the device does not respond, is busy, or sends a Register or a De-register
 // instead of the response. The server repeats such a Read when the device sends a later
-// message. Each disturbed Read also counts as a refusal, which protects a device that restarts whenever it is read.
+// message. A device that always listens may send nothing for a day, so its first repetition does not wait for that.
+// Each disturbed Read also counts as a refusal, which protects a device that restarts whenever it is read.
 // A Read of the packages is also repeated if its response leaves a package in doubt after a restore.
 
 const (
@@ -13,6 +14,9 @@ const (
 	// basicRetryPause is the time after a disturbed Read during which only a Register leads to a repetition.
 	// It keeps the responses to the other Reads from using up the attempts.
 	basicRetryPause = 5 * time.Second
+	// unpromptedRetryPause is the time after which a disturbed Read is repeated although the device has sent nothing.
+	// Only the second attempt is made in this way, which saves the last one for a device that sleeps without saying so.
+	unpromptedRetryPause = time.Minute
 )
 
 // basicAttempts tracks the retries of the Reads of basic information. Element i is the number of the next attempt to
@@ -47,10 +51,41 @@ func (e basicsWork) isRetryLeft(i int) bool {
 }
 
 // isRetryDue reports whether the failed Read of basics[i] may be retried now. The first attempt after a Register is due
-// at once. Later attempts wait until the device sends a message at least basicRetryPause after the failure.
+// at once. Later attempts wait until the device sends a message at least basicRetryPause after the failure, or until
+// the time that unpromptedRetryAt returns.
 func (e basicsWork) isRetryDue(now time.Time, i int) bool {
 	disturbed := e.refusalsOf(now, readText(basics[i])).Last
-	return e.nextAttempt(i) == 1 || e.at.LastContact.Sub(disturbed) >= basicRetryPause
+	at, isPlanned := e.unpromptedRetryAt(now, i)
+	return e.nextAttempt(i) == 1 || e.at.LastContact.Sub(disturbed) >= basicRetryPause || isPlanned && !now.Before(at)
+}
+
+// unpromptedRetryAt returns when the Read of basics[i] is repeated even if the device sends nothing.
+func (e basicsWork) unpromptedRetryAt(now time.Time, i int) (at time.Time, isPlanned bool) {
+	if e.nextAttempt(i) != 2 || !e.isAlwaysOn() {
+		return at, false
+	}
+	return e.refusalsOf(now, readText(basics[i])).Last.Add(unpromptedRetryPause).Truncate(time.Millisecond), true
+}
+
+// Commit sets the timer for the Reads that are repeated without a message from the device.
+func (e basicsWork) Commit(now time.Time, fx *Effects) {
+	// An attempt to send a Read loads the registration. Without it, the Reads are postponed and have their timer.
+	if !e.at.Unread || e.task != nil || e.whole == nil {
+		return
+	}
+	for i := range basics {
+		at, isPlanned := e.unpromptedRetryAt(now, i)
+		if isPlanned && at.After(now) {
+			e.armFor(now, at, fx)
+		}
+	}
+}
+
+// TimerFired ends the pause that follows an unanswered Read, so that a repetition can be sent.
+func (e basicsWork) TimerFired(time.Time, *Effects) {
+	if e.at.Unread {
+		e.silent = false
+	}
 }
 
 // planRetry records a temporary failure to read the path basics[i], and schedules a retry if attempts remain.

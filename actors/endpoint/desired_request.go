@@ -29,7 +29,7 @@ func (e profileWork) Next(now time.Time, fx *Effects) bool {
 		return false
 	}
 	repairs := k.NeedsRepair() && !now.Before(k.RepairAt(e.shard.Env.Settings().RepairPace()))
-	k.admitted = k.Repair == 0 && (reads || repairs) && (k.admitted || k.Asked() || e.shard.spare(now))
+	k.admitted = k.Repair == 0 && (reads || repairs) && (k.admitted || k.Asked() || e.admitIdleRequest(now, fx))
 	switch {
 	case !k.admitted:
 		return false
@@ -40,8 +40,8 @@ func (e profileWork) Next(now time.Time, fx *Effects) bool {
 	return e.repair(now, k.Kept, fx)
 }
 
-// remindOfDesired sets the timer for the next check or correction of the device's desired settings. Requests that the
-// rate limit has delayed are retried with exponential backoff.
+// remindOfDesired sets the timer for the next check or correction of the device's desired settings. Requests that are
+// overdue are retried with exponential backoff.
 func (e profileWork) remindOfDesired(now time.Time, k *keeping, fx *Effects) {
 	if e.task != nil || k.Repair != 0 || !e.awake(now) || e.Suspended() {
 		return
@@ -55,7 +55,7 @@ func (e profileWork) remindOfDesired(now time.Time, k *keeping, fx *Effects) {
 	}
 	due = timing.Max(due, k.Since)
 	if !due.After(now) {
-		due = now.Add(min(max(now.Sub(due), spareEvery), agenda.MaxRetryPause))
+		due = now.Add(min(max(now.Sub(due), time.Second), agenda.MaxRetryPause))
 	}
 	if e.at.Listens(due, e.shard.Env.Settings()) {
 		e.armFor(now, due.Add(time.Millisecond), fx)

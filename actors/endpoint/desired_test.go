@@ -193,12 +193,13 @@ func TestSleeperIsRepairedWhenItWakes(t *testing.T) {
 	k.expect(desired.Same, repairRequests)
 }
 
-func TestRepairWaitsForAPlace(t *testing.T) {
+func TestRepairWaitsWhileTheNodeIsBusy(t *testing.T) {
 	k := keptKeeper(t, "")
 	k.wait(25 * time.Hour)
-	k.shard.spared = k.now.Add(time.Minute)
+	k.shard.Env.WaitingHandshakes = func() int { return 1 }
 	k.undo()
 	k.expect(desired.Drifted)
+	k.shard.Env.WaitingHandshakes = nil
 	k.wait(time.Minute)
 	k.expect(desired.Same, repairRequests)
 }

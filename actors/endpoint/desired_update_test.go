@@ -3,6 +3,7 @@ package endpoint
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"dormouse/actors/desired"
 	"dormouse/codec/lwm2m"
@@ -28,7 +29,7 @@ func TestUpdateChangesAKeptSetting(t *testing.T) {
 		k.serve()
 		k.expect(desired.Same, checkRequest)
 		k.e, k.answers[checkRequest] = nil, answer(after)
-		k.advance(spareEvery)
+		k.advance(time.Second)
 		k.message(`CON POST mid=# token=a1 path=rd/$loc query=%s`, c.query)
 		if k.serve(); c.reads {
 			k.expect(desired.Drifted, checkRequest)
@@ -42,7 +43,7 @@ func TestUpdateContradictsAWrittenLifetime(t *testing.T) {
 	k := newKeeper(t, "")
 	has := func(lifetime string) { k.answers[checkRequest] = "2.05 ct=110 payload=" + k.pack("/1/0/1="+lifetime) }
 	update := func() {
-		k.advance(spareEvery)
+		k.advance(time.Second)
 		k.message(`CON POST mid=# token=a1 path=rd/$loc query=lt=60000000`)
 		k.serve()
 	}

@@ -209,6 +209,7 @@ func (e *Endpoint) Handle(now time.Time, ev Event, fx *Effects) {
 // apply runs an event and all that follows from it. It may stop halfway if fx has failed.
 func (e *Endpoint) apply(now time.Time, ev Event, fx *Effects) {
 	e.skipConclude, e.objectChange, e.noAlarms = false, 0, false
+	e.shard.resuming = nil
 	heard := e.at.LastContact
 	e.shard.meter.begin(fx)
 	ev.handle(e, now, fx)

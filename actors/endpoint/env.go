@@ -197,6 +197,9 @@ type Env struct {
 	// Backlog is the measure of package overload. It is called concurrently and must not
 	// block; nil: there is none.
 	Backlog func() int
+	// WaitingHandshakes returns the number of devices that are waiting for their handshake to begin. It is called
+	// concurrently, must not block, and may be nil.
+	WaitingHandshakes func() int
 
 	// Level is the format level to write at, which may rise. If it is nil, the newest level is used.
 	Level func() format.Level
@@ -266,6 +269,8 @@ type Shard struct {
 	ScanValues func(ids.Endpoint, func(key, value []byte)) error
 	// Registrations may be nil.
 	Registrations RegistrationCache
+	// Postponed is told of each endpoint that needs the event ResumeRequests once the load has fallen. It may be nil.
+	Postponed func(ids.Endpoint)
 
 	// Log adds changes to the batches of the shard, for data out.
 	Log changelog.Writer
@@ -276,7 +281,6 @@ type Shard struct {
 	Served  Served
 	resumed time.Time // when this node began to serve the shard
 
-	spared  time.Time // up to when places are taken: spare
 	data    *history.Keeper
 	room    *decoding.Room
 	mapped  devicetype.MappingResult // scratch
@@ -290,7 +294,8 @@ type Shard struct {
 	diaries     diaryWriter
 	renewals    observe.RenewalPacer
 
-	effects *Effects // of the event that is being handled, nil between events
+	effects  *Effects  // of the event that is being handled, nil between events
+	resuming *Endpoint // the endpoint that is handling ResumeRequests, nil for none
 
 	spread overload.Spread
 

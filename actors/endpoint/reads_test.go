@@ -143,6 +143,7 @@ func playRareEvents(t *testing.T) {
 	done := func(error) {}
 	for _, ev := range []Event{
 		Replan{},
+		ResumeRequests{},
 		&CountTraffic{},
 		&CountRejections{Tallies: diary.Tallies{diary.Once(diary.Rejection, c.now)}, Reply: done},
 		&RotateKeys{Key: []byte("a newer key"), Reply: func(Rotated, error) {}},

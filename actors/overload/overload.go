@@ -10,6 +10,7 @@ import (
 // its queued events plus those whose writes are not yet committed. No measure drops data that has been
 // acknowledged.
 const (
+	ResumeReads    = 256  // below this backlog, actors/shell returns to the devices whose Reads were postponed
 	SlowHandshakes = 512  // node/transport/dtls starts only a tenth as many handshakes
 	PostponeReads  = 768  // Reads that no user is waiting for are postponed
 	QueueRegisters = 1024 // node/transport/route delays unencrypted Registers of unknown devices, or sends 5.03

@@ -113,6 +113,7 @@ func (l *loop) open(id ids.Shard) error {
 	s.TemplateMissed = func() { s.warmUp.templatesMissed = true }
 	s.Data().CachedAlarm, s.ScanValues = s.contacts.Alarm, s.contacts.ScanValues
 	s.Registrations = s.contacts
+	s.Postponed = l.postponed.add
 	l.headStartEnd = l.clock + int64(headStart)
 	s.clean = l.clock + int64(cleanupEvery)
 	l.nextTimers = min(l.nextTimers, s.next())

@@ -57,6 +57,8 @@ type loop struct {
 
 	lines lines // see waiting.go
 
+	postponed postponed
+
 	parked          int          // messages; see parking.go
 	publishedParked atomic.Int64 // parked, for other goroutines
 	unparked        []func()     // each handles parked messages whose records have been read
@@ -156,6 +158,7 @@ func (l *loop) turn() (more bool) {
 		more = l.tick()
 		l.markShards()
 		l.fireTimers()
+		l.resumePostponed()
 		l.sweep()
 	}
 	l.proposeAll()
@@ -225,6 +228,9 @@ func (l *loop) pause() time.Duration {
 		next = min(next, c.bedtime()+int64(sweepSlack))
 	}
 	next = min(next, l.nextMarks)
+	if len(l.postponed.queue) > 0 {
+		next = min(next, l.postponed.nextStep)
+	}
 	if l.warming {
 		next = min(next, l.nextWarmUp)
 	}

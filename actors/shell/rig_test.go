@@ -189,6 +189,8 @@ func (c *toy) Handle(now time.Time, ev endpoint.Event, fx *endpoint.Effects) {
 		fx.Replies = append(fx.Replies, ev.Reply)
 	case *endpoint.DownloadProgress:
 		c.obey(now, "w", wire.ReturnPath{}, fx)
+	case endpoint.ResumeRequests:
+		c.r.event("resumed")
 	case endpoint.Tick:
 		c.say(fx, wire.ReturnPath{}, "tick")
 		c.wake = time.Time{}

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"time"
 
 	"dormouse/codec/platform"
@@ -30,12 +31,27 @@ type Found struct {
 	Unknown []search.Unknown `json:"unknown,omitempty"`
 	Gaps
 
+	// Unread is the number of registered devices whose model and firmware version the server has yet to read, and that
+	// satisfy all terms which do not depend on these Reads. Such devices may be missing from the result.
+	Unread int64 `json:"unread,omitempty"`
+
 	Resources []Resource `json:"resources,omitempty"` // describes the resources in FoundDevice.Values
 	Warnings  []string   `json:"warnings,omitempty"`  // names the doubtful terms of a strict search
 
 	// NamedGroups has the groups that each group value of the filter refers to, without their subgroups. It is set only
 	// for the purpose search.ToAct.
 	NamedGroups search.Groups `json:"-"`
+}
+
+// UnreadNote returns a sentence about the devices that the server has not read yet, or "" if there are none.
+func (f *Found) UnreadNote() string {
+	switch f.Unread {
+	case 0:
+		return ""
+	case 1:
+		return "1 device has not been read yet, so a filter cannot find it by its model or firmware version."
+	}
+	return fmt.Sprintf("%d devices have not been read yet, so a filter cannot find them by their model or firmware version.", f.Unread)
 }
 
 // FoundCount is the number of devices that match a search, across all pages.

@@ -167,8 +167,9 @@ func (a *App) environment() (*endpoint.Env, error) {
 		ProtocolsChanged: func(now time.Time) time.Time {
 			return timing.Max(a.protocols.LastChange(now), a.tenants.defaults.LastChange()) // both decide what is observed
 		},
-		Backlog:    func() int { return a.shell.Backlog() },
-		CheckProof: func(now time.Time, proof []byte) (string, error) { return a.trust.CheckProof(now, proof) },
+		Backlog:           func() int { return a.shell.Backlog() },
+		WaitingHandshakes: a.waitingHandshakes,
+		CheckProof:        func(now time.Time, proof []byte) (string, error) { return a.trust.CheckProof(now, proof) },
 		Revision: func(tenant string, number int64) (desired.Revision, bool, error) {
 			return a.revisions.Get(tenant, number)
 		},

@@ -20,6 +20,13 @@ func helloQueueBytes() int { return int(min(128<<20, debug.SetMemoryLimit(-1)/8)
 // be reduced.
 func (a *App) slowsHandshakes() bool { return a.shell.Backlog() >= overload.SlowHandshakes }
 
+func (a *App) waitingHandshakes() int {
+	if a.front == nil {
+		return 0
+	}
+	return a.front.Waiting()
+}
+
 func (a *App) newHandshakeRate() *dtls.Governor {
 	meter := dtls.CPUMeter{Root: os.DirFS("/"), Processors: func() int { return runtime.GOMAXPROCS(0) }}
 	g := &dtls.Governor{Front: a.front, Meter: meter, Behind: a.slowsHandshakes}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"net/url"
 	"strings"
 
 	"dormouse/internal/domain/search"
@@ -58,7 +59,15 @@ func (s *deviceSearch) find(p *people) error {
 		err = printRow(&api.FoundDevice{}, func(f view.Field) string { return strings.ToUpper(f.Header) })
 	}
 
-	for d, listErr := range list.All(context.Background(), p.fetch, parsed) {
+	unreadNote := ""
+	fetch := func(path string, query url.Values, result any) error {
+		err := p.fetch(path, query, result)
+		if page, isPage := result.(*api.Found); isPage {
+			unreadNote = page.UnreadNote()
+		}
+		return err
+	}
+	for d, listErr := range list.All(context.Background(), fetch, parsed) {
 		if err = errors.Join(err, listErr); err != nil {
 			break
 		}
@@ -68,5 +77,9 @@ func (s *deviceSearch) find(p *people) error {
 			err = printRow(d, func(f view.Field) string { return orNone(f.Text) })
 		}
 	}
-	return out.end(err)
+	err = out.end(err)
+	if unreadNote != "" {
+		p.printWarnings([]string{unreadNote})
+	}
+	return err
 }

@@ -64,6 +64,26 @@ func (s *Search) Match(d *Device, groups Groups, now time.Time) bool {
 	return true
 }
 
+// MatchUnread is like Match for a device that the server has not read yet. It reports whether the device satisfies all
+// terms whose result does not depend on these Reads.
+func (s *Search) MatchUnread(d *Device, groups Groups, now time.Time) bool {
+	for i := range s.Words {
+		if w := &s.Words[i]; !w.TestsBasics() && !w.match(d, groups, now) {
+			return false
+		}
+	}
+	return true
+}
+
+// TestsBasics reports whether the term tests a fact that the server reads from a device after a Register.
+func (w *Word) TestsBasics() bool {
+	switch w.Key {
+	case Hardware, Revision, Firmware, Cell, Battery:
+		return true
+	}
+	return false
+}
+
 // FirstMiss returns the text of the first search term that the device does not satisfy, or "" if it
 // satisfies all terms.
 func (s *Search) FirstMiss(d *Device, groups Groups, now time.Time) string {

@@ -28,7 +28,8 @@ func CheckFilter(ctx context.Context, find FilterFinder, filters ...string) Filt
 	return c.FilterResult
 }
 
-// CheckAction is like CheckFilter for the filters of an action. It also examines the names that the filters include.
+// CheckAction is like CheckFilter for the filters of an action. It also examines the names that the filters include,
+// and counts the devices that the filters cannot evaluate yet.
 func CheckAction(ctx context.Context, find FilterFinder, filters ...string) FilterResult {
 	c := checker{ctx: ctx, find: find}
 	for _, filter := range filters {
@@ -36,6 +37,7 @@ func CheckAction(ctx context.Context, find FilterFinder, filters ...string) Filt
 		c.checkExclusions(terms)
 		c.checkNames(terms)
 		c.checkGroupNames(terms)
+		c.checkUnread(terms)
 	}
 	return c.FilterResult
 }
@@ -105,6 +107,18 @@ func (c *checker) checkExclusions(terms []search.Word) {
 		} else if w.Attribute != "" && v.Text == "" && !v.Open { // attr.use:"" spares all that have a use
 			c.check(textOf(w), hasAttribute(w.Attribute))
 		}
+	}
+}
+
+// checkUnread adds a warning if the terms test facts that the server has yet to read from some devices.
+func (c *checker) checkUnread(terms []search.Word) {
+	if !slices.ContainsFunc(terms, func(w search.Word) bool { return w.TestsBasics() }) {
+		return
+	}
+	found, _ := c.search(1, terms...) // the action reports a search that fails
+	note := found.UnreadNote()
+	if note != "" && !slices.Contains(c.Warnings, note) {
+		c.Warnings = append(c.Warnings, note)
 	}
 }
 

@@ -124,3 +124,14 @@ func TestIncompleteSearchIsDoubtful(t *testing.T) {
 		})
 	}
 }
+
+func TestCheckActionCountsUnreadDevices(t *testing.T) {
+	findWithUnread := func(ctx context.Context, s search.Search, p api.Page) (api.Found, error) {
+		found, err := find(ctx, s, p)
+		found.Unread = 700
+		return found, err
+	}
+	for filter, warning := range map[string]string{"fw:<2.0": "700 devices", "-hw:M200": "700 devices", "group:North": ""} {
+		want(t, filter, CheckAction(t.Context(), findWithUnread, filter, filter), warning, "")
+	}
+}

@@ -69,6 +69,7 @@ func (f *Fleet) find(ctx context.Context, shards []ids.Shard, s search.Search, p
 	found.Gaps = gaps
 	found.AsOf = apiTime(part.AsOf)
 	found.Count = api.FoundCount{Total: part.Total, Exact: gaps.None()}
+	found.Unread = part.Unread
 	if part.Upto != nil {
 		found.Cursor = encodeSearchCursor(*part.Upto, &s)
 	}
@@ -333,6 +334,7 @@ func (p *searchResult) merge(other *searchResult, o searchindex.Ordering) {
 	p.Traffic = append(p.Traffic, other.Traffic...)
 	p.Keys.add(other.Keys)
 	p.Total += other.Total
+	p.Unread += other.Unread
 	p.Census.merge(other.Census)
 	p.Devices = append(p.Devices, other.Devices...)
 }

@@ -64,6 +64,7 @@ type searchResult struct {
 	Devices  []rankedDevice     `json:"devices,omitempty"`
 	Upto     *searchindex.Place `json:"upto,omitempty"` // where the search stopped; nil if no more devices match
 	Total    int64              `json:"total"`
+	Unread   int64              `json:"unread,omitempty"` // see api.Found.Unread
 	AsOf     time.Time          `json:"asOf,omitzero"`
 	Census   census             `json:"census,omitempty"`
 	Counting []ids.Shard        `json:"counting,omitempty"` // shards whose table is not ready
@@ -325,6 +326,9 @@ func (l *searcher) scanTable(t *searchindex.Table, column *searchindex.ValueColu
 		e.Device(l.needs, &l.device)
 		if len(cursors) > 0 {
 			l.filteredBy.setFromColumns(cursors, e.ID(), &l.device)
+		}
+		if l.loose == nil && e.IsUnread() && l.search.MatchUnread(&l.device, l.args.Groups, l.now) {
+			l.result.Unread++
 		}
 		if !l.matchDevice() {
 			continue

@@ -98,3 +98,9 @@ func (e *Entry) Waiting() int64 { return int64(e.row.waiting) }
 
 // Outlook returns the hours in which the device is expected to check in.
 func (e *Entry) Outlook() checkin.Outlook { return e.row.outlook }
+
+// IsUnread reports whether the server has yet to read the model and the firmware version of a device that has
+// registered.
+func (e *Entry) IsUnread() bool {
+	return e.row.hasPendingReads && e.shared(sharedHardware) == "" && e.shared(sharedFirmware) == ""
+}

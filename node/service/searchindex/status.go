@@ -35,6 +35,7 @@ type status struct {
 
 	keys                 keyring.State // only with the column Keys
 	fullHandshakePercent uint8         // see Entry.FullHandshakePercent
+	hasPendingReads      bool          // the Reads that follow a Register are not over
 }
 
 // maxAlarmCount is the largest number that status.alarmCounts holds for one severity. It stands for any larger
@@ -116,6 +117,7 @@ func (a *statusReader) statusWithoutSeverities(e *Entry, record []byte) (s statu
 		waiting: uint16(min(c.Active, math.MaxUint16)), state: uint8(slices.Index(checkin.States, v.State)), battery: -1,
 		outlook: outlook, desired: uint8(c.Desired), refused: a.refusedSince(e.row.id, c.LastContact),
 	}
+	s.hasPendingReads = c.Unread
 	s.heardMillis = uint16(c.LastContact.Nanosecond() / 1e6)
 	if len(c.Data) > 0 {
 		if mark, err := history.ParseMark(c.Data); err == nil {

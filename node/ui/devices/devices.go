@@ -120,6 +120,9 @@ func showDevices(v *web.Visit) (web.View, error) {
 		Columns: strings.Join(v.URL.Query()["columns"], ","), Chosen: chosen || len(shown) > len(columns),
 		Choose: web.WithQuery(web.Root+"devices/columns", web.NonEmptyQuery("q", typed)),
 	}
+	if found.Unread > 0 {
+		p.Missing = append(p.Missing, found.UnreadNote())
+	}
 	if leftOut != "" {
 		p.Missing = append(p.Missing, leftOut)
 	}
