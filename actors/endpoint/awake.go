@@ -89,6 +89,7 @@ func (e *Endpoint) noteContact(now time.Time) {
 	e.noteRhythm(now)
 	e.at.LastContact = now
 	e.at.Asleep, e.retrying = false, false
+	e.at.endNotResponding()
 	e.silent, e.isSilentSinceHandshake = false, false
 	e.saveContact = true
 }

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/checkin"
+	"dormouse/internal/domain/reading"
 	"dormouse/internal/domain/traffic"
 )
 
@@ -29,19 +30,21 @@ type Contact struct {
 	Restore    bool // observations or attributes wait to be made again
 	Count      uint16
 
-	MessageID   uint16        // the last one that we used towards the device
-	Active      uint32        // operations that have not ended
-	Redelivered uint32        // in this wake-up
-	Values      uint32        // resources with a last value
-	Beats       checkin.Beats // when it was heard
-	Suspended   bool          // the device is refused
-	Verbose     bool          // each Update is an event
-	Unread      bool          // it registered, and the Reads of basics are not over
-	Missing     bool          // the alarm for its silence is raised
-	Traced      int64         // Unix milliseconds until which its messages are recorded; 0: they are not
-	Timer       int64         // Unix milliseconds of the durable timer, 0 for none
-	Marks       []observe.Mark
-	Answers     []byte // the newest answers, for duplicates (exchange.Answers)
+	MessageID     uint16        // the last one that we used towards the device
+	Active        uint32        // operations that have not ended
+	Values        uint32        // resources with a last value
+	Beats         checkin.Beats // when it was heard
+	Redelivered   uint16        // in this wake-up
+	Reach         checkin.Reach // the evidence that it listens between its messages
+	NotResponding bool          // it has left a request unanswered despite that evidence
+	Suspended     bool          // the device is refused
+	Verbose       bool          // each Update is an event
+	Unread        bool          // it registered, and the Reads of basics are not over
+	Missing       bool          // the alarm for its silence is raised
+	Traced        int64         // Unix milliseconds until which its messages are recorded; 0: they are not
+	Timer         int64         // Unix milliseconds of the durable timer, 0 for none
+	Marks         []observe.Mark
+	Answers       []byte // the newest answers, for duplicates (exchange.Answers)
 
 	Signposted bool // the signpost of Path.Peer is ours (until another device takes the address)
 	Displaced  bool // another device has taken the address, or the TCP connection has closed
@@ -70,14 +73,17 @@ type Contact struct {
 	// (wire.ClassSecret). Parse then leaves Secret nil; see LoadSecret.
 	SecretApart bool
 
+	RoundTrip exchange.RoundTrip // it fills the padding behind the flags
+
+	Clock *reading.Clock // nil unless its timestamps lie in the past; the Clock itself is never changed
+
 	Data    []byte // what its next report must know (history.Mark), nil for nothing
 	Session []byte // state of the session (session.AppendState), nil for none
 	Secret  []byte // its secret (session.AppendSecret), sealed; nil where Session is
 
 	Gateway ids.Endpoint // of an end device, 0 for all others
 
-	Traffic   traffic.Usage
-	RoundTrip exchange.RoundTrip
+	Traffic traffic.Usage
 }
 
 // isConnected reports whether a device with credentials has a connection over which it can be reached.
@@ -101,6 +107,7 @@ const (
 	contactVersion3 = 3
 	contactVersion4 = 4
 	contactVersion5 = 5
+	contactVersion6 = 6 // from format level 9 on
 )
 
 // Second byte of flags, from version 2 on.
@@ -148,6 +155,13 @@ const (
 	contactDisplaced   byte = 32  // from format level 5 on
 	contactTraffic     byte = 64  // from format level 7 on
 	contactRoundTrip   byte = 128 // from format level 7 on
+)
+
+// Sixth byte of flags, of version 6.
+const (
+	contactReach byte = 1 << iota
+	contactNotResponding
+	contactClock
 )
 
 const (
@@ -246,5 +260,40 @@ func (c *Contact) parseFifth(f *wire.Fields) bool {
 	if flags&contactRoundTrip != 0 {
 		c.RoundTrip = exchange.RoundTrip{Smoothed: f.Uint16(), Variation: f.Uint16(), Weak: f.Uint16()}
 	}
-	return flags != 0 && flags == c.fifth()
+	return flags == c.fifth()
+}
+
+// sixth is the sixth byte of flags, 0 where version 5 says all.
+func (c *Contact) sixth() byte {
+	return flagIf(c.Reach != 0, contactReach) | flagIf(c.NotResponding, contactNotResponding) | flagIf(c.Clock != nil, contactClock)
+}
+
+// appendSixth appends that byte and the fields that it announces.
+func (c *Contact) appendSixth(dst []byte, flags byte) []byte {
+	dst = append(dst, flags)
+	if flags&contactReach != 0 {
+		dst = append(dst, byte(c.Reach))
+	}
+	if flags&contactClock != 0 {
+		dst = c.Clock.Append(dst)
+	}
+	return dst
+}
+
+// parseSixth reads what appendSixth has written. It reports whether Append could have written it.
+func (c *Contact) parseSixth(f *wire.Fields) bool {
+	flags := f.Byte()
+	c.NotResponding = flags&contactNotResponding != 0
+	if flags&contactReach != 0 {
+		c.Reach = checkin.Reach(f.Byte())
+	}
+	if flags&contactClock != 0 {
+		clock, n, err := reading.ParseClock(f.Peek())
+		if err != nil {
+			return false
+		}
+		f.Cut(n)
+		c.Clock = &clock
+	}
+	return flags != 0 && flags == c.sixth() && c.Reach <= checkin.MaxReach
 }

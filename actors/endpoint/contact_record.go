@@ -37,13 +37,17 @@ func (c *Contact) Append(dst []byte) []byte {
 		flagIf(c.Restore, contactRestore) |
 		flagIf(c.HasWindow, contactWindow) |
 		flagIf(c.Queue, contactQueue) |
-		flagIf(c.Active|c.Redelivered|c.Values != 0, contactCounts) |
+		flagIf(c.Active|c.Values != 0 || c.Redelivered != 0, contactCounts) |
 		flagIf(len(c.Marks) > 0, contactMarks)
 	more := c.more()
 	last := c.last()
 	fourth := c.fourth()
 	fifth := c.fifth()
-	if fifth != 0 {
+	sixth := c.sixth()
+	if sixth != 0 {
+		dst = append(dst, contactVersion6, flags, more, last, fourth, fifth)
+		dst = c.appendSixth(c.appendFifth(dst, fifth), sixth)
+	} else if fifth != 0 {
 		dst = append(dst, contactVersion5, flags, more, last, fourth, fifth)
 		dst = c.appendFifth(dst, fifth)
 	} else if fourth != 0 {
@@ -111,7 +115,7 @@ func (c *Contact) Parse(b []byte) error {
 	if version != contactVersion1 {
 		more = f.Byte()
 	}
-	if version < contactVersion1 || version > contactVersion5 || version < contactVersion3 && more&^contactMore != 0 {
+	if version < contactVersion1 || version > contactVersion6 || version < contactVersion3 && more&^contactMore != 0 {
 		return ErrRecord
 	}
 	if version >= contactVersion3 {
@@ -125,7 +129,10 @@ func (c *Contact) Parse(b []byte) error {
 		c.SignedOff = last&contactSignedOff != 0
 		c.Updating = last&contactUpdating != 0
 	}
-	if version >= contactVersion4 && !c.parseFourth(f.Byte()) || version == contactVersion5 && !c.parseFifth(&f) {
+	if version >= contactVersion4 && !c.parseFourth(f.Byte()) || version >= contactVersion5 && !c.parseFifth(&f) {
+		return ErrRecord
+	}
+	if version == contactVersion5 && c.fifth() == 0 || version == contactVersion6 && !c.parseSixth(&f) {
 		return ErrRecord
 	}
 	c.Bare = more&contactBare != 0
@@ -158,7 +165,7 @@ func (c *Contact) Parse(b []byte) error {
 	c.Timer = f.Varint()
 	if flags&contactCounts != 0 {
 		c.Active = uint32(f.Uvarint())
-		c.Redelivered = uint32(f.Uvarint())
+		c.Redelivered = uint16(f.Uvarint())
 		c.Values = uint32(f.Uvarint())
 	}
 	if flags&contactMarks != 0 {

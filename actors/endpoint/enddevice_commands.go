@@ -21,7 +21,7 @@ type ForEndDevice struct {
 // device must be wrapped in a ForEndDevice and delivered to the gateway.
 func (s *Shard) GatewayOf(id ids.Endpoint) (gateway ids.Endpoint, err error) {
 	record, found, err := s.Contact(id)
-	if err != nil || !found || len(record) == 0 || record[0] != contactVersion5 {
+	if err != nil || !found || len(record) == 0 || record[0] < contactVersion5 {
 		return 0, err
 	}
 	var c Contact

@@ -30,30 +30,38 @@ func withoutErasedValues(e *Endpoint, arrival time.Time, nodes []lwm2m.Node, fro
 	if latest == 0 {
 		return nodes
 	}
-	until := time.UnixMilli(latest)
-	isErased := func(n lwm2m.Node) bool { return takenAt(arrival, &n, from).Before(until) }
-	if !slices.ContainsFunc(nodes, isErased) {
+	isBefore := func(n lwm2m.Node) bool {
+		at, isStamped := n.At.Resolve(arrival)
+		return isStamped && at.UnixMilli() < latest || arrival.UnixMilli() < latest
+	}
+	if !slices.ContainsFunc(nodes, isBefore) {
 		return nodes
 	}
-	until = cutoffOf(e, fx)
-	kept := slices.DeleteFunc(slices.Clone(nodes), isErased)
+	until := cutoffOf(e, fx)
+	if until.IsZero() {
+		return nodes
+	}
+	from.erasedUntil = until.UnixNano()
+	kept := slices.DeleteFunc(slices.Clone(nodes), func(n lwm2m.Node) bool { return e.datingOf(arrival, &n, from).Before(until) })
 	countDiscarded(e, from.storedAt, len(nodes)-len(kept), fx)
 	return kept
 }
 
-// takenAt returns when a value was measured. It ignores the timestamp of a clock that was never set or that shows the
-// wrong year, because such a device would otherwise lose all of its future readings.
-func takenAt(arrival time.Time, n *lwm2m.Node, from *origin) time.Time {
+// datingOf returns the time that dates a value in the history, as devicetype.Map chooses it. That is the arrival if the
+// device's clock is wrong, because such a device would otherwise lose all of its future readings. A timestamp that only
+// the retention period would replace still counts, because the reading really is that old.
+func (e *Endpoint) datingOf(arrival time.Time, n *lwm2m.Node, from *origin) time.Time {
 	at, isStamped := n.At.Resolve(arrival)
-	if !isStamped || !reading.Trusted(at, arrival) {
+	gathered := from.readings[n.Path]
+	switch {
+	case !isStamped || !reading.Trusted(at, arrival):
+		return arrival
+	case gathered != nil && gathered.IsLog():
+		return at
+	case !reading.IsCredibleAlone(at, arrival), e.judge(arrival, n.Path, n.At, from).Stopped && !e.flag(deviceTimeSetting):
 		return arrival
 	}
-	gathered := from.readings[n.Path]
-	isHistory := gathered != nil && gathered.ClockRan
-	if isHistory || reading.IsCredibleAlone(at, arrival) {
-		return at
-	}
-	return arrival
+	return at
 }
 
 // withoutErasedResults returns a decoder's result without the readings from before the device's cut-off, and their number.

@@ -43,7 +43,7 @@ func (e *Endpoint) takeResponse(now time.Time, d *Datagram, fx *Effects) {
 		out, mine := c.conn().MatchResponse(now, c.client, m)
 		if mine {
 			if !conn.IsRelaysResponse(d.Path, m) {
-				e.contacted(now)
+				e.responded(now)
 			}
 			if resumed {
 				e.executing(now, e.task.operation(), fx)

@@ -10,6 +10,7 @@ import (
 	"dormouse/actors/observe"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/reading"
 )
 
 // origin describes how the values of a message reached the server: in a Read response, a notification or an LwM2M Send.
@@ -24,6 +25,8 @@ type origin struct {
 	unprompted bool
 	// overtaken means that a later notification of the same observation arrived first.
 	overtaken bool
+	// isIdle means that the server has read the values on its own initiative, and nobody was waiting for them.
+	isIdle bool
 	// stampsOnlyOrder is devicetype.Device.StampsOnlyOrder. applyTimes sets it.
 	stampsOnlyOrder bool
 	// unreadable lists the paths of the values that were dropped because they could not be decoded.
@@ -41,6 +44,10 @@ type origin struct {
 
 	lists    *lists   // set by store; nil if the message cannot remove an instance
 	readings readings // set by store
+	// clock is what is known about a wrong clock of the device, or nil. store sets it.
+	clock *reading.Clock
+	// erasedUntil is the device's cut-off in Unix nanoseconds, if the message has timestamps before it. storePart sets it.
+	erasedUntil int64
 }
 
 // readOf returns an origin that marks values as the response to a Read of the given paths.

@@ -60,6 +60,7 @@ func (t *ownRead) take(
 		from := readOf(t.Path).askedByServer()
 		from.paths = t.covered()
 		from.via = end.Delivery
+		from.isIdle = t.Idle
 		e.store(now, slices.Clone(values), from, fx)
 	}
 	return values, false

@@ -2,8 +2,10 @@ package endpoint
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
+	"dormouse/actors/observe"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/devicetype"
@@ -89,10 +91,28 @@ func (e *Endpoint) reportingDevice(arrival time.Time, from *origin, fx *Effects)
 	d.StampsOnlyOrder = from.stampsOnlyOrder
 	d.Unreadable = from.unreadable
 	d.Judge = e.shard.device.judge
+	if from.isIdle {
+		d.IsRecorded = e.isRecordedSinceRegister
+	}
 	if from.lists != nil {
 		d.Gone = from.lists.gone
 	}
 	return d
+}
+
+// isRecordedSinceRegister implements devicetype.Device.IsRecorded for the server's own Reads. After a Register, the
+// server observes resources and also reads their objects, and must not count both responses as readings.
+func (e *Endpoint) isRecordedSinceRegister(p lwm2m.Path, v lwm2m.Value) bool {
+	if !e.readValues() {
+		return false
+	}
+	last, isKnown := e.values[p]
+	if !isKnown || last.Arrival < e.reg().Since.Truncate(time.Millisecond).UnixNano() {
+		return false
+	}
+	return last.has(v) || slices.ContainsFunc(e.reg().Observations, func(o observe.Observation) bool {
+		return !o.Pending && slices.ContainsFunc(o.Paths, func(observed lwm2m.Path) bool { return observed.Contains(p) })
+	})
 }
 
 // AppendPaths appends to dst the path of each resource that has a non-empty last known value. It implements

@@ -20,6 +20,7 @@ import (
 	"dormouse/codec/query"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
+	"dormouse/internal/domain/reading"
 )
 
 // at is a time as records keep it: whole milliseconds.
@@ -206,6 +207,11 @@ func contacts() []struct {
 			Answers: answers.Append(nil, at, 2),
 		}, "01fff4dbd8efb268c0a907070120010db8000000000000000000000001163320010db8000000000000000000000002ffff80" +
 			"8080801088270001b485e0efb2680301ac02000cffffff07f4dbd8efb268000001016ae729c00102030400070103616263"},
+		{"not responding", Contact{LastContact: at, LastUpdate: at, Path: v4, Reach: 94, NotResponding: true},
+			"060000000000035e" + "f4dbd8efb268000000c00002011633000000000000"},
+		{"with a slow clock", Contact{LastContact: at, LastUpdate: at, Path: v4,
+			Clock: new(reading.Clock{}.After(reading.Time{Stamp: 1e6, Arrival: 16385e6}, reading.Digest{Paths: 0x0102, Values: 0x0304}))},
+			"06000000000004" + "00010203040180800100" + "f4dbd8efb268000000c00002011633000000000000"},
 		{"credentials alone", Contact{LastContact: at, LastUpdate: at, Bare: true, Secured: true}, "020013f4dbd8efb26800000000000000"},
 		{"session alone", Contact{LastContact: at, LastUpdate: at, Path: v4, Bare: true, Secured: true, Unproven: true, Session: []byte{0x12, 0xc1, 7, 0xe8, 7}, Secret: []byte("sealed")}, "02000ff4dbd8efb268000000c000020116330000000000000512c107e807067365616c6564"},
 		{"registered by DTLS", Contact{LastContact: at, LastUpdate: at, Path: v4, Registered: true, Lifetime: 60, Secured: true, Session: []byte{0x12, 64, 0}, Secret: []byte{1}}, "02100af4dbd8efb268000000c0000201163300003c000000031240000101"},
@@ -238,7 +244,9 @@ func TestContactBothWaysAndCut(t *testing.T) {
 			t.Errorf("%s: %+v\nwant %+v", tc.name, got, tc.contact)
 		}
 		version := byte(contactVersion1)
-		if tc.contact.fifth() != 0 {
+		if tc.contact.sixth() != 0 {
+			version = contactVersion6
+		} else if tc.contact.fifth() != 0 {
 			version = contactVersion5
 		} else if tc.contact.fourth() != 0 {
 			version = contactVersion4
@@ -306,6 +314,8 @@ func values(t testing.TB) []struct {
 	}{
 		{"text", LastValue{Value: lwm2m.String("abc"), At: at, Received: at}, "00f4dbd8efb2680103616263"},
 		{"integer, stamped", LastValue{Value: lwm2m.Integer(-750), At: time.Unix(0, at.UnixNano()-1), Stamped: true, Received: at}, "01f4dbd8efb268fec9c1b59a82f5e33102db0b"},
+		{"from a slow clock", LastValue{Value: lwm2m.Integer(-750), At: time.Unix(0, at.UnixNano()-1), Stamped: true, Received: at, lag: 1},
+			"11f4dbd8efb268fec9c1b59a82f5e331" + "02" + "02db0b"},
 		{"float", LastValue{Value: lwm2m.Float(22.5), At: at, Received: at}, "00f4dbd8efb26804808080808080a09b40"},
 		{"outdated", LastValue{Value: lwm2m.String("abc"), At: at, Received: at, Outdated: true}, "02f4dbd8efb2680103616263"},
 		{"none", LastValue{At: at, Received: at}, "00f4dbd8efb26800"},

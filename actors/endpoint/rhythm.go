@@ -30,6 +30,8 @@ func (c *Contact) Rhythm(node *Config, outages Outages) checkin.Facts {
 		Window:      c.awakeFor(node),
 		Unreachable: c.Asleep || !c.Registered || !c.hasWayBack(),
 		Suspended:   c.Suspended, SignedOff: c.SignedOff || c.Gateway != 0 && !c.Registered,
-		Defer: outages.Defer,
+		SleepAssumed:  c.Asleep && c.Gateway == 0 && c.online(node),
+		NotResponding: c.NotResponding,
+		Defer:         outages.Defer,
 	}
 }

@@ -69,7 +69,7 @@ func (e operationWork) Next(now time.Time, fx *Effects) bool {
 		return over
 	}
 	if op.Attempt.Delivered {
-		if e.at.Redelivered >= uint32(e.shard.Env.Settings().MaxPending) {
+		if int(e.at.Redelivered) >= e.shard.Env.Settings().MaxPending {
 			return false
 		}
 		e.at.Redelivered++

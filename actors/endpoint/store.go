@@ -34,6 +34,9 @@ func (e *Endpoint) store(now time.Time, nodes []lwm2m.Node, from origin, fx *Eff
 	arrival = e.shard.Env.RecordTime(arrival)
 	timed := hasDeviceTimes(nodes)
 	nodes = e.applyTimes(arrival, nodes, timed, &from)
+	if timed {
+		from.clock = e.followClock(arrival, nodes, &from)
+	}
 	if len(nodes) > 0 && !e.listingSuffices(nodes, &from) && !e.loadValues(timed) {
 		fx.Fail(errValues)
 	}
@@ -136,6 +139,9 @@ func (e *Endpoint) storeOne(arrival time.Time, n lwm2m.Node, from *origin, fx *E
 		v.doubt = r.Doubt(verdict, e.delivery(arrival, from))
 	}
 	v.At, v.Stamped = n.At.Resolve(arrival)
+	if from.clock != nil {
+		v.lag = time.Duration(from.clock.Correct(timeOfReading(arrival, n.At)).Lag)
+	}
 	_, known := e.values[n.Path]
 	switch {
 	case verdict.Kind == reading.Old, from.lists != nil && from.lists.ended(n.Path):

@@ -231,6 +231,9 @@ func (e *Endpoint) endRequest(now time.Time, end agenda.End, fx *Effects) {
 	if missed && !a.request.Once {
 		// Who acknowledged listens to the next request, until its window is over.
 		e.at.Asleep, e.retrying = end.Unheard() || e.at.Gateway != 0, false // an end device must let its siblings pass
+		if end.Unheard() {
+			e.noteUnheard(a)
+		}
 		e.saveContact = true
 		fx.AddNotice(RequestTimedOut, e.name(), end.Outcome.String())
 	}

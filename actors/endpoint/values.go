@@ -22,6 +22,8 @@ type LastValue struct {
 	Outdated bool
 	// doubt says why the next reading may have the same stamp.
 	doubt reading.Doubt
+	// lag is by how much the device's clock was known to be behind.
+	lag time.Duration
 }
 
 // The bits of the first byte of a stored LastValue.
@@ -29,26 +31,31 @@ const (
 	valueStamped = 1 << iota
 	valueOutdated
 	valueDoubt // and the next bit
+	_
+	valueLag // from format level 9 on
 )
 
 // Time is when the device had the value: its own stamp, unless that is one which a
 // clock that was never set gives, before 2001 or more than a day ahead. The time of
 // reception stands in its place then, and where there is none: no time means now
-// (RFC 8428 section 4.5.3).
+// (RFC 8428 section 4.5.3). The stamp of a clock that is known to be slow is corrected.
 func (v *LastValue) Time() time.Time {
 	if !v.Stamped || !reading.Trusted(v.At, v.Received) {
 		return v.Received
 	}
-	return v.At
+	return v.At.Add(v.lag)
 }
 
 // Append appends the stored form (docs/formats/endpoint.md).
 func (v *LastValue) Append(dst []byte) []byte {
 	flags := byte(v.doubt)*valueDoubt | flagIf(v.Stamped, valueStamped) | flagIf(v.Outdated, valueOutdated)
-	dst = append(dst, flags)
+	dst = append(dst, flags|flagIf(v.lag != 0, valueLag))
 	dst = wire.AppendTime(dst, v.Received)
 	if v.Stamped {
 		dst = binary.AppendVarint(dst, v.At.UnixNano())
+	}
+	if v.lag != 0 {
+		dst = binary.AppendVarint(dst, int64(v.lag))
 	}
 	return lwm2m.AppendValue(dst, v.Value)
 }
@@ -62,6 +69,9 @@ func ParseLastValue(b []byte) (v LastValue, err error) {
 	v.At = v.Received
 	if v.Stamped {
 		v.At = time.Unix(0, f.Varint())
+	}
+	if flags&valueLag != 0 {
+		v.lag = time.Duration(f.Varint())
 	}
 	value, n, err := lwm2m.ParseValue(f.Peek())
 	if err != nil {

@@ -14,6 +14,9 @@ type Rhythm struct {
 	Hours       []CheckInHour `json:"hours,omitempty"`
 	Waiting     int           `json:"waiting"`              // the number of the device's unfinished operations
 	Connection  *Connection   `json:"connection,omitempty"` // nil if the device has never connected, or is behind a gateway
+
+	// SleepAssumed is set in the state "asleep" if the device has announced no sleep, so that it may also be broken.
+	SleepAssumed bool `json:"sleepAssumed,omitempty"`
 }
 
 // CheckInHour says whether a device was heard in the clock hour that begins at From.

@@ -71,7 +71,7 @@ var (
 		"cause":  "The cause of the rejection, if the devices were rejected.",
 		"among":  "The total number of devices that have the property which the affected devices share.",
 		"filter": "A search filter that selects the affected devices.",
-	}).enum("kind", "late lost refused unlisted")
+	}).enum("kind", "late lost refused unlisted notResponding")
 )
 
 const (

@@ -70,7 +70,7 @@ var (
 		"unknown":     "The terms of the search filter that were not recognized and were ignored.",
 		"counting":    "The number of shards whose devices are still being loaded. Try again shortly for a complete result.",
 		"missing":     "Shards for which no node responded.",
-	}).enum("devices.state", "awake alwaysOn asleep late lost neverSeen suspended signedOff")
+	}).enum("devices.state", "awake alwaysOn asleep late lost neverSeen suspended signedOff notResponding")
 	deviceCountSchema = schemaOf[api.Census]("DeviceCount", notes{
 		"by": "The number of devices for each search filter keyword and each of its values. " +
 			"worstAlarm counts the devices with open alarms by their highest severity.",

@@ -7,7 +7,9 @@ import (
 	"net/http"
 	"time"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/checkin"
 	"dormouse/internal/domain/waking"
 	"dormouse/internal/util/timing"
 	"dormouse/node/client"
@@ -112,12 +114,31 @@ func (a *askCommand) requestOperation(ctx context.Context, q *deviceOperation, d
 // be reached now. It returns "" if the device is connected, or if the request fails.
 func (a *askCommand) fetchAbsence(t target) string {
 	a.requestSlots <- struct{}{}
+	defer func() { <-a.requestSlots }()
 	d, err := a.fetchObject(t.id)
-	<-a.requestSlots
 	if err != nil {
 		return ""
 	}
-	return describeAbsence(&d, time.Now())
+	return a.explainAbsence(t.id, &d)
+}
+
+// explainAbsence is describeAbsence, except that it asks the server whether a silent device is really asleep.
+func (inv *invocation) explainAbsence(id ids.Object, d *client.Device) string {
+	absence := describeAbsence(d, time.Now())
+	if absence == "" || !d.Registration.Registered {
+		return absence
+	}
+	var rhythm platform.Rhythm
+	err := inv.ask(http.MethodGet, platform.DeviceAddress(id.String(), "rhythm"), nil, &rhythm)
+	lastMessage := "; its last message arrived at " + formatLocalTime(d.Availability.LastMessage, time.Now())
+	switch {
+	case err != nil:
+	case rhythm.State == string(checkin.NotResponding):
+		return "is not responding" + lastMessage
+	case rhythm.SleepAssumed:
+		return "is asleep or not responding" + lastMessage
+	}
+	return absence
 }
 
 // describeAbsence returns why the device cannot be reached now, such as "is asleep", or "" if it is

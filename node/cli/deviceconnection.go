@@ -7,6 +7,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/checkin"
 	"dormouse/node/api"
 	"dormouse/node/view"
 )
@@ -21,6 +22,9 @@ func (inv *invocation) showConnection(id ids.Object) error {
 	err := inv.ask(http.MethodGet, platform.DeviceAddress(id.String(), "rhythm"), nil, &rhythm)
 	if err != nil && statusOf(err) != http.StatusNotFound {
 		return err
+	}
+	if rhythm.State == string(checkin.NotResponding) {
+		fmt.Fprintf(inv.Out, "state: %q\n", stateWords[rhythm.State])
 	}
 	if rhythm.Connection != nil {
 		printConnection(inv.Out, rhythm.Connection)

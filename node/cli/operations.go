@@ -191,7 +191,8 @@ func (o *operationsCommand) show() error {
 	if d, err := o.fetchObject(op.Device); err == nil {
 		device = shown(cmp.Or(d.Endpoint, d.Name))
 		if op.Status == platform.Pending {
-			if away := describeAbsence(&d, time.Now()); away != "" {
+			away := o.explainAbsence(op.Device, &d)
+			if away != "" {
 				device += ", which " + away
 			}
 		}

@@ -34,7 +34,9 @@ To list rejected devices that have never connected, use dormouse refusals.`,
 }
 
 // stateWords maps the API names of device states to display text, where the two differ.
-var stateWords = map[string]string{"alwaysOn": "always on", "neverSeen": "never seen", "signedOff": "signed off"}
+var stateWords = map[string]string{
+	"alwaysOn": "always on", "neverSeen": "never seen", "signedOff": "signed off", "notResponding": "not responding",
+}
 
 // traitWords maps search keywords, such as "fw", to display text, such as "firmware". The overview uses it to
 // show what the devices with the same problem have in common.
@@ -137,7 +139,7 @@ func describeAlarmCounts(alarms *api.AlarmGroups) string {
 func (inv *invocation) printProblems(problems []api.Problem) error {
 	rows := [][]string{{"DEVICES", "PROBLEM", "IN COMMON", "PUT ASIDE BY", "FILTER"}}
 	for _, g := range problems {
-		kind := string(g.Kind)
+		kind := cmp.Or(stateWords[string(g.Kind)], string(g.Kind))
 		common := cmp.Or(view.RejectionCauses[g.Cause].Title, g.Cause)
 		asideBy := ""
 		if g.Kind == triage.Unlisted {

@@ -49,7 +49,7 @@ func (f *Facts) Outlook(v *View, now time.Time) (o Outlook) {
 	switch {
 	case v.State == Late, v.State == Lost && now.Sub(v.LostAt) < expectedAfterLoss:
 		o.Missed |= repeated(next, usual, (present-OutlookHours+1)*3600, now.Unix()) &^ o.Came
-	case v.State == Awake, v.State == Asleep, v.State == AlwaysOn:
+	case v.State == Awake, v.State == Asleep, v.State == AlwaysOn, v.State == NotResponding:
 		if !v.Regular && heard&0b1110 == 0b1110 { // no regular interval, but the device sends every hour
 			next = now
 			usual = time.Hour

@@ -15,10 +15,13 @@ const (
 	NeverSeen State = "neverSeen" // the device has never contacted the server
 	Suspended State = "suspended" // an operator has suspended the device, so the server rejects it
 	SignedOff State = "signedOff" // the device has deregistered itself
+
+	NotResponding State = "notResponding" // the device used to respond between its check-ins, and has stopped doing so
 )
 
-// States lists all device states, starting with those most likely to need an operator's attention.
-var States = []State{Lost, Late, NeverSeen, Suspended, SignedOff, Asleep, Awake, AlwaysOn}
+// States lists all device states, roughly starting with those most likely to need an operator's attention. Nodes
+// exchange counts in this order, so a new state must be added at the end.
+var States = []State{Lost, Late, NeverSeen, Suspended, SignedOff, Asleep, Awake, AlwaysOn, NotResponding}
 
 // Facts is the input from which the function [At] computes a device's check-in state, such as asleep or late.
 // Nearly all of it comes from the small record that is rewritten for every message of the device.
@@ -33,6 +36,9 @@ type Facts struct {
 	Unreachable bool // not listening regardless of Window, because a request was lost or there is no session
 	Suspended   bool
 	SignedOff   bool
+
+	SleepAssumed  bool // the device has announced no sleep, and is Unreachable only until the server hears from it
+	NotResponding bool // a request went unanswered although its Reach expected a response
 
 	// Defer postpones a deadline that is measured from a message at time from, by the time during which
 	// the server could not receive the device's messages. It is nil if there was no such outage.
@@ -97,6 +103,9 @@ func At(f *Facts, now time.Time) View {
 		v.Since = v.Next
 	case listens:
 		v.State = AlwaysOn
+	case f.SleepAssumed && f.NotResponding:
+		v.State = NotResponding
+		v.Since = f.Last
 	default:
 		v.State = Asleep
 		v.Since = sleeps

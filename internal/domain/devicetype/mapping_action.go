@@ -121,6 +121,9 @@ func (m *mapper) signal(n *lwm2m.Node, when Time) {
 		m.raiseProblem(failed, n, when, "is not a number")
 		return
 	}
+	if m.news.recorded {
+		return
+	}
 	x := m.newMeasurement(n.Path, when, signalSeries.Type)
 	x.Signal = true
 	one := m.seriesName(n.Path, signalSeries, m.isFirst(n.Path, signalSeries))

@@ -33,6 +33,9 @@ func (m *mapper) measurement(n *lwm2m.Node, when Time, mapping *Mapping) {
 		m.raiseProblem(failed, n, when, "is not a number")
 		return
 	}
+	if m.news.recorded {
+		return
+	}
 	one, type_ := m.seriesOf(n.Path, mapping.Measurement)
 	one.Unit = m.unit(n, mapping)
 	x := m.findJoinableMeasurement(when, type_, &one, n.Path)

@@ -38,6 +38,8 @@ type news struct {
 	idle bool
 	// repeated is true if the value equals the last known value and has the same device timestamp.
 	repeated bool
+	// recorded is true if another message provides the measurement; see Device.IsRecorded.
+	recorded bool
 }
 
 // counts reports whether the reported value increases the count of an open alarm. It does not if it is a
@@ -54,7 +56,8 @@ func (n news) reaches(decoder string) bool { return !n.idle || decoder == omamet
 func (m *mapper) newsOf(n *lwm2m.Node, kind reading.Kind, r *Resource) news {
 	v := news{old: kind == reading.Old, repeated: kind == reading.Repeat}
 	v.unasked = m.device.Cause == AutoObserved && (r == nil || r.Mapping == nil || !r.Mapping.AutoObserve)
-	if m.device.Past == nil || !m.shared && !v.unasked {
+	v.recorded = m.device.IsRecorded != nil && m.device.IsRecorded(n.Path, n.Value)
+	if m.device.Past == nil || !m.shared && !v.unasked && !v.recorded {
 		return v
 	}
 	known, same := m.device.Past.Compare(n.Path, n.Value)
@@ -62,7 +65,7 @@ func (m *mapper) newsOf(n *lwm2m.Node, kind reading.Kind, r *Resource) news {
 		known = true
 		same = m.Values[before.value].Value == n.Value
 	}
-	v.idle = m.shared && same || v.unasked && !known
+	v.idle = (m.shared || v.recorded) && same || v.unasked && !known
 	return v
 }
 

@@ -50,6 +50,9 @@ type Device struct {
 	// Judge determines whether a value of p with the timestamp s is new, old or a repeat. If it is not
 	// nil, it is used instead of Old.
 	Judge func(p lwm2m.Path, s lwm2m.Stamp) reading.Verdict
+	// IsRecorded reports whether the history gets the reading from another message, such as a notification. The value
+	// then creates no measurement, and no event unless it has changed. IsRecorded may be nil.
+	IsRecorded func(p lwm2m.Path, v lwm2m.Value) bool
 	// Whole holds the number of values for each path in a long message that is passed to Map in several
 	// parts. It is nil if Map receives the whole message at once.
 	Whole map[lwm2m.Path]int

@@ -41,6 +41,8 @@ type Message struct {
 	Current   bool  // the values are the device's current ones, even if its clock is behind
 	Sent      bool  // the message is a Send; notifications and responses may repeat a reading many times
 	Overtaken bool  // a later message arrived first; only a later timestamp overrides that
+
+	Clock *Clock // what is known about the device's clock, including this message; nil if the clock is right
 }
 
 // Doubt tells why a device might put the timestamp of its last reading on its next reading too, for example
@@ -105,6 +107,9 @@ func (r *Resource) Add(stamp int64, same bool) {
 	r.dense = r.dense || stamp > r.LastStamp && stamp-r.LastStamp <= clockResolution(r.LastStamp)
 }
 
+// IsLog reports whether the message has several readings of the resource with timestamps.
+func (r *Resource) IsLog() bool { return r.stamped > 1 }
+
 // Judge classifies one reading of the resource r, which arrived in the message m, as new, old or a
 // repeat. t is the time by which the reading is ordered, and stamp is the timestamp that was passed to
 // Resource.Add.
@@ -112,7 +117,8 @@ func Judge(t Time, stamp int64, r *Resource, m Message) Verdict {
 	v := Verdict{Telling: r.stampIdentifiesReading(stamp, t.Arrival)}
 	isStampAgain := stamp != 0 && stamp == r.LastStamp && r.oldest == r.newest
 	standsStill := r.Last.Doubt == Still || r.Last.Doubt == Vague && !r.same
-	v.Stopped = isStampAgain && standsStill && !clockMayStillShow(stamp, t.Arrival)
+	v.Stopped = isStampAgain && standsStill && !clockMayStillShow(stamp, t.Arrival) ||
+		r.oldest == r.newest && m.Clock.standsStillAt(stamp)
 	switch {
 	case m.Overtaken && (r.Last.Stamp == 0 || t.Stamp <= r.Last.Stamp), r.Known && r.Last.Outdates(t, m):
 		v.Kind = Old

@@ -2,8 +2,10 @@ package search
 
 import (
 	"fmt"
+	"slices"
 
 	"dormouse/codec/format"
+	"dormouse/internal/domain/checkin"
 )
 
 // Each release has extended the filter language. A node of the previous release does not reject an
@@ -47,6 +49,11 @@ func termLevel(t token) (level format.Level) {
 	s.addTerm(&t)
 	for _, w := range s.Words {
 		level = max(level, keyLevels[w.Key])
+		if w.Key == State && slices.ContainsFunc(w.Values, isNotResponding) {
+			level = max(level, format.Ninth)
+		}
 	}
 	return level
 }
+
+func isNotResponding(v Value) bool { return StateValues[v.Place] == string(checkin.NotResponding) }

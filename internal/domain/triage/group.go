@@ -25,7 +25,12 @@ const (
 	// Unlisted is the problem of a rejected device that has a key but has never registered. Such a device
 	// appears in no device list, so it is counted separately from the kind Refused.
 	Unlisted Kind = "unlisted"
+
+	NotResponding Kind = "notResponding"
 )
+
+// IsSilence reports whether the problem is a state of the device, which has the same name.
+func (k Kind) IsSilence() bool { return k == Late || k == Lost || k == NotResponding }
 
 // Trait is an attribute that devices can share, such as a firmware version, expressed as a search
 // filter keyword and its value.
@@ -86,7 +91,7 @@ var preferred = []string{"cell", "fw", "hw", "type", "group", "node"}
 
 // Groups sorts devices that have a problem into groups for display, and returns the groups with the largest
 // first. Each device counted in the cohorts ends up in exactly one group. Rejected devices are grouped by the
-// cause of the rejection. Late and lost devices are grouped by shared attributes, such as their radio cell.
+// cause of the rejection. The other devices are grouped by shared attributes, such as their radio cell.
 func Groups(cohorts []Cohort, fleet Fleet) (groups []Group) {
 	type problem struct {
 		kind  Kind
@@ -102,7 +107,7 @@ func Groups(cohorts []Cohort, fleet Fleet) (groups []Group) {
 		}
 	}
 	for p, some := range by {
-		if p.kind == Late || p.kind == Lost {
+		if p.kind.IsSilence() {
 			groups = append(groups, fleet.split(some, "state:"+string(p.kind)+notRefused)...)
 			continue
 		}

@@ -133,7 +133,7 @@ func (r *factsReader) addCheckIns(facts *rollout.Facts, records *records) {
 	case checkin.AlwaysOn:
 	case checkin.Awake:
 		facts.Interval = cmp.Or(status.Usual, median)
-	case checkin.Asleep:
+	case checkin.Asleep, checkin.NotResponding:
 		facts.Interval = cmp.Or(status.Usual, median)
 		facts.Next = cmp.Or(status.Next, known.Last.Add(facts.Interval)).UTC()
 	default:

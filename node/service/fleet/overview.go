@@ -105,14 +105,14 @@ func (s *overviewPart) addDevice(e *searchindex.Entry, now time.Time) {
 }
 
 // addClass adds a set of devices with identical attributes to the overview's list of problems, if those
-// devices are rejected by the server, late for their check-in, or lost. The argument node is the name of the
+// devices are rejected by the server, late for their check-in, lost or not responding. The argument node is the name of the
 // node that leads their shard.
 func (s *overviewPart) addClass(class *searchindex.Class, groups []string, node string) {
 	if cause := class.Refused(); cause != "" {
 		s.addCohort(triage.Cohort{Kind: triage.Refused, Cause: cause, Count: class.Count})
 		return
 	}
-	if class.State() != checkin.Late && class.State() != checkin.Lost {
+	if !triage.Kind(class.State()).IsSilence() {
 		return
 	}
 	c := triage.Cohort{Kind: triage.Kind(class.State()), Count: class.Count, Since: apiTime(class.Since())}

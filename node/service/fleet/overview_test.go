@@ -120,3 +120,27 @@ func TestOverviewCallsAreGolden(t *testing.T) {
 		}
 	}
 }
+
+func TestOverviewShowsOnlyDevicesThatUsedToRespond(t *testing.T) {
+	inTime(t, func(t *testing.T, n *node) {
+		n.useTables()
+		lamp := n.device("lamp", func(_ *endpoint.Registration, c *endpoint.Contact) {
+			c.Asleep = true
+			c.NotResponding = true
+		})
+		sleeper := n.device("sleeper", func(_ *endpoint.Registration, c *endpoint.Contact) { c.Asleep = true })
+		o, err := n.Overview(t.Context())
+		if err != nil || len(o.Problems) != 1 || o.Problems[0].Kind != triage.NotResponding || o.States["asleep"] != 1 {
+			t.Fatalf("%+v, %v", o, err)
+		}
+		if names := n.findNames(t, o.Problems[0].Filter, 7); len(names) != 1 || names[0] != "lamp" {
+			t.Errorf("%s finds %q", o.Problems[0].Filter, names)
+		}
+		for id, want := range map[ids.Endpoint]string{lamp: "notResponding false", sleeper: "asleep true"} {
+			r, err := n.Rhythm(t.Context(), id.Object())
+			if got := fmt.Sprint(r.State, " ", r.SleepAssumed); err != nil || got != want {
+				t.Errorf("%s, want %s; %v", got, want, err)
+			}
+		}
+	})
+}

@@ -25,6 +25,7 @@ func (f *Fleet) Rhythm(_ context.Context, id ids.Object) (shown platform.Rhythm,
 		Next: platform.Stamp(seen.Next), LostAt: platform.Stamp(seen.LostAt), Usual: int64(max(seen.Usual, 0) / time.Second),
 		LastContact: platform.Stamp(facts.Last), Waiting: int(r.Contact.Active),
 	}
+	shown.SleepAssumed = seen.State == checkin.Asleep && facts.SleepAssumed
 	if seen.Regular || seen.Irregular {
 		shown.Regular = &seen.Regular
 	}

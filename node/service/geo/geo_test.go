@@ -198,7 +198,7 @@ func TestGridIsGolden(t *testing.T) {
 	for _, p := range []Point{at(54, 10), {}, at(-1, -1)} {
 		g.Add(&v, device{1<<63 + 1, p})
 	}
-	const want = `[{"box":{"West":1,"South":2,"East":300000000,"North":600000000},"zoom":4},{"cells":{"68719476763":{"count":1,"states":[0,1,0,0,0,0,0,0],` +
+	const want = `[{"box":{"West":1,"South":2,"East":300000000,"North":600000000},"zoom":4},{"cells":{"68719476763":{"count":1,"states":[0,1,0,0,0,0,0,0,0],` +
 		`"sumLat":540000000,"sumLng":100000000,"box":{"West":100000000,"South":540000000,"East":100000000,"North":540000000},"id":9223372036854775809,` +
 		`"name":"device 9223372036854775809"}},"withoutPosition":1,"outside":1}]`
 	if got, err := json.Marshal([]any{v, g}); err != nil || string(got) != want {

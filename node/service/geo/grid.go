@@ -92,7 +92,7 @@ type Grid struct {
 // Cell aggregates the positions, check-in states and alarms of the devices in one cell of a Grid.
 type Cell struct {
 	Count  int64      `json:"count"`
-	States [8]int64   `json:"states"`          // in the order of checkin.States
+	States [9]int64   `json:"states"`          // in the order of checkin.States
 	Alarms [4]int64   `json:"alarms,omitzero"` // devices by their highest open severity, from critical to warning
 	SumLat int64      `json:"sumLat"`
 	SumLng int64      `json:"sumLng"`

@@ -10,7 +10,7 @@ import (
 
 // Count holds the numbers of one group. Nodes send it to each other (docs/formats/calls.md).
 type Count struct {
-	States [8]int64 `json:"states"` // devices, in the order of search.States
+	States [9]int64 `json:"states"` // devices, in the order of search.States
 	Alarms [4]int64 `json:"alarms"` // open alarms, in the order of search.Severities
 }
 

@@ -114,8 +114,8 @@ func TestEachDeviceCountsOncePerGroup(t *testing.T) {
 
 // Counts are a format between nodes (docs/formats/calls.md).
 func TestEncodingOfCounts(t *testing.T) {
-	got, _ := json.Marshal(Counts{7: {States: [8]int64{3: 2}, Alarms: [4]int64{1: 5}}})
-	if want := `{"7":{"states":[0,0,0,2,0,0,0,0],"alarms":[0,5,0,0]}}`; string(got) != want {
+	got, _ := json.Marshal(Counts{7: {States: [9]int64{3: 2}, Alarms: [4]int64{1: 5}}})
+	if want := `{"7":{"states":[0,0,0,2,0,0,0,0,0],"alarms":[0,5,0,0]}}`; string(got) != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 }

@@ -50,14 +50,14 @@ func (e *Entry) Place(o search.Order) Place {
 // ranks gives the rank of each state in checkin.States when sorting by next check-in. Overdue devices
 // come first, followed by the devices that are expected to check in.
 var ranks = func() (list []uint64) {
-	rank := map[checkin.State]uint64{checkin.Late: 0, checkin.Lost: 1, checkin.Awake: 2, checkin.Asleep: 3, checkin.AlwaysOn: 4, checkin.NeverSeen: 6, checkin.Suspended: 7, checkin.SignedOff: 8}
+	rank := map[checkin.State]uint64{checkin.Late: 0, checkin.Lost: 1, checkin.Awake: 2, checkin.Asleep: 3, checkin.AlwaysOn: 4, checkin.NotResponding: unknown, checkin.NeverSeen: 6, checkin.Suspended: 7, checkin.SignedOff: 8}
 	for _, s := range checkin.States {
 		list = append(list, rank[s])
 	}
 	return list
 }()
 
-// unknown is the sort rank of sleeping devices whose next check-in cannot be estimated.
+// unknown is the sort rank of sleeping devices whose next check-in cannot be estimated, and of devices that do not respond.
 const unknown = 5
 
 // checkInSortKey returns the key for sorting devices by their next check-in. The upper 32 bits are the rank of the

@@ -54,6 +54,10 @@ func deviceListHeadline(s search.Search, count api.FoundCount, by map[string]map
 		return "1 device" + where + ", and it is " + problem
 	case late+lost > 0:
 		return devices + where + ", " + words.Number(late+lost) + " of them " + problem
+	case byState["notResponding"] == 1 && count.Total == 1:
+		return "1 device" + where + ", and it is not responding"
+	case byState["notResponding"] > 0:
+		return devices + where + ", " + words.Number(byState["notResponding"]) + " of them not responding"
 	case alarmed != "" && count.Total == 1:
 		return "1 device" + where + ", and it has an open alarm"
 	case alarmed != "":

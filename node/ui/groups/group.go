@@ -79,6 +79,9 @@ func describeGroup(g *groups.TableRow) string {
 	if silent := g.States["late"] + g.States["lost"]; silent > 0 {
 		text += ", " + words.Number(silent) + " late or lost"
 	}
+	if n := g.States["notResponding"]; n > 0 {
+		text += ", " + words.Number(n) + " not responding"
+	}
 	var alarms int64
 	for _, n := range g.Alarms {
 		alarms += n

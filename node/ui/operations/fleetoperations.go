@@ -33,6 +33,12 @@ var waitReasons = []fleetview.WaitReason{
 			"or are held back by a campaign.",
 	},
 	{
+		States: "notResponding",
+		Tab:    "Not responding",
+		Title:  "for devices that do not respond",
+		Text:   "The server tries to reach the device again at increasing intervals of up to one hour.",
+	},
+	{
 		States: "late",
 		Tab:    "Late",
 		Title:  "for late devices",

@@ -61,7 +61,9 @@ func newOverviewPage(o *api.Overview, c words.Clock) *overviewPage {
 			p.Problems = append(p.Problems, row)
 		}
 	}
-	stateOrder := []string{"asleep", "awake", "alwaysOn", "late", "lost", "neverSeen", "suspended", "signedOff", "replaced"}
+	stateOrder := []string{
+		"asleep", "awake", "alwaysOn", "notResponding", "late", "lost", "neverSeen", "suspended", "signedOff", "replaced",
+	}
 	for _, name := range stateOrder {
 		if n := o.States[name]; n > 0 {
 			p.States = append(p.States, fleetview.CountRow{
@@ -185,7 +187,7 @@ func newProblemRow(o *api.Overview, p *api.Problem, c words.Clock) fleetview.Pro
 	r := fleetview.DeviceProblemRow(p)
 	switch {
 	case p.Shared.Word != "":
-		r.Title = string(p.Kind) + " " + view.TraitLabels[p.Shared.Word].Title
+		r.Title = strings.ToLower(web.DeviceLooks[string(p.Kind)].Word) + " " + view.TraitLabels[p.Shared.Word].Title
 		r.Text = describeTrait(o, p, c)
 	case p.Cause == "":
 		r.Text = describeUngrouped(o, p, c)

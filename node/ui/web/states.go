@@ -20,6 +20,9 @@ var DeviceLooks = map[string]Look{
 	"suspended": {"s-held", "idle", "Suspended", "A user has suspended the device, so the server rejects it"},
 	"replaced":  ReplacedLook,
 	"signedOff": {"s-left", "idle", "Signed off", "The device has deregistered"},
+	"notResponding": {
+		"s-unknown", "late", "Not responding", "The device used to respond at any time, but has left a request unanswered",
+	},
 }
 
 // RefusedLook is shown for a device that the server rejects, in place of a state such as "Asleep" that would
@@ -31,7 +34,9 @@ var ReplacedLook = Look{"s-held", "idle", "Replaced", "Another device has taken 
 
 // DeviceOrder is the order in which pages list the states. Those that need attention come
 // first.
-var DeviceOrder = []string{"late", "lost", "awake", "asleep", "alwaysOn", "neverSeen", "suspended", "signedOff", "replaced"}
+var DeviceOrder = []string{
+	"late", "lost", "notResponding", "awake", "asleep", "alwaysOn", "neverSeen", "suspended", "signedOff", "replaced",
+}
 
 // OperationLooks holds the look of each operation status. "unknown" stands for a FAILED operation
 // that the device may have carried out.

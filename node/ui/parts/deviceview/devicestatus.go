@@ -53,6 +53,13 @@ func newDeviceStatus(r *platform.Rhythm, c words.Clock) deviceStatus {
 				After: "." + waits,
 			}
 		}
+		if r.SleepAssumed {
+			s.Says = web.Phrase{Before: "Asleep or not responding"}
+			s.Below = web.Phrase{Before: "Last heard ", At: heard, As: web.AsSince, After: "." + waits}
+		}
+	case "notResponding":
+		s.Says = web.Phrase{Before: "Not responding, although it used to respond between its check-ins"}
+		s.Below = web.Phrase{Before: "Last heard ", At: heard, As: web.AsSince, After: "." + waits}
 	case "late":
 		s.Says = web.Phrase{Before: "Late since ", At: c.Moment(r.Since.Time), As: web.AsTime}
 		if r.Usual > 0 {
@@ -129,6 +136,8 @@ func DescribeSendTime(state string, next time.Time, c words.Clock) web.Phrase {
 	switch {
 	case state == "awake" || state == "alwaysOn":
 		return web.Phrase{Before: "The command is sent immediately."}
+	case state == "notResponding":
+		return web.Phrase{Before: "The command is sent at the server's next attempt to reach the device."}
 	case state == "neverSeen":
 		return web.Phrase{Before: "The command is sent when the device first connects."}
 	case state == "suspended":

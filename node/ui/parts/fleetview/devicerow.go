@@ -76,7 +76,7 @@ func NewStateCell(d *api.FoundDevice, c words.Clock) StateCell {
 		says = []web.Phrase{
 			{Before: "since ", At: since, As: web.AsTime, After: ", "}, {Before: "", At: since, As: web.AsSince},
 		}
-	case "lost":
+	case "lost", "notResponding":
 		says = []web.Phrase{{Before: "last heard ", At: heard, As: web.AsTime}}
 	case "awake":
 		says = []web.Phrase{{Before: "for another ", At: c.Moment(d.AwakeUntil), As: web.AsLeft}}

@@ -28,13 +28,15 @@ func DeviceProblemRow(p *api.Problem) ProblemRow {
 		r.Text = says.Text
 	case p.Kind == triage.Lost:
 		r.Title = "lost: silent for longer than allowed"
+	case p.Kind == triage.NotResponding:
+		r.Title = "not responding: a request went unanswered"
 	default:
 		r.Title = "late: missed a check-in"
 	}
 	return r
 }
 
-// DeviceProblemRows returns rows for the lost, the late and the rejected devices of a census. Unlike the overview,
+// DeviceProblemRows returns rows for the silent and the rejected devices of a census. Unlike the overview,
 // it does not look for what the devices have in common.
 func DeviceProblemRows(census *api.Census) (rows []ProblemRow) {
 	add := func(kind triage.Kind, cause string, key search.Key, value string) {
@@ -47,7 +49,7 @@ func DeviceProblemRows(census *api.Census) (rows []ProblemRow) {
 			rows = append(rows, DeviceProblemRow(&p))
 		}
 	}
-	for _, state := range []triage.Kind{triage.Lost, triage.Late} {
+	for _, state := range []triage.Kind{triage.Lost, triage.Late, triage.NotResponding} {
 		add(state, "", search.State, string(state))
 	}
 	for _, cause := range slices.Sorted(maps.Keys(census.By[search.Refused.String()])) {
