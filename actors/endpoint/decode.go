@@ -282,9 +282,9 @@ func (e *Endpoint) storeDecodedReports(now time.Time, r *history.Recorder, a *de
 				a.Updated = now
 			}, b)
 		} else if e.reg().Settings.Interval >= 0 { // not under maintenance
-			_, _, err = r.Raise(x.Time, false, &series.Alarm{
+			err = r.RaiseByReading(x.Time, &series.Alarm{
 				Report: reportOf(now, x.Type, x.Text, x.Other), Severity: x.Severity, Status: x.Status, Count: 1,
-			}, b)
+			}, devicetype.Reading{}, b)
 		}
 		if isFailure(err) {
 			return err

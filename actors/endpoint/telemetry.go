@@ -203,12 +203,13 @@ func (e *Endpoint) alarm(arrival time.Time, r *history.Recorder, x *devicetype.M
 	if e.common().Settings.Interval < 0 || isReplaced(e) { // under maintenance, or out of service
 		return nil
 	}
+	severity, _ := series.ParseSeverity(x.Severity)
 	if x.Count == 0 { // the mapping detects repetitions by their paths
-		if open, err := r.Alarm(x.Type); err != nil || open != nil {
+		open, err := r.Alarm(x.Type)
+		if err != nil || open != nil && open.Severity <= severity {
 			return err
 		}
 	}
-	severity, _ := series.ParseSeverity(x.Severity)
 	latest := x.Latest
 	latest.Value = e.blankValue(latest.Path, latest.Value)
 	other := []byte(x.Fragments)

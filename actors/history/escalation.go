@@ -17,8 +17,8 @@ func (r *Recorder) noteSeverity(old, a *series.Alarm) {
 }
 
 // TakeEscalations returns the open alarms that were raised again or changed with a higher severity since the last call,
-// most severe first. The stored alarms may not show this, because raising an open alarm again keeps its stored
-// severity.
+// most severe first. The stored alarms may not show this, because [Recorder.Raise] keeps the severity of an open
+// alarm.
 func (r *Recorder) TakeEscalations() (list []*series.Alarm) {
 	list = r.escalated
 	r.escalated = nil

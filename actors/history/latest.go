@@ -23,12 +23,13 @@ const LatestFragment = "dormouse_Latest"
 const maxLatestText = 60
 
 // RaiseByReading raises an alarm that was triggered by a resource value, at the given server time. If the triggering
-// reading is set, it is stored in the alarm's [LatestFragment] field.
+// reading is set, it is stored in the alarm's [LatestFragment] field. Unlike [Recorder.Raise], it gives an open alarm
+// of a lower severity the severity, the status and the text of a.
 func (r *Recorder) RaiseByReading(at time.Time, a *series.Alarm, latest devicetype.Reading, b *wire.Batch) error {
 	if err := r.admitReport(at.UnixMilli(), b); err != nil {
 		return err
 	}
-	_, _, err := r.raise(at, false, a, latest, MaxAlarms, b)
+	_, _, err := r.raise(at, false, a, &latest, MaxAlarms, b)
 	return err
 }
 

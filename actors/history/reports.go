@@ -85,23 +85,27 @@ func (r *Recorder) Raise(at time.Time, stamped bool, a *series.Alarm, b *wire.Ba
 	if err := r.admitReport(at.UnixMilli(), b); err != nil {
 		return nil, false, err
 	}
-	return r.raise(at, stamped, a, devicetype.Reading{}, MaxAlarms, b)
+	return r.raise(at, stamped, a, nil, MaxAlarms, b)
 }
 
 // RaiseBeyondBound raises an alarm at the given server time, even if the device already has [MaxAlarms] open alarms. It
 // is meant for alarms that report an exceeded limit. Callers must use only a few such alarm types.
 func (r *Recorder) RaiseBeyondBound(at time.Time, a *series.Alarm, b *wire.Batch) error {
-	_, _, err := r.raise(at, false, a, devicetype.Reading{}, math.MaxInt, b)
+	_, _, err := r.raise(at, false, a, nil, math.MaxInt, b)
 	return err
 }
 
-// raise opens an alarm, or counts another occurrence if one of that type is already open. It stores the triggering
-// reading with the alarm. It returns ErrAlarms if a new alarm would exceed the given maximum; see [Recorder.Raise] for
+// raise opens an alarm, or counts another occurrence if one of that type is already open. cause is nil unless
+// the device's own data raises the alarm; see [Recorder.RaiseByReading]. It returns ErrAlarms if a new alarm would exceed the given maximum; see [Recorder.Raise] for
 // the other results.
-func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, latest devicetype.Reading, most int, b *wire.Batch) (now *series.Alarm, again bool, err error) {
+func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, cause *devicetype.Reading, most int, b *wire.Batch) (now *series.Alarm, again bool, err error) {
 	ms := at.UnixMilli()
 	if ms < 0 || ms > series.MaxTime {
 		return nil, false, ErrTime
+	}
+	var latest devicetype.Reading
+	if cause != nil {
+		latest = *cause
 	}
 	old, err := r.alarmToRecount(a.Type)
 	switch {
@@ -112,6 +116,11 @@ func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, latest dev
 	case old != nil:
 		r.noteSeverity(old, a)
 		before := old.State()
+		if cause != nil && a.Severity >= series.Critical && a.Severity < old.Severity {
+			old.Severity = a.Severity
+			old.Status = a.Status
+			old.Text = a.Text
+		}
 		old.Count += max(1, a.Count)
 		if ms > 0 && ms < old.FirstOccurrence().UnixMilli() {
 			old.Earliest = ms

@@ -7,7 +7,6 @@ import (
 	"dormouse/actors/alarmrule"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/devicetype"
 )
 
 // ErrOfRule is returned on an attempt to reopen a cleared alarm that an alarm rule raised. The rule
@@ -24,7 +23,7 @@ func (r *Recorder) ApplyRule(now time.Time, c *alarmrule.Change, b *wire.Batch) 
 	case open == nil:
 		a := series.Alarm{Report: series.Report{Created: now}}
 		c.Apply(now, &a)
-		_, _, err = r.raise(now, false, &a, devicetype.Reading{}, MaxAlarms, b)
+		_, _, err = r.raise(now, false, &a, nil, MaxAlarms, b)
 		return err
 	}
 	changed := *open

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/series"
 	"dormouse/internal/domain/rule"
 )
 
@@ -115,7 +116,7 @@ func (m *mapper) raise(n *lwm2m.Node, compared lwm2m.Value, when Time, a *Alarm)
 	if latest.At.After(m.now) {
 		latest.At = m.now
 	}
-	if last := m.lastAlarm(type_); last == nil || last.Status != a.Status {
+	if last := m.lastAlarm(type_); last == nil || last.Status != a.Status || isMoreSevere(a.Severity, last.Severity) {
 		m.Alarms = append(m.Alarms, MappedAlarm{
 			Time: when, Path: p, Type: type_, Severity: a.Severity, Status: a.Status,
 			Text: Text(a.Text, p, compared, a), Count: count, Latest: latest,
@@ -127,6 +128,13 @@ func (m *mapper) raise(n *lwm2m.Node, compared lwm2m.Value, when Time, a *Alarm)
 			last.Latest = latest
 		}
 	}
+}
+
+// isMoreSevere compares the names of two severities.
+func isMoreSevere(name, than string) bool {
+	severity, _ := series.ParseSeverity(name)
+	other, _ := series.ParseSeverity(than)
+	return severity < other
 }
 
 // released is an alarm that is about to be cleared, because no resource value meets its condition any more.
