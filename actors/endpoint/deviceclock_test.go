@@ -52,6 +52,15 @@ func TestAWrongClockHidesNoAlarm(t *testing.T) {
 	}
 }
 
+func TestASlowClockStillOrdersItsOwnReadings(t *testing.T) {
+	r := newReporter(t, `{}`)
+	clock := wrongClocks["two days slow"]
+	r.send(fmt.Sprintf("/40000/0/2=2@%d", clock(0)))
+	r.sendByClock(clock, 1) // this reveals the lag
+	r.send(fmt.Sprintf("/40000/0/2=1@%d", clock(-60)))
+	r.want("/40000/0/2", "2")
+}
+
 func TestAClockThatIsSetBackHidesNoAlarm(t *testing.T) {
 	r := newReporter(t, `{"1":{`+hotAlarm+`}}`)
 	r.sendByClock(func(seconds int) int { return seconds }, 3)

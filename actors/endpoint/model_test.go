@@ -344,7 +344,7 @@ func (m *trial) heal() {
 		}
 	}
 	h := m.e.reg().history()
-	if h != nil && slices.ContainsFunc(h.Refusals, func(r observework.Refusal) bool { return h.IsBusy(r.AutoKey) }) { // no Register ends the pause after three lost Observes
+	if h != nil && slices.ContainsFunc(h.Refusals, func(r observework.Refusal) bool { return h.IsBusy(r.AutoKey) || !r.Resolved && r.Next.After(m.now) }) { // no Register ends the pause after three failed Observes
 		m.pass(time.Hour)
 	}
 	m.register() // an automatic observation that a command has cancelled waits for it
@@ -356,6 +356,6 @@ func (m *trial) heal() {
 	})
 	w := slices.IndexFunc(m.e.reg().Observations, func(o observe.Observation) bool { return o.Pending })
 	if w >= 0 || m.e.at.Active != 0 || len(m.e.queue) != 0 {
-		m.fail("observation %d waits, %d operations are active, %d in the queue", w, m.e.at.Active, len(m.e.queue))
+		m.fail("observation %d waits, %d operations are active, %d in the queue; %+v", w, m.e.at.Active, len(m.e.queue), m.e.reg().history())
 	}
 }

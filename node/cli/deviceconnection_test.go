@@ -2,6 +2,9 @@ package cli
 
 import (
 	"encoding/json"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -37,5 +40,32 @@ func TestDisconnectedDeviceIsNotCalledAsleep(t *testing.T) {
 		"c8y_LwM2MRegistration":{"registered":true,"disconnected":"addressTaken"}}`), &d)
 	if got := describeAbsence(&d, time.Now()); err != nil || got != "is disconnected: another device has taken its address" {
 		t.Errorf("%q, %v", got, err)
+	}
+}
+
+func TestDeviceWithoutQueueModeIsNotSimplyCalledAsleep(t *testing.T) {
+	for rhythm, want := range map[string]string{
+		`{"state":"notResponding"}`:              "which is not responding;",
+		`{"state":"asleep","sleepAssumed":true}`: "which is asleep or not responding;",
+		`{"state":"asleep"}`:                     "which is asleep\n",
+	} {
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			switch {
+			case strings.HasSuffix(r.URL.Path, "/rhythm"):
+				io.WriteString(w, rhythm)
+			case strings.HasPrefix(r.URL.Path, platform.ObjectsPath):
+				io.WriteString(w, `{"id":"7","name":"lamp","c8y_Connection":{"status":"DISCONNECTED"},
+					"c8y_Availability":{"lastMessage":"2026-01-31T12:00:00Z"},"c8y_LwM2MRegistration":{"registered":true}}`)
+			default:
+				io.WriteString(w, `{"id":"5","deviceId":"7","status":"PENDING","creationTime":"2026-01-31T12:00:00Z"}`)
+			}
+		}))
+		getenv := func(name string) string { return map[string]string{APIVariable: node.URL}[name] }
+		var out, told strings.Builder
+		Run("operations", []string{"show", "5"}, System{Out: &out, Err: &told, Getenv: getenv})
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("%s: want %q in\n%s%s", rhythm, want, &out, &told)
+		}
+		node.Close()
 	}
 }

@@ -72,6 +72,9 @@ const maxClockSkew = int64(5 * time.Minute)
 // t is the time of the incoming reading, and m is the message that carried it.
 func (last Last) Outdates(t Time, m Message) bool {
 	t = m.Clock.Correct(t)
+	if t.Lag != 0 && last.byDevice() && last.Arrival-last.Stamp+leastLag*int64(time.Millisecond) >= t.Lag {
+		t.Lag = last.Lag // the same slow clock has stamped both, perhaps before its lag was known
+	}
 	switch {
 	case last.Order()-m.Now > maxClockSkew: // the server's clock was wrong, and has been corrected
 		return false

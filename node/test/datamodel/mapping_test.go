@@ -271,7 +271,7 @@ func (d *delivery) storeAlarms(resource int) {
 			d.applyRule(values[:n], to)
 		} else {
 			for _, v := range values[:n] {
-				d.from.tenant.raise(d.newAlarm(v, to))
+				d.from.tenant.raiseByMapping(d.newAlarm(v, to))
 			}
 		}
 		values = values[n:]
@@ -296,10 +296,13 @@ func (d *delivery) applyRule(values []value, to mapping) {
 				}
 				t.raise(r)
 			}
+			if open := t.openAlarm(d.from.id, to.alarm); matches && open != nil {
+				open.mayEscalate = d.newAlarm(v, to)
+			}
 		case v.time >= last.time:
 			newest[v.path], changed = v, true
 			if matches {
-				t.raise(d.newAlarm(v, to))
+				t.raiseByMapping(d.newAlarm(v, to))
 			}
 		}
 	}

@@ -179,7 +179,23 @@ func (w *world) deliver(o *object, verb string, m message, transmit func([]value
 	before := time.Now().UnixMilli()
 	w.check(transmit(m.values))
 	w.receive(o, m, span{before, time.Now().UnixMilli()})
+	w.learnEscalations(o.tenant)
 	w.devices[o].sent = append(w.devices[o].sent, m)
+}
+
+// learnEscalations asks the node whether repeated values have raised the severity of open alarms.
+func (w *world) learnEscalations(t *tenant) {
+	for _, r := range t.records {
+		by := r.mayEscalate
+		if by == nil {
+			continue
+		}
+		r.mayEscalate = nil
+		path := fmt.Sprintf("%s?source=%s&type=%s&severity=%s&resolved=false", alarms.path, r.source, r.typ, by.severity)
+		if len(decode[page](w, w.call(t, http.MethodGet, path, nil).Body).Alarms) > 0 {
+			r.escalate(by)
+		}
+	}
 }
 
 func firstInstance() []int { return []int{0} }

@@ -71,6 +71,8 @@ type record struct {
 	// optional is set where the docs allow both that the record exists and that it does not.
 	// The next list that would show it decides.
 	optional bool
+	// mayEscalate is an occurrence with a higher severity that the node may have taken for a repetition.
+	mayEscalate *record
 }
 
 // content is what must be equal in the model and in a list, besides time and count.
@@ -214,6 +216,18 @@ func (t *tenant) raise(alarm *record) {
 	}
 	open.count = span{open.count.min + alarm.count.min, open.count.max + alarm.count.max}
 	open.time = span{max(open.time.min, alarm.time.min), max(open.time.max, alarm.time.max)}
+}
+
+// raiseByMapping is raise, except that an open alarm takes a higher severity with its text and status.
+func (t *tenant) raiseByMapping(alarm *record) {
+	t.raise(alarm)
+	t.openAlarm(alarm.source, alarm.typ).escalate(alarm)
+}
+
+func (r *record) escalate(by *record) {
+	if slices.Index(severities, by.severity) < slices.Index(severities, r.severity) {
+		r.severity, r.text, r.status = by.severity, by.text, by.status
+	}
 }
 
 // object is a managed object: a device, or one that has only posted data.
