@@ -8,9 +8,9 @@ import (
 // These limits bound the memory and the time that a file can cost its reader.
 const (
 	maxFooterBytes = 16 << 20
-	maxHeaderBytes = 64 << 10 // of a page
-	maxListItems   = 1 << 20  // in all lists of the footer together
-	maxNesting     = 16       // of the footer's structures
+	maxHeaderBytes = 8 << 20 // of a page; a header from release 0.7.0 has whole texts as statistics
+	maxListItems   = 1 << 20 // in all lists of the footer together
+	maxNesting     = 16      // of the footer's structures
 	maxPageBytes   = 32 << 20
 	maxPageValues  = 2 << 20
 	// maxHeldBytes limits the decoded pages and dictionaries of all columns together.
@@ -21,7 +21,7 @@ const (
 	freeRows     = 1 << 20
 	rowsPerByte  = 64
 	freeBytes    = 64 << 20
-	bytesPerByte = 2000
+	bytesPerByte = 2500
 )
 
 var (

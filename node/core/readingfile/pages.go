@@ -25,7 +25,7 @@ type pageFile struct {
 }
 
 func newPageFile(file io.ReaderAt, size int64) *pageFile {
-	return &pageFile{file: file, size: size, allowance: freeBytes + bytesPerByte*size}
+	return &pageFile{file: file, size: size, allowance: allowanceOf(file, size)}
 }
 
 // pageCursor is the part of a column chunk that has not been read yet.
@@ -147,7 +147,7 @@ func (f *pageFile) readStored(at *pageCursor) (*format.PageHeader, error) {
 
 // readHeader reads the header at the cursor. The file does not state its size, so a usual size is tried first.
 func (f *pageFile) readHeader(at *pageCursor) (header *format.PageHeader, err error) {
-	for _, window := range []int64{1 << 10, maxHeaderBytes} {
+	for _, window := range []int64{1 << 10, 64 << 10, maxHeaderBytes} {
 		err = f.spend(window)
 		if err != nil {
 			return nil, err

@@ -23,7 +23,7 @@ func IsSummary(hasColumn func(name string) bool) bool {
 
 // storedSummary is a summary with the types that it has in the file. The last three columns are like ColumnExactValue.
 type storedSummary struct {
-	Time       int64   `parquet:"time,timestamp(millisecond:utc),delta"`
+	Time       int64   `parquet:"time,timestamp(millisecond:utc),plain"`
 	Source     string  `parquet:"source,dict"`
 	DeviceName string  `parquet:"device_name,dict"`
 	Series     string  `parquet:"fragment.series,dict"`
@@ -56,7 +56,7 @@ func (w *SummaryWriter) Write(s *api.Summary) error {
 	stored.Min, stored.ExactMin = splitNumber(s.Min)
 	stored.Max, stored.ExactMax = splitNumber(s.Max)
 	stored.Last, stored.ExactLast = splitNumber(s.Last)
-	return w.file.add(stored, max(len(stored.DeviceName), len(stored.Series), len(stored.Unit), len(stored.Endpoint)))
+	return w.file.add(stored, rowTexts{stored.Source, stored.DeviceName, stored.Series, stored.Unit, stored.Endpoint})
 }
 
 // Close completes the file. It does not close the underlying writer.
