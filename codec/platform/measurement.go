@@ -58,6 +58,19 @@ func ParseMeasurement(body []byte) (m Measurement, err error) {
 	return m, nil
 }
 
+// ParseNewMeasurement is ParseMeasurement, and also rejects the texts that a new measurement cannot have.
+func ParseNewMeasurement(body []byte) (Measurement, error) {
+	m, err := ParseMeasurement(body)
+	if err != nil {
+		return m, err
+	}
+	err = (&series.Shape{Type: m.Type, Series: m.Series}).CheckTexts()
+	if err != nil {
+		return Measurement{}, fmt.Errorf("%w: %w", ErrShape, err)
+	}
+	return m, nil
+}
+
 // source parses the required field {"source":{"id":...}}, which identifies the managed object that the
 // data belongs to. It records an error if the ID is missing or invalid.
 func (r *reader) source() ids.Object {

@@ -143,7 +143,7 @@ func (s *site) createMeasurement(w http.ResponseWriter, r *http.Request, body []
 	}
 	wanted := make([]platform.Measurement, len(raws))
 	for i, raw := range raws {
-		wanted[i], err = platform.ParseMeasurement(raw)
+		wanted[i], err = platform.ParseNewMeasurement(raw)
 		if err != nil && collection != nil {
 			err = fmt.Errorf("%w (%s[%d])", err, platform.MeasurementsList, i)
 		}

@@ -206,6 +206,10 @@ func (m *measurementShape) read(device ids.Object, at time.Time) (x Measurement,
 		x.Series = append(x.Series, series.Series{Fragment: m.Series, Name: v.SeriesName, Unit: v.Unit})
 		x.Values = append(x.Values, *v.Value)
 	}
+	err = (&series.Shape{Type: x.Type, Series: x.Series}).CheckTexts()
+	if err != nil {
+		return x, err
+	}
 	if m.IncludeDeviceName {
 		x.Name = m.nameMember()
 	}

@@ -20,6 +20,9 @@ import (
 // for about a millisecond.
 const maxImportStep = 4 * series.MaxChunk
 
+// maxOverlongBytes limits the texts longer than series.MaxText in the measurements of one time, which share a call.
+const maxOverlongBytes = 16 << 20
+
 // ImportOptions say how [Service.ImportHistory] stores measurements.
 type ImportOptions struct {
 	Mode   history.ImportMode `json:"mode"`
@@ -103,6 +106,7 @@ func (s *Service) ImportHistory(ctx context.Context, source ids.Object, all []hi
 // checkHistory returns an error unless the measurements meet the conditions of history.Recorder.Import.
 func checkHistory(all []history.Measurement) error {
 	previous := int64(0)
+	overlong := 0 // the bytes of overlong texts at that time
 	for i := range all {
 		m := &all[i]
 		ms := m.Time.UnixMilli()
@@ -112,6 +116,13 @@ func checkHistory(all []history.Measurement) error {
 		if ms < previous || m.Shape.Type == "" || len(m.Values) != len(m.Shape.Series) || len(m.Values) > series.MaxSeries {
 			return api.Refuse(api.ErrUnprocessable, "The measurement of %s is malformed or out of order.", m.Time.UTC().Format(time.RFC3339Nano))
 		}
+		if ms > previous {
+			overlong = 0
+		}
+		overlong += m.Shape.OverlongBytes()
+		if overlong > maxOverlongBytes {
+			return api.Refuse(api.ErrTooLarge, "The texts of a device's measurements of %s exceed %d MiB.", m.Time.UTC().Format(time.RFC3339Nano), maxOverlongBytes>>20)
+		}
 		previous = ms
 	}
 	return nil
@@ -119,13 +130,13 @@ func checkHistory(all []history.Measurement) error {
 
 // leadingStep returns the measurements for one call. It never separates measurements that have the same time.
 func leadingStep(all []history.Measurement) []history.Measurement {
-	const bytesPerValue = 64 // further fields count as values, so that a call stays small
+	const bytesPerValue = 64 // further fields and overlong texts count as values, so that a call stays small
 	size := 0
 	for i := range all {
 		if size >= maxImportStep && all[i].Time.UnixMilli() != all[i-1].Time.UnixMilli() {
 			return all[:i]
 		}
-		size += max(1, len(all[i].Values)) + len(all[i].Other)/bytesPerValue
+		size += max(1, len(all[i].Values)) + (len(all[i].Other)+all[i].Shape.OverlongBytes())/bytesPerValue
 	}
 	return all
 }

@@ -3,7 +3,6 @@ package source
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"dormouse/codec/series"
@@ -11,10 +10,7 @@ import (
 )
 
 // maxName is the length, in bytes, that the name of a device, a series, a unit or a type can have.
-const maxName = 1024
-
-// reservedFragments are the fields of a measurement in JSON that hold no series.
-var reservedFragments = []string{"id", "self", "source", "time", "type"}
+const maxName = series.MaxText
 
 // parseSeries splits the name of a series. It returns the cause if the name is not valid.
 func parseSeries(name string) (s series.Series, cause string) {
@@ -24,7 +20,7 @@ func parseSeries(name string) (s series.Series, cause string) {
 		return s, fmt.Sprintf("the series %s is longer than %d bytes", quote(name), maxName)
 	case s.Fragment == "" || s.Name == "":
 		return s, fmt.Sprintf("%s is not a fragment and a series with a dot between them, such as water.volume", quote(name))
-	case slices.Contains(reservedFragments, s.Fragment):
+	case series.IsReservedFragment(s.Fragment):
 		return s, fmt.Sprintf("a fragment cannot have the name %s", quote(s.Fragment))
 	}
 	return s, ""
@@ -72,8 +68,8 @@ func (l *layout) meaningOf(column *valueColumn, in labels) meaning {
 	m.series.Unit = cmp.Or(stated, written)
 	m.kind = cmp.Or(in.kind, l.Type, m.series.Fragment)
 	switch {
-	case len(written) > maxName || len(m.series.Unit) > maxName || len(m.kind) > maxName:
-		m.cause = fmt.Sprintf("the unit or the type is longer than %d bytes", maxName)
+	case max(len(written), len(m.series.Unit), len(m.kind)) > l.maxText():
+		m.cause = fmt.Sprintf("the unit or the type is longer than %d bytes", l.maxText())
 	case written != "" && !series.IsSameUnit(written, m.series.Unit):
 		m.cause = fmt.Sprintf("the file has the unit %s, but %s was specified, and values are never converted", quote(written), quote(stated))
 	}
@@ -91,7 +87,11 @@ func (l *layout) seriesNamed(name string) (series.Series, string) {
 			return to, ""
 		}
 	}
-	s, cause := parseSeries(name)
+	parse := parseSeries
+	if l.isExport {
+		parse = parseStoredSeries
+	}
+	s, cause := parse(name)
 	if cause != "" {
 		cause += ": give it a series with the option series, as in NAME=water.volume"
 	}
