@@ -179,6 +179,7 @@ func (b *Batch) bytes(p []byte) {
 func (b *Batch) Append(other *Batch) {
 	b.buf = append(b.buf, other.buf...)
 	b.count += other.count
+	b.isEssential = b.isEssential || other.isEssential
 }
 
 // Reset empties the batch and keeps its memory.

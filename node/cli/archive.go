@@ -13,6 +13,8 @@ import (
 	"dormouse/persistence/archive"
 )
 
+var _ parquetarchive.Multipart = (*s3.Store)(nil)
+
 func init() { registerOffline(declareArchive) }
 
 func declareArchive(inv *invocation) command {
@@ -138,6 +140,7 @@ func updateArchive(ctx context.Context, path string, o parquetarchive.Options) (
 	}
 	var locked archive.Exclusive
 	if s3.IsAddress(path) {
+		o.Multipart, _ = o.Store.(parquetarchive.Multipart)
 		locked, err = archive.LockStore(ctx, o.Store, parquetarchive.PrivateFolder)
 	} else {
 		locked, err = archive.LockFolder(path, parquetarchive.PrivateFolder)

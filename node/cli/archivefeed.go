@@ -26,6 +26,9 @@ func askFeed[T any](ctx context.Context, f archiveFeed, method, path string) (re
 	ctx, cancel := context.WithTimeout(ctx, feedTimeout)
 	defer cancel()
 	body, err := f.node.stream(ctx, method, path, nil)
+	if statusOf(err) >= http.StatusInternalServerError { // the message must not seem to be about the archive's storage
+		return result, fmt.Errorf("the node at %s has failed: %w", f.node.base, err)
+	}
 	if err != nil {
 		return result, err
 	}

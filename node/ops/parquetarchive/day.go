@@ -14,19 +14,6 @@ import (
 	"dormouse/persistence/archive"
 )
 
-// unreadableError says that an archived file cannot be merged. It is never replaced, because it may be the only copy.
-type unreadableError struct {
-	location string
-	cause    error
-}
-
-func (e *unreadableError) Error() string {
-	return fmt.Sprintf("%s cannot be read, so its day was not updated; put an intact copy in its place, or move it out of the archive: %v",
-		e.location, e.cause)
-}
-
-func (e *unreadableError) Unwrap() error { return e.cause }
-
 // mergeDay brings the file of one day up to date.
 func (r *run) mergeDay(ctx context.Context, p *partition, d day) error {
 	var spools spools
@@ -81,7 +68,7 @@ func (r *run) rewrite(ctx context.Context, holder, p *partition, d day, download
 	if err != nil {
 		return err
 	}
-	server := input{skips: p.isErased, blame: func(err error) error { return p.blameNode(d, err) }}
+	server := input{skips: p.isErased, blame: blameNode}
 	var related []input
 	if download != nil {
 		server.read, err = rowsOf(ctx, download)
@@ -151,10 +138,7 @@ func (r *run) replaceFile(ctx context.Context, p *partition, d day, content *io.
 		delete(p.files, d)
 		r.Deleted++
 	} else {
-		err := r.Store.Put(ctx, p.file(d), func(w io.Writer) error {
-			_, err := io.Copy(w, io.NewSectionReader(content, 0, content.Size()))
-			return err
-		})
+		err := r.putFile(ctx, p.file(d), content)
 		if err != nil {
 			return err
 		}
@@ -177,7 +161,7 @@ func (r *run) download(ctx context.Context, p *partition, d day, spools *spools)
 	}
 	digest, err = digestOf(content)
 	if err != nil {
-		return nil, 0, p.blameNode(d, err)
+		return nil, 0, blameNode(err)
 	}
 	if digest == 0 {
 		return nil, 0, nil
@@ -185,13 +169,11 @@ func (r *run) download(ctx context.Context, p *partition, d day, spools *spools)
 	return content, digest, nil
 }
 
-func (p *partition) blameNode(d day, err error) error {
-	return fmt.Errorf("the node has sent an unusable file for tenant %s and day %s: %w", p.Tenant.ID, d, err)
-}
+func blameNode(err error) error { return fmt.Errorf("the node has sent an unusable file: %w", err) }
 
 // digestOf returns the digest of a file's readings, as the cluster computes it.
 func digestOf(content *io.SectionReader) (digest uint64, err error) {
-	file, err := readingfile.NewReader(content, content.Size())
+	file, err := readingfile.NewReader(readingfile.Trusted{ReaderAt: content}, content.Size())
 	if err != nil {
 		return 0, err
 	}
@@ -215,14 +197,16 @@ func digestOf(content *io.SectionReader) (digest uint64, err error) {
 // openFile returns the archived rows of a day, of which those are skipped that must leave the archive.
 func (r *run) openFile(ctx context.Context, p *partition, d day, spools *spools) (input, error) {
 	in := input{skips: r.sieveOf(p, d).removes}
-	if p.files[d] == 0 {
-		return in, nil
+	err := r.lookUpFile(ctx, p, d) // a file must never be replaced unread
+	if err != nil || p.files[d] == 0 {
+		return in, err
 	}
 	in.blame = func(err error) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		return &unreadableError{r.Store.Locate(p.file(d)), err}
+		// The file is never replaced, because it may be the only copy.
+		return fmt.Errorf("%s cannot be read; put an intact copy in its place, or move it out of the archive: %w", r.Store.Locate(p.file(d)), err)
 	}
 	content, err := spools.fill(func(w io.Writer) error {
 		_, err := io.Copy(w, archive.NewObjectReader(ctx, r.Store, p.file(d)))
@@ -232,6 +216,7 @@ func (r *run) openFile(ctx context.Context, p *partition, d day, spools *spools)
 		return in, err
 	}
 	if err == nil {
+		p.files[d] = max(content.Size(), 1)
 		in.read, err = rowsOf(ctx, content)
 	}
 	if err != nil {
@@ -242,7 +227,7 @@ func (r *run) openFile(ctx context.Context, p *partition, d day, spools *spools)
 
 // rowsOf returns a function that reads the rows of a Parquet file until ctx ends.
 func rowsOf(ctx context.Context, content *io.SectionReader) (func(*row) error, error) {
-	file, err := readingfile.NewReader(content, content.Size())
+	file, err := readingfile.NewReader(readingfile.Trusted{ReaderAt: content}, content.Size())
 	if err != nil {
 		return nil, err
 	}

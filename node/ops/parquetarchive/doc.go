@@ -9,7 +9,9 @@
 //	removals.go  how erasures and retractions become work on certain days
 //	survey.go    how fingerprints reveal the days that have changed
 //	run.go       the order of these steps
-//	day.go       the files of one day
+//	day.go       the merge of one day
+//	files.go     how files are found in the store and put into it
+//	failures.go  how a run continues after the failure of one day or tenant
 //
 // A run first stores the days that are due, together with the removals that each of them needs. It then replaces one
 // file at a time. Repeating the merge of a day changes nothing, so a run can be killed between any two writes.

@@ -41,6 +41,8 @@ type Options struct {
 	Feed Feed
 	// Store must be locked, and its Put must never leave a truncated object (see archive.Exclusive).
 	Store archive.Store
+	// Multipart uploads large files into Store. It is nil if Store.Put takes a file of any size.
+	Multipart Multipart
 	// TakesOver accepts an archive that another copy of the cluster has written last.
 	TakesOver bool
 	// Missing, if it is not nil, is the error for a store without an archive. Otherwise the run creates one.
@@ -68,13 +70,15 @@ type run struct {
 	Options
 	Result
 	*state
+	failures
 	stored    []byte // the state as it is in the store
 	erasures  []byte // likewise, the copy of the cut-offs
 	savedAt   time.Time
 	relatives map[*partition][]*partition
 }
 
-// Run brings an archive up to date. An unreadable file is left alone and reported at the end, and its day stays due.
+// Run brings an archive up to date. A day or a tenant that fails does not stop the others. It is reported at the end, and
+// stays due.
 func Run(ctx context.Context, o Options) (Result, error) {
 	if o.Progress == nil {
 		o.Progress = func(Activity, string, int, int) {}
@@ -85,13 +89,14 @@ func Run(ctx context.Context, o Options) (Result, error) {
 		err = r.save(ctx)
 	}
 	if err != nil {
-		return r.Result, err
+		return r.Result, errors.Join(r.failure(), err)
 	}
+	r.abortUploads(ctx)
 	err = r.mergeDueDays(ctx)
 	if ctx.Err() == nil {
 		err = errors.Join(err, r.save(ctx))
 	}
-	return r.Result, err
+	return r.Result, errors.Join(r.failure(), err)
 }
 
 // Check returns an error unless a store is empty or holds an archive to which the cluster may write. It changes nothing,
@@ -206,7 +211,7 @@ func (r *run) plan(ctx context.Context) error {
 	for _, p := range r.Partitions {
 		err = r.listFiles(ctx, p)
 		if err == nil && p.Ended == 0 {
-			err = r.survey(ctx, p)
+			err = r.surveyOrSkip(ctx, p)
 		}
 		if err != nil {
 			return err
@@ -314,32 +319,30 @@ func (r *run) mergeDueDays(ctx context.Context) error {
 	total := 0
 	for _, p := range r.Partitions {
 		for d, known := range p.Days {
-			if known.IsDue {
+			if known.IsDue && !p.isUnsurveyed {
 				due[d] = append(due[d], p)
 				total++
 			}
 		}
 	}
-	var unreadable []error
 	done := 0
 	for _, d := range slices.Sorted(maps.Keys(due)) {
 		for _, p := range due[d] {
 			r.Progress(Merging, p.Name, done, total)
 			done++
 			err := r.mergeDay(ctx, p, d)
-			if _, isUnreadable := errors.AsType[*unreadableError](err); isUnreadable {
-				unreadable = append(unreadable, err)
-				continue
+			if err != nil {
+				err = r.survive(ctx, fmt.Errorf("day %s of tenant %s was not archived: %w", d, p.Name, err))
 			}
 			if err == nil && time.Since(r.savedAt) > checkpointEvery {
 				err = r.save(ctx)
 			}
 			if err != nil {
-				return errors.Join(append(unreadable, err)...)
+				return err
 			}
 		}
 	}
-	return errors.Join(unreadable...)
+	return nil
 }
 
 // save stores the state and the copy of the cut-offs, as far as they have changed.

@@ -42,6 +42,8 @@ type state struct {
 	Partitions []*partition `json:"partitions"`
 	// Batches has the retractions that some days still need. One run adds at most one batch.
 	Batches map[int][]removal `json:"batches,omitempty"`
+	// Uploads has the names of the files that may have unfinished multipart uploads.
+	Uploads map[string]bool `json:"uploads,omitempty"`
 }
 
 // partition is the part of the archive that belongs to one tenant.
@@ -59,7 +61,11 @@ type partition struct {
 	// Deletions has the tenant's retractions of ranges, oldest first.
 	Deletions []deletion `json:"deletions,omitempty"`
 
-	files map[day]int64 // the sizes of the files that exist
+	// Archived has the first and the last day of each span of days that have files.
+	Archived [][2]day `json:"archived,omitempty"`
+
+	files        map[day]int64 // the sizes of the files that exist
+	isUnsurveyed bool          // this run does not know which days the cluster has, so it cannot merge any
 }
 
 // dayState is what the archive knows about one day of a partition.
@@ -86,7 +92,8 @@ func parseState(text []byte) (*state, error) {
 		return nil, fmt.Errorf("it has version %d, but this release reads only version %d", s.Version, stateVersion)
 	}
 	isDamaged := s.Cursors == nil || slices.ContainsFunc(s.Partitions, func(p *partition) bool {
-		return p == nil || strings.ContainsAny(p.Name, `/\`) || slices.Contains(slices.Collect(maps.Values(p.Days)), nil)
+		return p == nil || strings.ContainsAny(p.Name, `/\`) || slices.Contains(slices.Collect(maps.Values(p.Days)), nil) ||
+			slices.ContainsFunc(p.Archived, func(span [2]day) bool { return span[0] < 0 || span[1] > retraction.DayOf(series.MaxTime) })
 	})
 	if isDamaged {
 		return nil, errors.New("it is damaged: a part is missing or invalid")
@@ -98,6 +105,7 @@ func parseState(text []byte) (*state, error) {
 func (s *state) encode() ([]byte, error) {
 	isNeeded := map[int]bool{}
 	for _, p := range s.Partitions {
+		p.noteArchived()
 		for _, d := range p.Days {
 			for _, batch := range d.Batches {
 				isNeeded[batch] = true

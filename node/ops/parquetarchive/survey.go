@@ -2,31 +2,21 @@ package parquetarchive
 
 import (
 	"context"
+	"fmt"
 
 	"dormouse/codec/series"
 	"dormouse/internal/domain/retraction"
 	"dormouse/node/api"
 )
 
-// listFiles finds out which days of a partition have a file. A day whose file is not as the last merge left it is due
-// again, so that a lost file is written again while the cluster still has its readings.
-func (r *run) listFiles(ctx context.Context, p *partition) error {
-	objects, err := r.Store.List(ctx, p.folder())
-	if err != nil {
-		return err
+// surveyOrSkip is survey, but leaves a partition to the next run if the node cannot describe its readings.
+func (r *run) surveyOrSkip(ctx context.Context, p *partition) error {
+	err := r.survey(ctx, p)
+	if err == nil {
+		return nil
 	}
-	p.files = map[day]int64{}
-	for _, o := range objects {
-		if d, ok := p.dayOfFile(o.Name); ok {
-			p.files[d] = max(o.Size, 1) // an empty file is damaged, not absent
-		}
-	}
-	for d, known := range p.Days {
-		if known.Size != p.files[d] {
-			known.IsDue = true
-		}
-	}
-	return nil
+	p.isUnsurveyed = true
+	return r.survive(ctx, fmt.Errorf("tenant %s was not archived: %w", p.Name, err))
 }
 
 // survey makes those days of a partition due whose readings have changed in the cluster.

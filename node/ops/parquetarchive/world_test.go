@@ -27,6 +27,8 @@ type memoryStore struct {
 	objects    map[string][]byte
 	writesLeft int // negative for no limit
 	written    []string
+	isLagging  bool   // listings are empty
+	refused    string // a write fails if the name contains this text
 }
 
 func newStore() *memoryStore { return &memoryStore{objects: map[string][]byte{}, writesLeft: -1} }
@@ -34,6 +36,9 @@ func newStore() *memoryStore { return &memoryStore{objects: map[string][]byte{},
 func (s *memoryStore) Locate(name string) string { return name }
 
 func (s *memoryStore) List(_ context.Context, folder string) (objects []archive.Object, _ error) {
+	if s.isLagging {
+		return nil, nil
+	}
 	for name, content := range s.objects {
 		if strings.HasPrefix(name, folder+"/") || folder == "" && !strings.Contains(name, "/") {
 			objects = append(objects, archive.Object{Name: name, Size: int64(len(content))})
@@ -51,7 +56,7 @@ func (s *memoryStore) Get(_ context.Context, name string, offset, _ int64) ([]by
 }
 
 func (s *memoryStore) admit(name string) error {
-	if s.writesLeft == 0 {
+	if s.writesLeft == 0 || s.refused != "" && strings.Contains(name, s.refused) {
 		return errKilled
 	}
 	s.writesLeft--

@@ -159,7 +159,7 @@ func (s *Store) isUnlisted(ctx context.Context, name string) bool {
 }
 
 // Put implements [archive.Store]. It uses a single request, for which S3 allows 5 GB, so an interruption leaves no
-// multipart upload behind.
+// multipart upload behind. See PutInParts for larger objects.
 func (s *Store) Put(ctx context.Context, name string, write func(io.Writer) error) error {
 	var size counter
 	checksum := md5.New()

@@ -25,6 +25,7 @@ type noteArgs struct {
 
 var noteForArchives = owner.NewVoid("noteForArchives", owner.Again, func(_ *Service, ctx context.Context, at owner.Here, a *noteArgs) error {
 	return at.Write(ctx, func(now time.Time, shard *endpoint.Shard, fx *endpoint.Effects) error {
+		fx.Batch.MarkEssential() // archiving readings and removing a tenant are steps towards freeing a full disk
 		return shard.Data().Retract(now, retraction.Entry{Kind: a.Kind, Tenant: a.Tenant}, &fx.Batch)
 	})
 })
