@@ -78,6 +78,10 @@ func (s *site) uploadDevices(w http.ResponseWriter, r *http.Request) (answer, er
 			return answer{}, api.Refuse(api.ErrBadRequest, "format=%s is not valid: it must be xlsx, csv, leshan or wakaama.", name)
 		}
 	}
+	err := moveToPool(s.slots.uploads, w, r)
+	if err != nil {
+		return answer{}, err
+	}
 	sent, err := fileOf(w, r)
 	if err != nil {
 		return answer{}, err
@@ -215,7 +219,11 @@ func (s *site) streamCSV(w http.ResponseWriter, r *http.Request, area, name, pre
 		w.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)
 		_, _ = io.WriteString(w, prefix) // the next write fails too
 	}}
-	switch err := write(out); {
+	err := moveToPool(s.Exports, w, r)
+	if err == nil {
+		err = write(out)
+	}
+	switch {
 	case err != nil && !out.begun:
 		s.refuse(w, r, area, err)
 	case err != nil:

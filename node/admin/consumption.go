@@ -207,9 +207,12 @@ func (d *downloadStream) Write(b []byte) (int, error) {
 // clearDeadline ignores its error, because a ResponseWriter without deadlines has none to clear.
 func (d *downloadStream) clearDeadline() { _ = d.control.SetWriteDeadline(time.Time{}) }
 
-// sendDownload calls write to stream a file, unless err rejects the request or the request is a HEAD. An error is
-// sent to the client if the file has not begun. Otherwise it is logged with the message failure.
+// sendDownload waits for a slot and calls write to stream a file, unless err rejects the request or the request is a HEAD.
+// An error is sent to the client if the file has not begun. Otherwise it is logged with the message failure.
 func (s *site) sendDownload(w http.ResponseWriter, r *http.Request, area, failure string, file *downloadStream, err error, write func() error) {
+	if err == nil && r.Method != http.MethodHead {
+		err = moveToPool(s.Exports, w, r)
+	}
 	file.clearDeadline()
 	if err == nil && r.Method == http.MethodHead {
 		file.begin()

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// maxFiles bounds the files that come or go; beyond it the answer is 503. Each takes
+	// maxFiles bounds the files of one tenant that come or go; beyond it the answer is 503. Each takes
 	// about half a MiB.
 	maxFiles = 32
 	// fileTime bounds one.
@@ -23,7 +23,7 @@ const (
 // transfer serves a resource whose bodies are files: in their own places, so that slow
 // clients keep nobody from the rest of the API, and as long as something moves.
 func (s *site) transfer(res resource) http.Handler {
-	return s.placed(res, s.files, "concurrent file transfers", func(w http.ResponseWriter, r *http.Request) {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), fileTime)
 		defer cancel()
 		r = r.WithContext(ctx)

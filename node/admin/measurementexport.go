@@ -60,6 +60,8 @@ type measurementExport struct {
 	format  string                                  // the extension of the file
 	zone    *time.Location
 	every   series.Interval // zero unless the file has summaries
+
+	hasSeveralSources bool // they are selected by the parameter sources or q
 }
 
 // exportMeasurements streams the file. An error before the first bytes are sent gets an ordinary error response.
@@ -67,7 +69,7 @@ func (s *site) exportMeasurements(w http.ResponseWriter, r *http.Request) {
 	q := parseQuery(r.URL.RawQuery)
 	x := measurementExport{request: r, data: s.telemetry(r), series: q.text("series"), format: cmp.Or(q.text("format"), "csv")}
 	x.zone = cmp.Or(q.zone(), time.UTC)
-	x.filters = s.exportFilters(r, q)
+	x.filters, x.hasSeveralSources = s.exportFilters(r, q)
 	file := newExportStream(w)
 	file.name = "measurements." + x.format
 	switch x.format {

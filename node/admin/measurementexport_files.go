@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"errors"
 	"io"
 	"slices"
 	"strconv"
@@ -20,13 +21,15 @@ type rowFile[T any] interface {
 	Close() error
 }
 
-// eachFilter calls read for each filter of the export, and stops at the first error.
+// eachFilter calls read for each filter of the export, and stops at the first error. One of several sources that has
+// been deleted or moved since the export began is left out, as it is in the export of a whole tenant.
 func (x *measurementExport) eachFilter(read func(api.MeasurementFilter) error) error {
 	for f, err := range x.filters {
-		if err == nil {
-			err = read(f)
-		}
 		if err != nil {
+			return err
+		}
+		err = read(f)
+		if err != nil && !(x.hasSeveralSources && errors.Is(err, api.ErrNotFound)) {
 			return err
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -17,7 +18,7 @@ import (
 
 // exportFilters returns a filter for each source that the parameter sources or q selects, or else the request's only
 // filter. It records errors in p.
-func (s *site) exportFilters(r *http.Request, p *parameters) iter.Seq2[api.MeasurementFilter, error] {
+func (s *site) exportFilters(r *http.Request, p *parameters) (filters iter.Seq2[api.MeasurementFilter, error], isSelection bool) {
 	f := p.measurementFilter()
 	sources := p.objectIDs("sources")
 	isSearch := strings.TrimSpace(p.text("q")) != ""
@@ -25,18 +26,35 @@ func (s *site) exportFilters(r *http.Request, p *parameters) iter.Seq2[api.Measu
 		p.fault("only one of the query parameters \"source\", \"sources\" and \"q\" can be used")
 	}
 	if isSearch {
-		return s.filtersOfDevices(r, f, p.exportSearch(r))
+		return s.filtersOfDevices(r, f, p.exportSearch(r)), true
 	}
 	return func(yield func(api.MeasurementFilter, error) bool) {
 		if sources == nil {
 			yield(f, nil)
+		}
+		err := s.checkSources(r, sources)
+		if err != nil {
+			yield(f, err)
+			return
 		}
 		for _, id := range sources {
 			if !yield(withSource(f, id), nil) {
 				return
 			}
 		}
+	}, sources != nil
+}
+
+// checkSources returns an error unless the caller can read the measurements of all sources.
+func (s *site) checkSources(r *http.Request, sources []ids.Object) error {
+	instant := api.MeasurementFilter{From: time.UnixMilli(1), To: time.UnixMilli(2)}
+	for _, id := range sources {
+		err := s.telemetry(r).EachMeasurement(r.Context(), withSource(instant, id), func(*api.StoredMeasurement) error { return nil })
+		if err != nil {
+			return err
+		}
 	}
+	return nil
 }
 
 func withSource(f api.MeasurementFilter, source ids.Object) api.MeasurementFilter {

@@ -155,6 +155,10 @@ func (s *site) uploadProtocols(w http.ResponseWriter, r *http.Request) (answer, 
 	if q.err != nil {
 		return answer{}, q.err
 	}
+	err := moveToPool(s.slots.uploads, w, r)
+	if err != nil {
+		return answer{}, err
+	}
 	file, err := readUploadedFile(w, r, model.MaxDDFBytes)
 	if err != nil {
 		return answer{}, err

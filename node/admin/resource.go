@@ -79,36 +79,19 @@ const (
 	unlimited                 // not at all: a busy node must still answer
 )
 
-// limited serves a resource within its limit.
+// limited serves a resource within its time limit.
 func (s *site) limited(res resource) http.Handler {
 	serve := func(w http.ResponseWriter, r *http.Request) { s.serve(res, w, r) }
 	switch res.limit {
-	case unlimited:
+	case unlimited, noTimeout:
 		return http.HandlerFunc(serve)
 	case fileTransfer:
 		return s.transfer(res)
-	case noTimeout:
-		return s.placed(res, s.inFlight, "concurrent requests", serve)
 	}
-	return s.placed(res, s.inFlight, "concurrent requests", func(w http.ResponseWriter, r *http.Request) {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := s.withTimeout(res, w, r)
 		defer cancel()
 		serve(w, r.WithContext(ctx))
-	})
-}
-
-// placed serves as many requests as there are places, and refuses others at once; of are
-// those that have them.
-func (s *site) placed(res resource, places chan struct{}, of string, serve http.HandlerFunc) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		select {
-		case places <- struct{}{}:
-			defer func() { <-places }()
-		default:
-			s.refuse(w, r, res.area, api.Refuse(api.ErrBusy, "The node has reached its limit of %d %s. Try again later.", cap(places), of))
-			return
-		}
-		serve(w, r)
 	})
 }
 
@@ -123,7 +106,7 @@ func (s *site) serve(res resource, w http.ResponseWriter, r *http.Request) {
 	if m == nil && res.open() {
 		m = &route{serve: public(nil), scope: neutral}
 	}
-	caller, err := s.login(r, m)
+	caller, err := s.loginWithinLimit(res, r, m)
 	if errors.Is(err, access.ErrUnauthorized) && followsReportLink(r) {
 		http.Redirect(w, r, reportDownloadPage+url.QueryEscape(r.URL.RequestURI()), http.StatusSeeOther)
 		return
@@ -133,7 +116,12 @@ func (s *site) serve(res resource, w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, r, res.area, err)
 		return
 	}
-	r = withConfirmations(caller)
+	r, slot, err := s.takeSlot(res, w, withConfirmations(caller))
+	defer slot.free()
+	if err != nil {
+		s.refuse(w, r, res.area, err)
+		return
+	}
 	if err := s.checkRequest(res, m, w, r, name); err != nil {
 		s.refuse(w, r, res.area, err)
 		return

@@ -24,12 +24,13 @@ const (
 
 // Server is the face on its listener. All methods may be called concurrently.
 type Server struct {
-	http     *http.Server
-	listener net.Listener
-	stopping atomic.Bool
-	fresh    fresh
-	done     chan struct{} // closed when serving has ended
-	err      error         // of serving, read after done
+	http        *http.Server
+	listener    net.Listener
+	stopping    atomic.Bool
+	fresh       fresh
+	connections connections
+	done        chan struct{} // closed when serving has ended
+	err         error         // of serving, read after done
 }
 
 // Start listens and serves until Shutdown.
@@ -49,7 +50,7 @@ func (s *Server) listen(o Options, handler http.Handler) (*Server, error) {
 		ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: readTimeout,
 		WriteTimeout: writeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeader,
 		ErrorLog:  slog.NewLogLogger(o.Logger.Handler(), slog.LevelWarn),
-		ConnState: s.fresh.state, TLSConfig: o.TLS,
+		ConnState: s.fresh.state, ConnContext: s.connections.attach, TLSConfig: o.TLS,
 	}
 	s.listener = o.Listener
 	if s.listener == nil {
@@ -100,6 +101,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	s.fresh.close()
 	err := s.http.Shutdown(ctx)
 	if err != nil {
+		s.connections.resetOpenEnded()
 		err = errors.Join(fmt.Errorf("the HTTP server could not finish its open requests before shutting down: %w", err), s.http.Close())
 	}
 	<-s.done

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/model"
 	"dormouse/node/api"
+	"dormouse/node/core/admission"
 	"dormouse/node/core/claims"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/coverage"
@@ -102,9 +103,11 @@ type Options struct {
 	Version string
 	// Timeout bounds one API request, 0 is 30 s.
 	Timeout time.Duration
-	// InFlight bounds the API requests at work, 0 is 256; beyond it the
+	// InFlight bounds the API requests of one tenant at work, 0 is 256; beyond it the
 	// answer is 503 at once.
 	InFlight int
+	// Exports has the slots for streamed files, which the API shares with the pages. If it is nil, the API has its own.
+	Exports *admission.Pool
 	// Logger gets failures that no client is told of; nil discards them.
 	Logger *slog.Logger
 	// Served, where set, is told of every request, concurrently.
@@ -125,6 +128,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.InFlight == 0 {
 		o.InFlight = 256
+	}
+	if o.Exports == nil {
+		o.Exports = admission.NewExports()
 	}
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
@@ -156,22 +162,21 @@ func (o Options) withDefaults() Options {
 // site is the tree of resources.
 type site struct {
 	Options
-	pages    bool // there is a web interface
-	inFlight chan struct{}
-	files    chan struct{}       // a place for each file that comes or goes
-	table    map[string]resource // by pattern: all that there is
-	filters  filterNames
+	pages   bool // there is a web interface
+	slots   slots
+	table   map[string]resource // by pattern: all that there is
+	filters filterNames
 }
 
 // NewHandler is the whole face without a listener.
 func NewHandler(o Options) http.Handler {
 	s, mux := newSite(o)
-	return s.admit(mux, o.Served)
+	return withVisibleEnds(s.admit(mux, o.Served))
 }
 
 func newSite(o Options) (*site, *http.ServeMux) {
 	o = o.withDefaults()
-	s := &site{Options: o, inFlight: make(chan struct{}, o.InFlight), files: make(chan struct{}, maxFiles), table: map[string]resource{}}
+	s := &site{Options: o, slots: newSlots(o.InFlight), table: map[string]resource{}}
 	mux := http.NewServeMux()
 	if o.BulkOperations != nil {
 		o.Routes = append(slices.Clone(o.Routes), BulkOperationRoutes(o.BulkOperations))

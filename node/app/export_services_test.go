@@ -4,12 +4,14 @@ import (
 	"context"
 	"sync/atomic"
 
+	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/services"
 	"dormouse/node/service/dataout/feed"
+	"dormouse/node/service/telemetry"
 )
 
 // Services is the node's list.
@@ -61,4 +63,10 @@ func (a *App) LimitMoves(left *atomic.Int32) {
 		}
 		return a.services.ChangeOwner(ctx, at, c, commit)
 	})
+}
+
+// StoreHistory stores measurements of the management tenant without a check of their texts.
+func (a *App) StoreHistory(ctx context.Context, source ids.Object, all []history.Measurement) error {
+	_, err := a.telemetry.In("").ImportHistory(ctx, source, all, telemetry.ImportOptions{})
+	return err
 }

@@ -8,15 +8,16 @@ import (
 	"strconv"
 
 	"dormouse/actors/client"
+	"dormouse/node/core/admission"
 	"dormouse/node/ui"
 )
 
 // pages returns a function that builds the web interface on top of the API handler. The interface's
 // event streams end when ctx is done.
-func (a *App) pages(ctx context.Context) func(http.Handler, func(*http.Request) netip.Addr) http.Handler {
+func (a *App) pages(ctx context.Context, exports *admission.Pool) func(http.Handler, func(*http.Request) netip.Addr) http.Handler {
 	return func(api http.Handler, source func(*http.Request) netip.Addr) http.Handler {
 		return ui.New(ctx, ui.Options{
-			API: api, Access: a.access, Node: a.name(), Source: source, Devices: a.addressesFor, Logger: a.logger, Claims: a.claims,
+			API: api, Access: a.access, Node: a.name(), Source: source, Devices: a.addressesFor, Logger: a.logger, Claims: a.claims, Exports: exports,
 			MapTiles: a.config.MapTiles, MapAttribution: a.config.MapAttribution, LacksMail: a.config.Mail.Server == "",
 			Preferences: a.preferences.Get, SingleSignOn: a.newSingleSignOn(), PublicURL: a.config.PublicURL, AwaitSession: a.access.AwaitSession,
 			Definitions: a.modelOf, NodeSettings: a.nodeSettings, AcceptsUnknown: func() bool { return a.env.Settings().AcceptUnknown },

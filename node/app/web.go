@@ -13,6 +13,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
+	"dormouse/node/core/admission"
 	"dormouse/node/ops/certs"
 	"dormouse/node/service/groups"
 	"dormouse/node/service/profiles"
@@ -36,7 +37,7 @@ func (a *App) serveHTTP(ctx context.Context) error {
 		return err
 	}
 	o := a.apiOptions()
-	o.Pages, o.Address, o.TLS = a.pages(ctx), a.config.HTTP, a.speaks()
+	o.Pages, o.Address, o.TLS = a.pages(ctx, o.Exports), a.config.HTTP, a.speaks()
 	o.AnyHost, o.Proxied = a.anyHost(), a.config.HTTPInsecure && a.config.HTTPLocal()
 	o.Listener = a.apiListener
 	server, err := admin.Start(o)
@@ -61,7 +62,7 @@ func (a *App) apiOptions() admin.Options {
 		Logger: a.logger, Served: a.served, Version: a.version, Upkeep: a.upkeep(), Processes: a.processes, Doctor: examiner{a},
 		Coverage: a.coverage, Claims: a.claims, CancelJob: a.cancelJob, BlockedSchedules: a.schedules.Blocked,
 		Groups:        func(tenant string) groups.TableSource { return a.fleet.In(access.Stored(tenant)) },
-		TenantOptions: settings.NewOptions(a.access.System()), Storage: a.storage, Pacer: &a.door.Pacer,
+		TenantOptions: settings.NewOptions(a.access.System()), Storage: a.storage, Pacer: &a.door.Pacer, Exports: admission.NewExports(),
 	}
 }
 

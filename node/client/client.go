@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/endmark"
 )
 
 // Config holds the address of the node that a Client calls, and the credentials that it uses.
@@ -49,7 +50,8 @@ func New(c Config) (*Client, error) {
 // begins with a slash, is already escaped, and may have a query. Header and body may be nil.
 // Accept and Content-Type default to JSON.
 //
-// If the status is 300 or more, Send returns an [*Error] and no response.
+// If the status is 300 or more, Send returns an [*Error] and no response. Reading the body fails if the response
+// was cut off, even if a proxy hides that.
 func (c *Client) Send(ctx context.Context, method, path string, header http.Header, body io.Reader) (*http.Response, error) {
 	if !strings.HasPrefix(path, "/") {
 		return nil, fmt.Errorf("client: the path %q must begin with a slash", path)
@@ -59,6 +61,7 @@ func (c *Client) Send(ctx context.Context, method, path string, header http.Head
 		return nil, fmt.Errorf("client: cannot create the request %s %s: %w", method, path, err)
 	}
 	r.Header.Set("Accept", "application/json")
+	r.Header.Set(endmark.Header, "true")
 	if body != nil {
 		r.Header.Set("Content-Type", "application/json")
 	}
@@ -81,6 +84,7 @@ func (c *Client) Send(ctx context.Context, method, path string, header http.Head
 		defer response.Body.Close()
 		return nil, readError(response)
 	}
+	endmark.Verify(response)
 	return response, nil
 }
 

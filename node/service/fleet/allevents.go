@@ -66,12 +66,11 @@ func (f *Fleet) listAllEvents(ctx context.Context, filter api.EventFilter, p api
 			"Only the first %d events of all devices can be reached by page number. "+
 				"Specify a source or a date range, or follow the links from the first page.", maxPlaces)
 	}
-	select {
-	case f.sorting <- struct{}{}: // takes one of the node's slots for sorted lists
-		defer func() { <-f.sorting }()
-	default:
-		return list, api.Refuse(api.ErrBusy, "The node has reached its limit of %d concurrent requests for sorted lists. Try again.", maxOrdered)
+	release, err := f.sorting.Take(ctx, f.whose.tenant)
+	if err != nil {
+		return list, err
 	}
+	defer release()
 	compare := deviceEvent.compare
 	if filter.Revert {
 		compare = func(a, b deviceEvent) int { return b.compare(a) }

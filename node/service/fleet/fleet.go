@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
+	"dormouse/node/core/admission"
 	"dormouse/node/core/listing"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/services"
@@ -69,7 +70,7 @@ type common struct {
 
 	hasServerCertificate func(name string) bool // may be nil
 
-	sorting chan struct{} // a place for each list that is being sorted
+	sorting *admission.Pool // a place for each list that is being sorted
 
 	nodeName  func(ids.Node) string // of Follow
 	overviews listing.Counts[api.Overview]
@@ -110,7 +111,8 @@ type Options struct {
 // management sees it. state reads all shards, wherever they are.
 func New(env *endpoint.Env, state endpoint.State, door *owner.Door, c *credentials.Store, logger *slog.Logger, o Options) *Fleet {
 	f := &Fleet{view{env: env, state: state, whole: state, outages: newOutages()}, &common{
-		door: door, credentials: c, logger: logger, ownerHook: dropHistory, sorting: make(chan struct{}, maxOrdered),
+		door: door, credentials: c, logger: logger, ownerHook: dropHistory,
+		sorting:   admission.New(admission.Limits{Noun: "requests for sorted lists", Share: maxOrdered}),
 		limits:    BinaryLimits{File: math.MaxInt64},
 		connector: o.Connector, limitedViews: o.LimitedViews, hasServerCertificate: o.HasServerCertificate,
 	}}

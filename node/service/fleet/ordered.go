@@ -15,7 +15,7 @@ import (
 // page, 1 KiB of memory for each at most, and a look at every object that there is.
 const (
 	maxPlaces  = 10_000 // that can be reached by a page's number
-	maxOrdered = 8      // lists at work in a node
+	maxOrdered = 8      // lists of one tenant at work in a node
 )
 
 // ordered ranks what there is, and then reads the objects of the page. One that goes
@@ -33,12 +33,11 @@ func (f *Fleet) ordered(ctx context.Context, w walk) (api.List[platform.ManagedO
 			"Only the first %d entries of a sorted list can be reached by page number. "+
 				"Narrow the query, or follow the links from the first page.", maxPlaces)
 	}
-	select {
-	case f.sorting <- struct{}{}:
-		defer func() { <-f.sorting }()
-	default:
-		return w.list, api.Refuse(api.ErrBusy, "The node has reached its limit of %d concurrent requests for sorted lists. Try again.", maxOrdered)
+	release, err := f.sorting.Take(ctx, f.whose.tenant)
+	if err != nil {
+		return w.list, err
 	}
+	defer release()
 	best, passed, err := w.rank(ctx, after)
 	if err != nil || int64(len(best)) <= w.page.Skip {
 		return w.list, err

@@ -145,7 +145,7 @@ func TestSortedListsAreBounded(t *testing.T) {
 		}
 	}
 	for range maxOrdered {
-		n.sorting <- struct{}{}
+		_, _ = n.sorting.Take(ctx, n.whose.tenant)
 	}
 	if _, err := n.Objects(ctx, s, api.Page{Size: 1}); !isRefusal(err, api.ErrBusy) {
 		t.Errorf("one list more than can be sorted: %v", err)

@@ -5,19 +5,22 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/node/api"
+	"dormouse/node/core/admission"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/historyimport/source"
 	"dormouse/node/service/telemetry"
 )
 
-// maxRunning is the number of imports that a node sorts and stores at the same time. Further ones wait.
-const maxRunning = 2
+// runningLimits limit the imports that a node sorts and stores at the same time. Further ones wait. The API's limits for
+// file transfers are reached before those of this queue.
+var runningLimits = admission.Limits{Noun: "imports of readings", Share: 2, Queue: 64, Patience: time.Hour}
 
 // ErrTooLarge is the refusal of a file that is larger than source.MaxFileSize.
 var ErrTooLarge = api.Refuse(api.ErrTooLarge, "The file must not be larger than %d GiB. Import it in parts.", source.MaxFileSize>>30)
@@ -55,14 +58,14 @@ type Options struct {
 // Service imports files for all tenants. It is safe for concurrent use.
 type Service struct {
 	o       Options
-	running chan struct{}
+	running *admission.Pool
 
 	runLength, waveLength int // see the constants; tests use smaller values
 }
 
 // New returns a Service.
 func New(o Options) *Service {
-	return &Service{o: o, running: make(chan struct{}, maxRunning), runLength: runLength, waveLength: waveLength}
+	return &Service{o: o, running: admission.New(runningLimits), runLength: runLength, waveLength: waveLength}
 }
 
 // Observer follows an import. Its functions are never called concurrently.
@@ -88,12 +91,11 @@ func (s *Service) Import(ctx context.Context, to Tenant, body io.Reader, r Reque
 	if err := receive(file, body); err != nil {
 		return Report{}, err
 	}
-	select {
-	case s.running <- struct{}{}:
-		defer func() { <-s.running }()
-	case <-ctx.Done():
-		return Report{}, ctx.Err()
+	release, err := s.running.Take(ctx, to.ID)
+	if err != nil {
+		return Report{}, err
 	}
+	defer release()
 	if r.Replace && !r.DryRun && !api.IsConfirmed(ctx, EffectReplace) {
 		if err := s.confirmReplacing(ctx, to, file, r); err != nil {
 			return Report{}, err

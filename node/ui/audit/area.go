@@ -19,7 +19,7 @@ func Area(vocabulary auditlog.Vocabulary) web.Area {
 		Templates: templates,
 		Pages: map[string]web.Page{
 			"people/audit": {Show: vocabulary.PassTo(showAudit)},
-			downloadPage:   {Send: sendAudit(vocabulary)},
+			downloadPage:   {Send: web.Export(sendAudit(vocabulary))},
 		},
 		MainMenu: web.Menu{
 			{

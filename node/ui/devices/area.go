@@ -24,7 +24,7 @@ func Area() web.Area {
 			"devices/columns": {InScope: true, Show: showColumnsForm, Actions: map[string]web.FormAction{
 				"save": saveColumns, "reset": resetColumns, "find": web.ShowFormAgain,
 			}},
-			"devices.csv":              {InScope: true, Send: sendDevicesCSV},
+			"devices.csv":              {InScope: true, Send: web.Export(sendDevicesCSV)},
 			"devices":                  {InScope: true, Show: showDevices},
 			"devices/{id}/end-devices": {InScope: true, Show: deviceview.WithHeader("end-devices", showEndDevices)},
 			"devices/{id}/events":      {InScope: true, Show: deviceview.WithHeader("events", showEvents)},
@@ -35,7 +35,7 @@ func Area() web.Area {
 			},
 			"devices/{id}/traffic": {InScope: true, Show: deviceview.WithHeader("traffic", showDeviceTraffic)},
 			"traffic":              {InScope: true, Show: showRanking},
-			"traffic.csv":          {InScope: true, Send: sendTrafficCSV},
+			"traffic.csv":          {InScope: true, Send: web.Export(sendTrafficCSV)},
 			"map":                  {InScope: true, Show: showMap},
 			"devices/{id}/messages": {
 				Show: showMessages, Actions: map[string]web.FormAction{"record": recordMessages},

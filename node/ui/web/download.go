@@ -9,6 +9,19 @@ import (
 	"dormouse/codec/platform"
 )
 
+// Export returns the Page.Send for a file of any size that a page writes itself. The file waits for one of the slots
+// that limit a node's exports.
+func Export(send func(*Visit, http.ResponseWriter) error) func(*Visit, http.ResponseWriter) error {
+	return func(v *Visit, w http.ResponseWriter) error {
+		release, err := v.Site.Exports.Admit(w, v.Request, v.User.Tenant)
+		if err != nil {
+			return err
+		}
+		defer release()
+		return send(v, w)
+	}
+}
+
 // SendExport streams a file from the API to the browser. It returns the API's rejection, so that a page can show it. If
 // the export fails midway, the API aborts the browser's connection, so that the browser reports a failed download.
 func (v *Visit) SendExport(w http.ResponseWriter, path string, query url.Values) error {

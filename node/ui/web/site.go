@@ -12,6 +12,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/api/preferences"
+	"dormouse/node/core/admission"
 	"dormouse/node/core/claims"
 	"dormouse/node/service/login"
 	"dormouse/node/ui/web/manual"
@@ -58,8 +59,10 @@ type Options struct {
 	LacksMail bool
 	// Claims recognizes repeated submissions of forms. If it is nil, they are recognized only on this node.
 	Claims *claims.Service
-	Now    func() time.Time
-	Logger *slog.Logger
+	// Exports has the slots for streamed files, which the pages share with the API. If it is nil, the pages have their own.
+	Exports *admission.Pool
+	Now     func() time.Time
+	Logger  *slog.Logger
 }
 
 // Addresses holds the URIs at which devices reach the node. A field is "" if the node does not
@@ -74,7 +77,7 @@ type Site struct {
 	Options
 	Catalog  *Catalog
 	mux      pageRouter
-	streams  chan struct{}   // a semaphore that limits the open event streams
+	streams  *admission.Pool // limits the open event streams
 	lifetime context.Context // all event streams end when this context ends
 }
 
@@ -109,12 +112,15 @@ func NewHandler(ctx context.Context, o Options, c *Catalog) http.Handler {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
+	if o.Exports == nil {
+		o.Exports = admission.NewExports()
+	}
 	if o.Claims == nil {
 		o.Claims = claims.New(nil)
 	}
 	s := &Site{
 		Options: o, Catalog: c, mux: pageRouter{http.NewServeMux(), http.NewServeMux()},
-		streams: make(chan struct{}, maxStreams), lifetime: ctx,
+		streams: admission.New(admission.Limits{Noun: "pages with live updates", Share: maxStreams}), lifetime: ctx,
 	}
 	for pattern, p := range c.Pages {
 		if strings.HasPrefix(pattern, ImportPrefix) {

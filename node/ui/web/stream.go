@@ -26,7 +26,7 @@ import (
 // limits the CPU time that each open page uses.
 
 const (
-	// maxStreams limits the open event streams of a node.
+	// maxStreams limits the open event streams of one tenant on a node.
 	maxStreams = 512
 	// minRefreshPause is the shortest pause between two renderings of a live page.
 	minRefreshPause = 500 * time.Millisecond
@@ -190,15 +190,6 @@ func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "The parameter \"for\" must be the address of a page.", http.StatusBadRequest)
 		return
 	}
-	select {
-	case s.streams <- struct{}{}:
-		defer func() { <-s.streams }()
-	default:
-		w.Header().Set("Retry-After", "30")
-		http.Error(w, "The node has reached its limit of pages with live updates. Try again later.",
-			http.StatusServiceUnavailable)
-		return
-	}
 	ctx, cancel := context.WithTimeout(r.Context(), maxStreamAge)
 	defer cancel()
 	defer context.AfterFunc(s.lifetime, cancel)()
@@ -206,6 +197,15 @@ func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	p := &Stream{site: s, sent: map[string]string{}}
 	s.awaitNewSession(r)
+	if p.logIn(ctx, r) == nil { // otherwise the first refresh reports the failure
+		release, err := s.streams.Take(ctx, p.user.Tenant)
+		if err != nil {
+			w.Header().Set("Retry-After", "30")
+			http.Error(w, AsError(err).Message, http.StatusServiceUnavailable)
+			return
+		}
+		defer release()
+	}
 	var lastEvent, nextRefresh time.Time
 	sentUnavailable := false
 	for {
@@ -259,6 +259,15 @@ func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 // refresh renders the page again. It checks the session first, and returns an error if that has
 // ended.
 func (p *Stream) refresh(ctx context.Context, r *http.Request, address string) error {
+	err := p.logIn(ctx, r)
+	if err != nil {
+		return err
+	}
+	return p.site.requestPage(context.WithValue(ctx, streamKey{}, p), r, p.user, address)
+}
+
+// logIn checks the session of the stream's request, and notes its user.
+func (p *Stream) logIn(ctx context.Context, r *http.Request) error {
 	if login.SessionOf(r) == "" {
 		return access.ErrUnauthorized
 	}
@@ -269,7 +278,7 @@ func (p *Stream) refresh(ctx context.Context, r *http.Request, address string) e
 		return err
 	}
 	p.user = &principal
-	return p.site.requestPage(context.WithValue(ctx, streamKey{}, p), r, p.user, address)
+	return nil
 }
 
 // requestPage requests a page on behalf of the user who has sent r, and discards the response. Render
