@@ -84,6 +84,9 @@ func (x *measurementExport) copyResponse(ctx context.Context, query url.Values) 
 	}
 	if x.fileFormat == "parquet" {
 		_, err = io.Copy(x, response.Body)
+		if errors.Is(err, io.ErrUnexpectedEOF) {
+			return errors.New("the server's response was cut off")
+		}
 		return err
 	}
 	return x.copyRows(response.Body)
