@@ -49,12 +49,16 @@ type catalog struct {
 	numbers  map[kind]uint32
 	lastKind uint32
 	bytes    int // of kinds
+
+	joinedNames   map[string]string // the first joinedName for each nameInFiles
+	hasBlankTwins bool              // two series differ only in their outer blanks
 }
 
 func newCatalog(directory Directory, shards ids.Shards, externalIDType string) *catalog {
 	return &catalog{
 		directory: directory, shards: shards, externalIDType: externalIDType, keys: map[ids.Object]deviceKey{},
 		known: map[source.Device]deviceKey{}, unknown: map[source.Device]string{}, numbers: map[kind]uint32{},
+		joinedNames: map[string]string{},
 	}
 }
 
@@ -141,9 +145,19 @@ func (c *catalog) numberOf(k kind) (uint32, error) {
 		number = uint32(len(c.kinds))
 		c.numbers[k] = number
 		c.kinds = append(c.kinds, k)
+		c.noteName(k.series)
 	}
 	c.lastKind = number
 	return number, nil
+}
+
+func (c *catalog) noteName(s series.Series) {
+	first, isKnown := c.joinedNames[nameInFiles(s)]
+	if !isKnown {
+		c.joinedNames[nameInFiles(s)] = joinedName(s)
+	} else if first != joinedName(s) {
+		c.hasBlankTwins = true
+	}
 }
 
 // hasMixedUnits reports whether the file has a series in more than one unit.

@@ -21,6 +21,8 @@ type device struct {
 	// isVerified says that series has only the forms in which values were stored. Before that, it has all that are defined.
 	isVerified   bool
 	measurements int // the number of measurements that have been begun
+	// keepsBlanks says that the file tells apart names that differ only in their outer blanks.
+	keepsBlanks bool
 }
 
 // storedSeries is what a device has under one name of a file.
@@ -85,6 +87,9 @@ func isSameName(a, b series.Series) bool { return a.Fragment == b.Fragment && a.
 
 func (d *device) seriesOf(one series.Series) *storedSeries {
 	name := nameInFiles(one)
+	if d.keepsBlanks {
+		name = joinedName(one)
+	}
 	if d.series[name] == nil {
 		d.series[name] = new(storedSeries)
 	}

@@ -223,7 +223,7 @@ func (c *waveCutter) add(r *reading) error {
 		}
 	}
 	if isNewDevice {
-		c.device = &device{id: c.job.catalog.devices[r.device.index()]}
+		c.device = &device{id: c.job.catalog.devices[r.device.index()], keepsBlanks: c.job.report.File.IsExport && c.job.catalog.hasBlankTwins}
 	}
 	if c.wave == nil {
 		c.wave = &wave{readings: make([]reading, 0, min(c.length+c.length/16, c.job.sorted))}

@@ -45,7 +45,7 @@ func (n node) stall(method, path string, statuses chan<- int) {
 func TestOneTenantsExportsAndImportsLeaveRoomForAnother(t *testing.T) {
 	suite.Integration(t)
 	n, _ := startCluster(t, servertest.Build(t), 1, 1)
-	n.loadRandomReadings(50_000, 1000) // the network's buffers cannot hold this export
+	n.loadBulkyReadings(50_000, 1000) // the network's buffers cannot hold this export
 	_, err := benchapi.Call(t.Context(), http.MethodPost, n.API()+platform.TenantsPath, []byte(`{"id":"other","company":"Other"}`))
 	must(t, err)
 

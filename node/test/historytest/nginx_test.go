@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net/http"
 	"os"
 	"os/exec"
@@ -57,12 +56,12 @@ func (n node) startNginx() string {
 	return "http://" + address
 }
 
-// loadRandomReadings gives the first meter readings whose type has the given length.
-func (n node) loadRandomReadings(count, typeLength int) {
+// loadBulkyReadings gives the first meter readings whose type has the given length.
+func (n node) loadBulkyReadings(count, typeLength int) {
 	file := bytes.NewBufferString("endpoint,time,series,value\n")
 	first := time.Now().UTC().Add(-time.Duration(count) * time.Minute)
 	for i := range count {
-		fmt.Fprintf(file, "%s,%s,water.used,%d\n", meterName(0), first.Add(time.Duration(i)*time.Minute).Format(time.RFC3339), rand.Int32())
+		fmt.Fprintf(file, "%s,%s,water.used,%d\n", meterName(0), first.Add(time.Duration(i)*time.Minute).Format(time.RFC3339), i)
 	}
 	n.load("?type="+strings.Repeat("t", typeLength), file)
 }
@@ -75,7 +74,7 @@ func TestAnExportThroughNginxIsCompleteOrFailsVisibly(t *testing.T) {
 	program := servertest.Build(t)
 	n, _ := startCluster(t, program, 1, 1)
 	proxy := n.startNginx()
-	n.loadRandomReadings(readings, 500)
+	n.loadBulkyReadings(readings, 500)
 	get := func(path string) io.ReadCloser {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, proxy+path, nil)
 		must(t, err)
