@@ -265,8 +265,8 @@ func TestARequestBeyondTheDevicesLimitIsRejectedInItsPlace(t *testing.T) {
 
 func TestMalformedFramesAbortTheConnection(t *testing.T) {
 	for frame, want := range map[string]string{
-		"\x10\x02\xff": "payload marker without payload",
-		"\x10\x02\x15": "invalid option length",
+		"\x10\x02\xff": "payload marker followed by zero-length payload",
+		"\x10\x02\x15": "option truncated",
 		"\x00\x20":     "the code 1.00 is reserved",
 		"\x10\xe1\x10": "unknown critical option 1",
 	} {
