@@ -127,6 +127,9 @@ func TestASingleNodeMigratesAtItsStart(t *testing.T) {
 	check(t, start(t, c, app.Options{}).Stop())
 	for _, level := range []format.Level{format.OldestOpened, 6, 7} {
 		setStoredLevel(t, c.Data, level)
+		if d := doctor.DiagnoseDirectory(c.Data, 2, 1); len(d.Findings) > 0 || !strings.Contains(fmt.Sprint(d), "migrates them to level 8") {
+			t.Errorf("doctor says %+v", d)
+		}
 		check(t, must[*app.App](t)(app.New(c, app.Options{Store: small})).Stop()) // it ends between the two steps
 		wantStoredLevel(t, c.Data, level)
 

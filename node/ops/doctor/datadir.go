@@ -73,8 +73,8 @@ func DiagnoseDirectory(dir string, lowSpace, fullSpace int64) api.Diagnosis {
 		severity, f := explain(dir, err)
 		add(severity, "data", f.Code, f.Sentence, f.Cure)
 	} else if len(findings) == 0 {
-		checked = append(checked, api.Check{Topic: "data", Sentence: fmt.Sprintf(
-			"All files are intact and have format level %d. This check does not cover settings, keys, certificates or other nodes.", migration.Recorded)})
+		checked = append(checked, api.Check{Topic: "data", Sentence: "All files are intact. " + migration.describeLevel() +
+			" This check does not cover settings, keys, certificates or other nodes."})
 	}
 	switch room := fmt.Sprintf("The disk has %d MB free.", free/1e6); {
 	case free < 0:

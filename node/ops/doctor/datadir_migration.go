@@ -53,6 +53,15 @@ func InspectMigration(records store.Records) (m Migration, err error) {
 	return m, err
 }
 
+// describeLevel says which level the data of a node that may start has, and whether the start changes it.
+func (m Migration) describeLevel() string {
+	if m.Recorded >= format.LowestInForce {
+		return fmt.Sprintf("They have format level %d.", m.Recorded)
+	}
+	return fmt.Sprintf("They have format level %d, and the next start with this release migrates them to level %d. "+
+		"That cannot be undone, so make a backup first.", m.Recorded, format.LowestInForce)
+}
+
 // Refusal reports whether the node may start only with --migrate, and returns the reason.
 func (m Migration) Refusal() (why api.Finding, refused bool) {
 	if !m.AffectsOthers || m.hasRun {
