@@ -101,8 +101,8 @@ var editFacts = map[string]editFact{
 		restarts: "target.batch",
 	},
 	"updateWaking": {
-		generated: "callsToday failedToday lastFailure pauseReason secretNames state", follows: byField{"paused": "pauseReason state"},
-		start: `{"method":"POST","body":"{\"to\":\"{{number}}\"}"}`, values: byField{"contentType": `"text/plain"`},
+		generated: "callsToday failedToday lastFailure pauseReason secretNames state warnings", follows: byField{"paused": "pauseReason state"},
+		start: `{"method":"POST","body":"{\"to\":\"{{number}}\"}"}`, values: byField{"contentType": `"text/plain"`, "sender": `"+491710000000"`},
 	},
 
 	"updateLoginPolicy": {generated: "confirm rejectCommonPasswords", values: byField{"sessionIdleTime": `"30m"`, "sessionMaxAge": `"8h"`}},
