@@ -59,7 +59,10 @@ func (p *people) sendFile(method string, f files) error {
 	}
 	list := []part{{text, 0}}
 	if isTable {
-		list = parts(text, provision.MaxFile)
+		list, err = parts(text, provision.MaxFile)
+	}
+	if err != nil {
+		return err
 	}
 	// Polling for the progress can exceed the tenant's quota of requests per second.
 	p.api.http.Transport = throttledTransport{cmp.Or(p.api.http.Transport, http.DefaultTransport)}
@@ -249,13 +252,16 @@ type part struct {
 }
 
 // parts cuts a CSV file between its lines, so that each part has at most so many bytes.
-func parts(text []byte, most int) (list []part) {
+func parts(text []byte, most int) (list []part, _ error) {
 	if len(text) <= most {
-		return []part{{text, 0}}
+		return []part{{text, 0}}, nil
 	}
 	r, err := provision.NewReader(bytes.NewReader(text), provision.Options{Names: true, MaxFile: int64(len(text))})
+	if errors.Is(err, provision.ErrSecondHeader) { // the node would see it in only one part
+		return nil, errors.New(strings.TrimPrefix(err.Error(), "provision: "))
+	}
 	if err != nil {
-		return []part{{bytes.ToValidUTF8(text[:most], nil), 0}} // the node says what is wrong with the header
+		return []part{{bytes.ToValidUTF8(text[:most], nil), 0}}, nil // the node says what is wrong with the header
 	}
 	header := text[:r.Offset()]
 	var body []byte
@@ -271,5 +277,5 @@ func parts(text []byte, most int) (list []part) {
 		body = append(body, line...)
 		lines += bytes.Count(line, []byte{'\n'})
 	}
-	return append(list, part{append(header[:len(header):len(header)], body...), before})
+	return append(list, part{append(header[:len(header):len(header)], body...), before}), nil
 }

@@ -18,11 +18,16 @@ func TestParts(t *testing.T) {
 		lines = append(lines, fmt.Sprintf("e%d;\"a\nb \"\"%d\"\"\"\r\n", i, i))
 	}
 	file := header + strings.Join(lines, "")
-	if list := parts([]byte(file), len(file)); len(list) != 1 || string(list[0].text) != file || list[0].before != 0 {
+	if list, _ := parts([]byte(file), len(file)); len(list) != 1 || string(list[0].text) != file || list[0].before != 0 {
 		t.Errorf("a small file in %d parts", len(list))
 	}
 	var all string
-	for i, p := range parts([]byte(file), 100) {
+	_, err := parts([]byte(file+"NAME;ID\r\n"), 100)
+	if err == nil || !strings.Contains(err.Error(), "the header in line 102 differs") {
+		t.Errorf("a second header: %v", err)
+	}
+	list, _ := parts([]byte(file), 100)
+	for i, p := range list {
 		body, found := strings.CutPrefix(string(p.text), header)
 		if !found || len(p.text) > 100 || p.before != strings.Count(all, "\n") || !strings.HasPrefix(body, "e") {
 			t.Errorf("part %d, behind %d lines: %q", i, p.before, p.text)
@@ -41,7 +46,7 @@ func TestPartsOfAFileInUTF16WithATitle(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	list := parts(text, len(header)+2)
+	list, _ := parts(text, len(header)+2)
 	if len(list) != 2 || string(list[1].text) != header+"b\n" || list[1].before != 1 {
 		t.Errorf("%+v", list)
 	}

@@ -15,6 +15,9 @@ import (
 // line can be read then.
 var ErrHeader = errors.New("provision: the header")
 
+// ErrSecondHeader is wrapped, together with ErrHeader, if a file has several tables with different columns.
+var ErrSecondHeader = errors.New("differs from the first one, so the lines below it have other columns: import each table from a file of its own")
+
 // MaxColumns bounds the columns of a file.
 const MaxColumns = 256
 
@@ -135,6 +138,26 @@ func headerOf(cells []string, delimiter byte) (h header, known int) {
 		h.fields = append(h.fields, field)
 	}
 	return h, known
+}
+
+// conflictsWith reports whether the cells of a line are a header with other columns than h. Such a line has the name of the
+// endpoint's column, and either most of its cells name known columns, or one names an unknown column of h.
+func (h *header) conflictsWith(cells []string) bool {
+	namesEndpoint := func(cell string) bool {
+		if cell == "" || strings.ContainsAny(cell, "0123456789") { // rules out most values quickly
+			return false
+		}
+		field, found := columnNames[plainName(cell)]
+		return found && field == devices.names["endpointId"]
+	}
+	if !slices.ContainsFunc(cells, namesEndpoint) {
+		return false
+	}
+	other, known := headerOf(cells, h.delimiter)
+	known += len(other.details)
+	isSame := slices.EqualFunc(cells, h.cells, func(a, b string) bool { return plainName(a) == plainName(b) })
+	isLikeFirst := slices.ContainsFunc(other.unknown, func(name string) bool { return slices.Contains(h.cells, name) })
+	return !isSame && (known > max(len(other.unknown), 1) || isLikeFirst)
 }
 
 // onlyNames passes over what is not the endpoint's name; nothing else is asked of the file.

@@ -95,7 +95,26 @@ func NewReader(r io.Reader, o Options) (*Reader, error) {
 	reader.header = header
 	reader.csv.Delimiter = header.delimiter
 	reader.take(n)
+	err = reader.checkLaterHeaders()
+	if err != nil {
+		return nil, err
+	}
 	return reader, nil
+}
+
+// checkLaterHeaders returns an error if the unread text has a header with other columns.
+func (r *Reader) checkLaterHeaders() error {
+	ahead := Reader{text: r.text, offset: r.offset, number: r.number, csv: tabletext.Splitter{Delimiter: r.header.delimiter}}
+	for ahead.offset < len(ahead.text) {
+		n, reason := ahead.csv.Split(ahead.window())
+		if reason != "" {
+			n = tabletext.LineLength(ahead.text[ahead.offset:])
+		} else if r.header.conflictsWith(ahead.csv.Cells) {
+			return fmt.Errorf("%w in line %d %w", ErrHeader, ahead.number, ErrSecondHeader)
+		}
+		ahead.take(n)
+	}
+	return nil
 }
 
 // Offset is where the next line begins, in the text that Decode returns for the file.
@@ -198,7 +217,7 @@ func (r *Reader) read(line *Line) bool {
 		}
 		line.Faults = Faults{{Reason: fmt.Sprintf("has too %s columns: it has %d, but the header has %d", what, len(r.cells), columns)}}
 		return true
-	case r.isSheet && r.rejectFaultyCells(line):
+	case r.rejectFaultyCells(line):
 		return true
 	}
 	b := &r.builder // one for all lines: a device is large

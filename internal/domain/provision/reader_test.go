@@ -353,3 +353,23 @@ func TestNames(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestASecondHeader(t *testing.T) {
+	const first = "endpoint id;securityMode;name;attr.b\ne1;NO_SEC;id;b\n"
+	for _, second := range []string{"endpoint id;securityMode;attr.b;name", "endpoint id;securityMode;name;attr.c", "name;ID"} {
+		for _, o := range []Options{{}, {Names: true}, {Partial: true}} {
+			_, err := NewReader(strings.NewReader(first+second+"\ne2;NO_SEC;b;y\n"), o)
+			if !errors.Is(err, ErrHeader) || !errors.Is(err, ErrSecondHeader) || !strings.Contains(err.Error(), "in line 3 differs") {
+				t.Errorf("%s with %+v: %v", second, o, err)
+			}
+		}
+	}
+	expect(t, first+"endpoint id;securityMode;name;attr.b\ne2;NO_SEC;y;b\n", "2 e1", "4 e2")
+}
+
+func TestErrorValuesOfSpreadsheets(t *testing.T) {
+	for _, value := range []string{"#N/A", "#NV", "#REF!", "#DIV/0!", "#NAME?", "#¡VALOR!"} {
+		expect(t, "endpoint id;securityMode;PATH;other\ne1;NO_SEC;"+value+";\ne2;NO_SEC;#1;"+value, "2 PATH "+CellError.reason(), "3 e2")
+	}
+	expect(t, "endpoint id;securityMode;attr.a;remark\ne1;NO_SEC;#N/A;", "2 e1")
+}

@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -113,7 +114,7 @@ func (r *Reader) restoreRow() {
 // rejectFaultyCells gives the line a fault for each CellFault in a column that is imported, and reports whether there
 // is any.
 func (r *Reader) rejectFaultyCells(line *Line) bool {
-	if !slices.ContainsFunc(r.cells, func(cell string) bool { return strings.ContainsRune(cell, SheetFaultMark) }) {
+	if !slices.ContainsFunc(r.cells, func(cell string) bool { return r.faultOf(cell) != 0 }) {
 		return false
 	}
 	valid := builder{rules: r.rules}
@@ -126,8 +127,8 @@ func (r *Reader) rejectFaultyCells(line *Line) bool {
 		}
 		switch {
 		case fault.Column == "" || cell == "":
-		case cell[0] == SheetFaultMark:
-			fault.Reason = CellFault(cell[len(cell)-1]).reason()
+		case r.faultOf(r.cells[i]) != 0:
+			fault.Reason = r.faultOf(r.cells[i]).reason()
 			line.Faults = append(line.Faults, fault)
 		case fault.Name == "endpointId":
 			set(&valid, &devices.columns[field], &valid.device, "", cell)
@@ -135,4 +136,21 @@ func (r *Reader) rejectFaultyCells(line *Line) bool {
 	}
 	line.Device.Endpoint = valid.device.Endpoint
 	return len(line.Faults) > 0
+}
+
+// errorValue matches what spreadsheets in various languages save in CSV for a failed formula, such as #N/A, #NV or #REF!.
+var errorValue = regexp.MustCompile(`^#(N/[ABDV]|NV|[¡¿]?\p{Lu}{3,}(/0)? ?[!?])$`)
+
+// faultOf returns the fault of a cell, or 0. In an export, which has remarks, and in a list of names, a text such as #N/A
+// may be what is stored.
+func (r *Reader) faultOf(cell string) CellFault {
+	switch {
+	case cell == "":
+		return 0
+	case r.isSheet && cell[0] == SheetFaultMark:
+		return CellFault(cell[len(cell)-1])
+	case cell[0] == '#' && r.header.remark == 0 && !r.names && errorValue.MatchString(cell):
+		return CellError
+	}
+	return 0
 }

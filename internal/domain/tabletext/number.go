@@ -76,6 +76,9 @@ func cutSign(text string) (rest string, isNegative bool) {
 	if strings.HasPrefix(text, "+") {
 		return text[1:], false
 	}
+	if strings.HasSuffix(text, ",-") || strings.HasSuffix(text, ".-") { // the dash stands for the decimals, as in a price
+		return text, false
+	}
 	return strings.CutSuffix(text, "-")
 }
 

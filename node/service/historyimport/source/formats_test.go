@@ -153,8 +153,8 @@ func TestWorkbooks(t *testing.T) {
 		"T10:00:00 w w/v=1.234[]", "=1.5[]", "saved as a date", "as a percentage", "#N/A", `"45658" is not a date`, "more than 15 digits",
 		"the value is missing", "occurs twice")
 
-	split := "meter;date;time;value\nm;date#44196;time#0.25;#1\nm;date#44196;time#1;#2\nm;date#44196;time#0;#3"
-	expect(t, workbookOf(t, `date1904="1"`, split), query, "2025-01-01T05:00:00", "2025-01-01T23:00:00", "2024-12-31T23:00:00")
+	split := "meter;date;time;value\nm;date#44196;time#0;#3\nm;date#44196;time#0.25;#1\nm;date#44196;time#1;#2"
+	expect(t, workbookOf(t, `date1904="1"`, split), query, "2024-12-31T23:00:00", "2025-01-01T05:00:00", "2025-01-01T23:00:00")
 }
 
 func TestNoSheetIsDroppedSilently(t *testing.T) {

@@ -39,6 +39,24 @@ func (c candidate) isBetterThan(other candidate) bool {
 	return len(c.header) > len(other.header)
 }
 
+// unnamed returns the number of imported columns for which the row has no text.
+func (c candidate) unnamed() (count int) {
+	for i, name := range c.header {
+		if name == "" && c.uses[i] != "" {
+			count++
+		}
+	}
+	return count
+}
+
+// wouldHide reports whether the row directly above is a complete header that has a unit or names a start, and c does not.
+func (c candidate) wouldHide(above candidate) bool {
+	hasUnit := func(v valueColumn) bool { return v.headerUnit != "" }
+	hidesUnit := slices.ContainsFunc(above.values, hasUnit) && !slices.ContainsFunc(c.values, hasUnit)
+	hidesStart := namesStart.MatchString(above.header[above.time]) && !namesStart.MatchString(c.header[c.time])
+	return above.row == c.row-1 && above.unnamed() == 0 && (hidesUnit || hidesStart)
+}
+
 func (c candidate) refusal() error {
 	switch {
 	case c.headerReader == nil:
@@ -51,7 +69,7 @@ func (c candidate) refusal() error {
 
 // findHeader returns the header, or else the row that comes closest to being one. The header is the first row that has
 // the required columns. If the column of times is named by its number, a title has them too, so the header is then the last
-// such row above the readings.
+// of the rows above the readings that name the most of these columns.
 func findHeader(rows rowSource, s *settings) (best candidate, _ error) {
 	errEnough := errors.New("no header can follow")
 	err := rows(func(number int, cells []table.Value, _ string) error {
@@ -67,9 +85,15 @@ func findHeader(rows rowSource, s *settings) (best candidate, _ error) {
 		case best.isTentative && best.hasTime(cells):
 			best.isTentative = false
 		case best.isTentative:
-			if c.isValid() && !c.hasNumbers(cells) && c.found-c.numbered >= best.found-best.numbered {
-				best = c
+			if !c.isValid() || c.hasNumbers(cells) || c.found-c.numbered < best.found-best.numbered || c.unnamed() > best.unnamed() {
+				break
 			}
+			if c.wouldHide(best) {
+				c.fail("Rows %d and %d could both be the header. Specify the right one with the option headerRow.", best.row, c.row)
+				best = c
+				return errEnough
+			}
+			best = c
 		case c.isValid() && isSearching && c.hasTime(cells): // the first reading must not be dropped as the header
 			c.fail("The table seems to have no header. If so, set the option header to no.")
 			best = c

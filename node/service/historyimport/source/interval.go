@@ -2,11 +2,11 @@ package source
 
 import (
 	"fmt"
-	"hash/maphash"
 	"regexp"
 	"time"
 
 	"dormouse/codec/series"
+	"dormouse/node/api"
 	"dormouse/node/core/table"
 )
 
@@ -43,6 +43,24 @@ var (
 	monthsOfUnits = map[byte]int{'M': 1, 'q': 3, 'y': 12}
 )
 
+// usualLength returns the approximate length of the intervals in milliseconds, or 0 if the times are no starts.
+func (s *settings) usualLength() int64 {
+	if s.interval.Count == 0 {
+		return 0
+	}
+	days := daysOfUnits[s.interval.Unit] + 30*monthsOfUnits[s.interval.Unit]
+	return int64(s.interval.Count) * (fixedUnits[s.interval.Unit] + int64(days)*millisPerDay)
+}
+
+// checkIntervalLength returns a cause if the rows of the file are closer to each other than the options say.
+func (r *Reader) checkIntervalLength() (cause string) {
+	if r.layout.interval.Count == 0 || r.sequence().overlapRow == 0 {
+		return ""
+	}
+	return fmt.Sprintf("intervals of %s would overlap, as row %d and the previous row of its series show: set the option startOfInterval "+
+		"to the distance between the rows, and import rows with other distances from a file of their own", r.layout.StartOfInterval, r.sequence().overlapRow)
+}
+
 // endOfInterval returns the end of the interval that begins at start, or the cause why it has none.
 func (s *settings) endOfInterval(start int64) (end int64, cause string) {
 	count := s.interval.Count
@@ -68,8 +86,10 @@ func (s *settings) endOfInterval(start int64) (end int64, cause string) {
 	return end, ""
 }
 
-// namesStart matches the name of a column that holds the starts of intervals, in the languages of timeNames.
-var namesStart = regexp.MustCompile(`(?i:(^|\PL)(start|begin|począt|(from|von|od)($|\PL)))|\p{Ll}(Start|Begin|From)`)
+// namesStart matches the name of a column that holds the starts of intervals. The Dutch "van" also means "of", so no word
+// may follow it.
+var namesStart = regexp.MustCompile(`(?i:(^|\PL)(start|begin|począt|d[eé]but|in[ií][cz]i|alku|` +
+	`(from|von|ab|od|vanaf|desde|dal|dalle|fra|från)($|\PL)|van *($|[(\[])))|\p{Ll}(Start|Begin|From|D[eé]but)`)
 
 // checkIntervalStarts refuses a table whose header says that its times are starts, unless an option says what to do.
 func (l *layout) checkIntervalStarts() error {
@@ -82,22 +102,36 @@ func (l *layout) checkIntervalStarts() error {
 }
 
 // dayOfEnd returns the day on which the time of a row lies. That is the day after its date if the row ends an interval at or
-// after midnight, and has the date of the interval's start. If the row seems to do so and no option decides, the result is
-// a cause.
+// after midnight, and has the date of the interval's start. If the row seems to lie on that day and no option decides, the
+// result is a cause.
 func (r *Reader) dayOfEnd(cells []table.Value, s *stamp, day int64, text string) (_ int64, cause string) {
 	l := r.layout
-	switch {
-	case l.Midnight == midnightStart || l.interval.Count > 0:
-		return day, ""
-	case l.Midnight == midnightEnd && (s.clock == 0 || l.startsBeforeMidnight(cells, s)):
-		return day + millisPerDay, ""
-	case l.Midnight == midnightEnd || l.isExport:
+	if l.Midnight == midnightStart || l.isExport && l.Midnight == "" {
 		return day, ""
 	}
-	endsDay := !s.hasOffset && r.clocks.endsDay(nameAt(cells, l.device), nameAt(cells, l.series), day+s.clock)
-	if endsDay || l.startsBeforeMidnight(cells, s) {
-		return 0, fmt.Sprintf("%s follows a later time of the same date, so it may lie at or after the end of that day: set the option "+
+	mayBeEnd := l.interval.Count == 0
+	endsDay := mayBeEnd && l.startsBeforeMidnight(cells, s)
+	passes, isTwice, isKnown := false, false, true
+	if !s.hasOffset || l.Midnight == midnightEnd {
+		q := r.sequence()
+		date := q.dateOf(q.seriesOf(l, cells), day)
+		passes, isKnown = q.passesMidnight(date, r.reading.Row, s.clock)
+		isTwice = s.hasClock && s.clock == 0 && q.twiceMidnights[date]
+	}
+	switch {
+	case !isKnown:
+		return 0, "the file passes midnight within a date too often to check its dates: split the file"
+	case isTwice:
+		return 0, fmt.Sprintf("several rows of the series have %s, so they cannot all end that date: remove the row that begins the "+
+			"date, or give it the previous date", quote(text))
+	case l.Midnight == midnightEnd && (s.clock == 0 || endsDay):
+		return day + millisPerDay, ""
+	case endsDay || passes && mayBeEnd && s.clock == 0:
+		return 0, fmt.Sprintf("%s comes after a later time of the same date, so it may lie at or after the end of that day: set the option "+
 			"midnight to end if so, and otherwise to start", quote(text))
+	case passes:
+		return 0, fmt.Sprintf("%s comes after a later time of the same date, so it may lie on the next day, as in a gas day: if so, give "+
+			"the rows from midnight on their calendar date, and otherwise set the option midnight to start", quote(text))
 	}
 	return day, ""
 }
@@ -112,40 +146,46 @@ func (l *layout) startsBeforeMidnight(cells []table.Value, end *stamp) bool {
 	return column != absent && (end.clock == 0 || start-end.clock > millisPerDay/2)
 }
 
-// clockTracker follows the local times of each series. It has room for maxOrderedSeries, and then starts again.
-type clockTracker struct {
-	seed   maphash.Seed
-	others map[uint64]latestClock // by a hash that saves the memory of the names
-
-	device, series string // of the previous row
-	key            uint64
-	latest         latestClock
+// startOf returns the column before the time of a row that has the start of its interval, or absent.
+func (l *layout) startOf(cells []table.Value) (column int, clock int64) {
+	for i := l.time - 1; i >= 0; i-- {
+		s, ok := parseStamp(l.timeText(&cells[i]))
+		if l.uses[i] == "" && ok && s.hasClock && namesStart.MatchString(l.header[i]) {
+			return i, s.clock
+		}
+	}
+	if l.date == absent {
+		return absent, 0
+	}
+	return l.lastUnusedClock(cells[:l.time])
 }
 
-type latestClock struct {
-	wall      int64 // in milliseconds, as if it were in UTC; 0 before the first row
-	isFalling bool
-}
-
-// endsDay notes the time of a row. It reports whether that is 00:00 of the date through whose afternoon the series has
-// just advanced.
-func (t *clockTracker) endsDay(device, series string, wall int64) bool {
-	if t.others == nil || len(t.others) == maxOrderedSeries {
-		*t = clockTracker{seed: maphash.MakeSeed(), others: map[uint64]latestClock{}}
+// checkEndAtChange returns a cause if a row is dated by the end of an interval that touches a change of the clocks. Some
+// systems write such an end in the time before the change, and others in the time after it. The start has only one spelling.
+func (r *Reader) checkEndAtChange(cells []table.Value, s *stamp, day int64) (cause string) {
+	l := r.layout
+	if l.zone == nil || l.StartOfInterval != "" || s.hasOffset || !s.hasClock {
+		return ""
 	}
-	if device != t.device || series != t.series {
-		t.others[t.key] = t.latest
-		t.device = device
-		t.series = series
-		t.key = maphash.Comparable(t.seed, [...]string{device, series})
-		t.latest = t.others[t.key]
+	end := day + s.clock
+	before, after := r.offsets.around(end, l.zone)
+	if before == after {
+		return ""
 	}
-	elapsed := t.latest.wall - wall
-	if wall%millisPerDay == 0 && !t.latest.isFalling && elapsed >= millisPerDay/2 && elapsed < millisPerDay {
-		return true
+	column, clock := l.startOf(cells)
+	if column == absent {
+		return ""
 	}
-	if elapsed != 0 {
-		t.latest = latestClock{wall, elapsed > 0}
+	start := day + clock
+	if start > end {
+		start -= millisPerDay
 	}
-	return false
+	_, _, starts := api.ResolveLocalTime(time.UnixMilli(start).UTC(), l.zone)
+	_, _, ends := api.ResolveLocalTime(time.UnixMilli(end).UTC(), l.zone)
+	if starts == 1 && ends == 1 {
+		return ""
+	}
+	return fmt.Sprintf("the end of an interval is ambiguous where the clocks change: name the column %s with the option timeColumn, "+
+		"and the length of the intervals with the option startOfInterval; if that column has no starts, set the option startOfInterval to -",
+		quote(l.columnName(column)))
 }

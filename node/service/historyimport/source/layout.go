@@ -351,10 +351,6 @@ func (h *headerReader) describeValues(column *valueColumn) {
 		return
 	}
 	column.meaning = h.meaningOf(column, labels{})
-	if column.meaning.cause != "" {
-		h.fail("The column %s cannot be imported, because %s. If the header is wrong, add the unit to the option series, "+
-			"as in water.volume [m3].", quote(h.header[column.index]), column.meaning.cause)
-	}
 	use := "values of " + readingfile.SeriesName(column.series)
 	switch {
 	case h.unit != absent:

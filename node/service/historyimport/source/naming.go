@@ -3,10 +3,13 @@ package source
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
+	"unicode"
 
 	"dormouse/codec/series"
 	"dormouse/internal/domain/provision"
+	"dormouse/node/core/table"
 )
 
 // maxName is the length, in bytes, that the name of a device, a series, a unit or a type can have.
@@ -74,6 +77,41 @@ func (l *layout) meaningOf(column *valueColumn, in labels) meaning {
 		m.cause = fmt.Sprintf("the file has the unit %s, but %s was specified, and values are never converted", quote(written), quote(stated))
 	}
 	return m
+}
+
+// checkUnits refuses a header whose units contradict the options. Such a row is still the header, so that no other row takes
+// its place.
+func (l *layout) checkUnits() error {
+	for _, column := range l.values {
+		if column.meaning.cause != "" {
+			return refuse("The column %s cannot be imported, because %s. If the header is wrong, add the unit to the option series, "+
+				"as in water.volume [m3].", quote(l.header[column.index]), column.meaning.cause)
+		}
+	}
+	return nil
+}
+
+// hasOnlyUnits reports whether a row has no time and no number, but a text in a column of values, as a row of units has.
+func (l *layout) hasOnlyUnits(cells []table.Value) bool {
+	hasText := func(v valueColumn) bool {
+		return strings.ContainsFunc(cells[v.index].Text, unicode.IsLetter) || cells[v.index].Text == "%"
+	}
+	hasTime := cells[l.time].Text != "" || l.date != absent && cells[l.date].Text != ""
+	return !hasTime && l.unit == absent && !l.hasNumbers(cells) && slices.ContainsFunc(l.values, hasText)
+}
+
+// checkUnitRow refuses a row of units above the readings, unless the header or the options have the same units. The unit of
+// a mapping replaces that of the row, as it does that of the header.
+func (l *layout) checkUnitRow(number int, cells []table.Value) error {
+	for _, column := range l.values {
+		written := strings.Trim(cells[column.index].Text, "[]()")
+		if written != "" && column.series.Unit == "" && !series.IsSameUnit(written, cmp.Or(l.Unit, column.headerUnit)) {
+			return refuse("Row %d has %s in the column %s. If that is the unit, specify the same unit with the option unit or the option "+
+				"series, because values are never converted. Otherwise, remove the row, or specify the option headerRow if it is the header.",
+				number, quote(written), quote(l.columnName(column.index)))
+		}
+	}
+	return nil
 }
 
 // seriesNamed returns the series for a cell in the column of the series.

@@ -30,20 +30,21 @@ type Reader struct {
 	meanings    meanings
 	order       *orderSurvey     // nil until a row needs it
 	chosenHours map[uint64]int64 // the time of each series' latest reading in a repeated hour
-	clocks      clockTracker
+	succession  *sequence        // nil until a row needs it
 	offsets     dayOffsets
 
 	visit      func(*Reading) error
 	report     func(Problem) error
 	reading    Reading
 	hasProblem bool // the current row has been reported
+	hasTimes   bool // a row with a valid time has been read
 
 	deviceCell string // the cell from which the device of reading was made
 }
 
 // adopt completes r with a valid header, and returns r.
 func (r *Reader) adopt(header candidate) (*Reader, error) {
-	err := header.checkIntervalStarts()
+	err := cmp.Or(header.checkIntervalStarts(), header.checkUnits())
 	if err != nil {
 		return nil, err
 	}
@@ -73,6 +74,9 @@ func (r *Reader) Read(visit func(*Reading) error, report func(Problem) error) er
 	r.report = report
 	return r.eachDataRow(func(number int, cells []table.Value, fault string) error {
 		r.hasProblem = false
+		if !r.hasTimes && fault == "" && r.layout.hasOnlyUnits(cells) {
+			return r.layout.checkUnitRow(number, cells)
+		}
 		err := r.readRow(number, cells, fault)
 		if err == nil && r.hasProblem && r.namesColumns(cells) {
 			return refuse("Row %d is a header that differs from the one in row %d, so the rows below it may have other columns or units. "+
@@ -166,9 +170,13 @@ func (r *Reader) readRow(number int, cells []table.Value, fault string) error {
 		return r.problem(device, cause)
 	}
 	at, cause := r.readTime(cells)
+	if cause == "" {
+		cause = r.checkIntervalLength()
+	}
 	if cause != "" {
 		return r.problem(l.time, cause)
 	}
+	r.hasTimes = true
 	r.reading.DeviceTime, cause = r.readDeviceTime(cells)
 	if cause != "" {
 		return r.problem(l.deviceTime, cause)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math/bits"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -72,10 +73,18 @@ func (r *Reader) readTime(cells []table.Value) (at instant, cause string) {
 		return at, fmt.Sprintf("%s is not a date and time: if it counts seconds or parts of a second since 1970, specify the option timeFormat", quote(text))
 	case !ok && tabletext.CountDigits(text) == len("45658") && l.TimeFormat != formatExcel:
 		return at, fmt.Sprintf("%s is not a date and time: if it is the serial date of a spreadsheet, set the option timeFormat to excel", quote(text))
+	case !ok && l.date != absent:
+		return at, fmt.Sprintf("%s is not a date and time: write the date like 2025-01-31 or 31.01.2025, and the time of day as one time "+
+			"with a colon, like 14:00, and not as the number of an hour or as a period", quote(text))
 	case !ok:
 		return at, fmt.Sprintf("%s is not a date and time, such as 2025-01-31 14:00 or 31.01.2025 14:00", quote(text))
 	case !s.hasClock:
 		cause = l.checkBareDate(cells, text)
+	default:
+		cause = l.checkHalfOfDay(cells, &s, text)
+	}
+	if cause == "" && s.clock == 0 && !s.hasOffset {
+		cause = r.checkRepeatedDates()
 	}
 	if cause != "" {
 		return at, cause
@@ -84,10 +93,26 @@ func (r *Reader) readTime(cells []table.Value) (at instant, cause string) {
 	if cause == "" {
 		day, cause = r.dayOfEnd(cells, &s, day, text)
 	}
+	if cause == "" {
+		cause = r.checkEndAtChange(cells, &s, day)
+	}
 	if cause != "" {
 		return at, cause
 	}
 	return r.instantOf(&s, day, text)
+}
+
+// mayLackClock reports whether the table may have its times of day in a column that is not imported.
+func (l *layout) mayLackClock() bool {
+	return l.date == absent && !l.isExport && l.TimeColumn != noColumn && l.DateColumn != noColumn && slices.Contains(l.uses, "")
+}
+
+// clockAdvice returns the words that say how to name the column with the time of day, and how to import the dates alone.
+func (l *layout) clockAdvice() (naming, declining string) {
+	if l.TimeColumn == "" && l.uses[l.time] == "date" {
+		return "name that column with the option timeColumn", "set the option timeColumn to -"
+	}
+	return "name that column with the option timeColumn and this one with the option dateColumn", "set the option dateColumn to -"
 }
 
 // checkBareDate returns a cause if a row has a date without a time, and seems to have the time in a column that is not imported.
@@ -95,19 +120,49 @@ func (l *layout) checkBareDate(cells []table.Value, text string) (cause string) 
 	if l.TimeColumn == noColumn || l.DateColumn == noColumn {
 		return ""
 	}
-	column := l.unusedClock
-	if column == absent {
-		column, _ = l.lastUnusedClock(cells)
-	}
+	column, _ := l.lastUnusedClock(cells)
+	naming, declining := l.clockAdvice()
+	start, _ := l.lastUnusedClock(cells[:max(column, 0)])
 	switch {
+	case start != absent:
+		return fmt.Sprintf("%s has no time of day: if the column %s has the start of an interval, %s, and specify the length with the "+
+			"option startOfInterval, and otherwise %s", quote(text), quote(l.columnName(start)), naming, declining)
+	case l.unusedClock != absent:
+		column = l.unusedClock
 	case column == absent:
 		return ""
-	case l.TimeColumn == "" && l.uses[l.time] == "date":
-		return fmt.Sprintf("%s has no time of day: if the column %s has it, name that column with the option timeColumn, and "+
-			"otherwise set the option timeColumn to -", quote(text), quote(l.columnName(column)))
 	}
-	return fmt.Sprintf("%s has no time of day: if the column %s has it, name that column with the option timeColumn and this one with "+
-		"the option dateColumn, and otherwise set the option dateColumn to -", quote(text), quote(l.columnName(column)))
+	return fmt.Sprintf("%s has no time of day: if the column %s has it, %s, and otherwise %s", quote(text), quote(l.columnName(column)), naming, declining)
+}
+
+// checkRepeatedDates returns a cause if the file has only dates, and a series has one of them in several rows. Another column
+// then probably tells these rows apart, in whatever form.
+func (r *Reader) checkRepeatedDates() (cause string) {
+	if !r.layout.mayLackClock() {
+		return ""
+	}
+	q := r.sequence()
+	if q.hasClocks || q.repeatedRow == 0 {
+		return ""
+	}
+	naming, declining := r.layout.clockAdvice()
+	return fmt.Sprintf("the dates have no time of day, but a series has several rows for one date, as row %d shows: if another column has "+
+		"the time of day, write it like 14:00 and %s; to store all rows of a date at the same time, %s", q.repeatedRow, naming, declining)
+}
+
+// checkHalfOfDay returns a cause if the cell after the time has an AM or a PM that would change the time.
+func (l *layout) checkHalfOfDay(cells []table.Value, s *stamp, text string) (cause string) {
+	next := l.time + 1
+	if next >= min(len(cells), len(l.uses)) || l.uses[next] != "" || s.hasOffset {
+		return ""
+	}
+	hour := int(s.clock / time.Hour.Milliseconds())
+	c := scanner{rest: cells[next].Text}
+	if c.halfOfDay(hour) == hour || c.isWrong || c.rest != "" {
+		return ""
+	}
+	return fmt.Sprintf("%s is followed by %s in the column %s: put both into one cell, or remove that column if it is not part of the time",
+		quote(text), quote(cells[next].Text), quote(l.columnName(next)))
 }
 
 // lastUnusedClock returns the last of the cells that is not imported and holds a time of day, or absent.
