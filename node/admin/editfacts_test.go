@@ -108,7 +108,7 @@ var editFacts = map[string]editFact{
 	"updateLoginPolicy": {generated: "confirm rejectCommonPasswords", values: byField{"sessionIdleTime": `"30m"`, "sessionMaxAge": `"8h"`}},
 	"updateUser":        userFacts,
 	"updateCurrentUser": userFacts,
-	"updatePreferences": {isReadOnlyView: true, values: byField{"theme": `"dark"`, "timeZone": `"Europe/Berlin"`}},
+	"updatePreferences": {values: byField{"theme": `"dark"`, "timeZone": `"Europe/Berlin"`}},
 	"pinView":           {readAt: "/service/lwm2m-agent/preferences", within: "views 0", alsoShownBy: "updatePreferences"},
 }
 

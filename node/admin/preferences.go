@@ -1,9 +1,13 @@
 package admin
 
 import (
+	"cmp"
+	"encoding/json/v2"
 	"net/http"
+	"slices"
 	"strconv"
 
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/preferences"
 	"dormouse/node/service/settings"
@@ -30,7 +34,7 @@ func (p ownPreferences) routes(*site) []route {
 	return inArea("user", []route{
 		{id: "getPreferences", method: "GET", path: preferences.Path, serve: authenticated(p.get), scope: neutral,
 			summary: "Show your preferences and saved views", answer: preferencesSchema},
-		{id: "updatePreferences", method: "PUT", path: preferences.Path, serve: authenticated(withJSON(p.update)), scope: neutral,
+		{id: "updatePreferences", method: "PUT", path: preferences.Path, serve: authenticated(withParsedBody(platform.ParseFragments, p.update)), scope: neutral,
 			summary: "Change your preferences; omitted fields keep their values", body: schemaOf[preferences.Change]("PreferencesChange", preferenceNotes),
 			example: preferencesExample, answer: preferencesSchema},
 		{id: "saveView", method: "POST", path: preferences.ViewsPath, serve: authenticated(withJSON(p.saveView)), scope: neutral,
@@ -61,9 +65,32 @@ func (p ownPreferences) get(_ http.ResponseWriter, r *http.Request) (answer, err
 	return jsonAnswer(mediaPreferences, all, err)
 }
 
-func (p ownPreferences) update(_ http.ResponseWriter, r *http.Request, change preferences.Change) (answer, error) {
+func (p ownPreferences) update(_ http.ResponseWriter, r *http.Request, fields platform.Fragments) (answer, error) {
+	var change preferences.Change
+	err := cmp.Or(decodeStrictJSON(fields.Without("views").Append(nil), &change), p.checkViewsUnchanged(r, fields.Get("views")))
+	if err != nil {
+		return answer{}, err
+	}
 	all, err := p.store.Change(r.Context(), callerOf(r), change)
 	return jsonAnswer(mediaPreferences, all, err)
+}
+
+// checkViewsUnchanged accepts the field views of a request only if it is absent or repeats the saved views, so that a
+// client can send back what it has read.
+func (p ownPreferences) checkViewsUnchanged(r *http.Request, raw []byte) error {
+	if raw == nil {
+		return nil
+	}
+	stored, err := p.store.Get(callerOf(r))
+	if err != nil {
+		return err
+	}
+	var views []preferences.View
+	err = json.Unmarshal(raw, &views, json.RejectUnknownMembers(true))
+	if err != nil || !slices.Equal(views, stored.Views) {
+		return api.Refuse(api.ErrUnprocessable, "The field views differs from your saved views. Omit it, and change the views at %s.", preferences.ViewsPath)
+	}
+	return nil
 }
 
 func (p ownPreferences) saveView(_ http.ResponseWriter, r *http.Request, n preferences.NewView) (answer, error) {

@@ -72,6 +72,7 @@ func TestPreferencesRefuseWithTheCause(t *testing.T) {
 		{422, "PUT", one, `{"timeZone":"Mars/Base"}`, `time zone \"Mars/Base\" is unknown`},
 		{422, "PUT", one, `{"theme":"pink"}`, "light, dark"},
 		{422, "PUT", one, `{"zone":"UTC"}`, "zone"},
+		{422, "PUT", one, `{"theme":"dark","views":[]}`, "differs from your saved views"},
 		{422, "PUT", one, `{"theme":1}`, "expected a string, found a number"},
 		{422, "PUT", one, `{"deviceColumns":["a","a"]}`, "twice"},
 		{422, "PUT", one, `{"deviceColumns":[""]}`, "column name"},
