@@ -31,6 +31,8 @@ type Announce struct {
 	Device provision.Device // checked, and with all its keys: that of PSK_GENERATED too
 	// Fragments are stored in the managed object, in addition to those that follow from Device.
 	Fragments platform.Fragments
+	// Untouched names the fragments of Device that keep the values that they have in the managed object.
+	Untouched []string
 	// Serial is that of the record from now on (NewSerial). One that has it already was
 	// written by this very call, made before: nothing is changed.
 	Serial uint64
@@ -165,7 +167,7 @@ func (e *Endpoint) announceAs(now time.Time, ev *Announce, fx *Effects) error {
 	if e.left(ev.Tenant) {
 		settings = New(e.shard, e.id).whole.Settings
 	}
-	settings, err := settings.With(append(ev.Device.Fragments(), ev.Fragments...))
+	settings, err := settings.With(append(ev.Device.Fragments().Without(ev.Untouched...), ev.Fragments...))
 	if err == nil {
 		err = e.vacate(now, ev.Tenant, fx)
 	}

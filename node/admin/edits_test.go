@@ -1,6 +1,7 @@
 package admin_test
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"path"
@@ -58,6 +59,38 @@ func TestChangeOfPathMovesTheDevice(t *testing.T) {
 	check(`"Water/Harbour"`, "Harbour Other")
 	w.want(200, "PUT", configuration, `{"path":null}`)
 	check("", "Other")
+}
+
+func TestChangeOfConfigurationKeepsOtherFragments(t *testing.T) {
+	w := newWorld(t)
+	const configuration = registrationsPath + "/meter"
+	created := w.want(201, "POST", registrationsPath, `{"endpointId":"meter","securityMode":"NO_SEC","serializationFormat":"TLV","binaryDeliveryEncoding":"TLV"}`)
+	device := platform.ObjectsPath + "/" + member(t, created.body, "id")
+	// The fields of a configuration cannot express these values, except for the switch.
+	const fragments = `{"c8y_RequiredAvailability":{"responseInterval":-1},"autoManageAvailabilityRequiredInterval":false,` +
+		`"fwUpdateURL":"ftp://example.com/a","fwUpdateDeliveryMethod":"pull","awakeTimeRegistrationParameter":"5000"}`
+	for _, c := range []struct{ body, changes string }{
+		{`{"name":"x"}`, "name"},
+		{"", ""}, // the configuration is written back
+		{`{"wakeNumber":"+491701234567"}`, ""},
+		{`{"path":"North"}`, ""},
+		{`{"serializationFormat":"SENML-CBOR","binaryDeliveryEncoding":"HEX"}`, ""},
+		{`{"serializationFormat":null}`, "serializationFormat"},
+		{`{"fwUpdateURL":null}`, "fwUpdateURL"},
+		{`{"availabilityRequiredInterval":30}`, "c8y_Availability.status c8y_RequiredAvailability.responseInterval"},
+		{`{"availabilityRequiredInterval":null}`, "c8y_Availability.status c8y_RequiredAvailability.responseInterval"},
+		{`{"autoManageAvailabilityRequiredInterval":true}`,
+			"autoManageAvailabilityRequiredInterval c8y_Availability.status c8y_RequiredAvailability.responseInterval"},
+	} {
+		w.want(200, "PUT", device, fragments)
+		before := decode(w.want(200, "GET", device, "").body)
+		w.want(200, "PUT", configuration, cmp.Or(c.body, w.want(200, "GET", configuration, "").body))
+		changes := differences(before, decode(w.want(200, "GET", device, "").body), "")
+		changes = slices.DeleteFunc(changes, func(name string) bool { return name == "lastUpdated" })
+		if got := strings.Join(changes, " "); got != c.changes {
+			t.Errorf("%s has changed %q, want %q", c.body, got, c.changes)
+		}
+	}
 }
 
 func TestChangeOfAttributesAndPosition(t *testing.T) {

@@ -44,7 +44,7 @@ type Field struct {
 	Unit        string   // of an integer: s, ms or min
 	Min, Max    int64    // of an integer; of a text, URI, key or bytes: bytes
 	Values      []string // of a choice
-	Lenient     bool     // a choice that is none of Values is as if it were absent
+	Lenient     bool     // a choice that is none of Values is ignored, so the field keeps its value
 	Schemes     []string // of a URI
 	Default     string
 	Need        Need

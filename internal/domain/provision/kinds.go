@@ -121,7 +121,6 @@ func choice[T any, S ~string](at func(*T) *S) ops[T] {
 				}
 			}
 			if c.Lenient {
-				*at(t) = S(c.Default)
 				return ""
 			}
 			return "must be " + human.Or(c.Values)

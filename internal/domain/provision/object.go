@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"bytes"
 	"encoding/json"
 	"strconv"
 	"time"
@@ -34,6 +35,25 @@ func (d *Device) Fragments() platform.Fragments {
 		f = append(f, platform.Fragment{Name: c.Name, Raw: raw})
 	}
 	return f
+}
+
+// UntouchedFragments returns the names of the Fragments that an edit from d to changed must not write, because it
+// neither changes nor removes their fields. The managed object can have values that no field can express, such as the
+// negative interval of maintenance mode. The argument request has the JSON fields of the edit.
+func (d *Device) UntouchedFragments(changed *Device, request platform.Fragments) (names []string) {
+	before := d.Fragments()
+	for _, f := range changed.Fragments() {
+		field := f.Name
+		isSame := bytes.Equal(f.Raw, before.Get(f.Name))
+		if f.Name == requiredAvailability {
+			field = "availabilityRequiredInterval"
+			isSame = isSame && d.AutoAvailabilityInterval.Value == changed.AutoAvailabilityInterval.Value
+		}
+		if isSame && !isAbsent(request.Get(field)) {
+			names = append(names, f.Name)
+		}
+	}
+	return names
 }
 
 // interval is the availability interval: null where it follows the lifetime. One that

@@ -144,10 +144,10 @@ func TestRequestTimeout(t *testing.T) {
 	}
 }
 
-// TestLenient: what is no format is the default.
+// TestLenient: what is no format is ignored.
 func TestLenient(t *testing.T) {
 	d, _, err := Parse([]byte(`{"endpointId":"e","securityMode":"no_sec","binaryDeliveryEncoding":"XML","serializationFormat":"EXI"}`), Rules{})
-	if err != nil || d.BinaryEncoding != BinaryOpaque || d.Serialization != "" || d.Mode != NoSec {
+	if err != nil || d.BinaryEncoding != "" || d.Serialization != "" || d.Mode != NoSec {
 		t.Errorf("%+v, %v", d, err)
 	}
 }

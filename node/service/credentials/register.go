@@ -38,16 +38,9 @@ func NewKey() []byte {
 	return key
 }
 
-// Register makes a device the tenant's, with all that its operator says of it: its
-// credentials and its bootstrap account too. d is checked and has its keys. serial names
-// the call (endpoint.Announce): made again it does no harm. before is the serial of the
-// registration that it changes, 0 for a new one. A name or an identity that somebody has
-// is api.ErrConflict, whose sentence begins with the field.
-func (s *Store) Register(ctx context.Context, at owner.Here, d provision.Device, serial, before uint64) error {
-	return s.Announce(ctx, at, endpoint.Announce{Device: d, Serial: serial, Before: before})
-}
-
-// Announce is Register with all options of the event. It sets the event's Tenant, Consent, Until and Reply itself.
+// Announce makes a device the tenant's, with all that its operator says of it: its credentials and its bootstrap account
+// too. It sets the event's Tenant, Consent, Until and Reply itself. A name or an identity that somebody has is
+// api.ErrConflict, whose sentence begins with the field.
 func (s *Store) Announce(ctx context.Context, at owner.Here, a endpoint.Announce) error {
 	a.Tenant = s.tenant
 	a.Consent = ConsentOf(ctx)

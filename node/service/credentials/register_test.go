@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"dormouse/actors/endpoint"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
@@ -30,7 +31,7 @@ var last uint64
 
 func (n *node) register(tenant string, d provision.Device) error {
 	last++
-	return n.In(tenant).Register(background, n.of(d.Endpoint), d, last, 0)
+	return n.In(tenant).Announce(background, n.of(d.Endpoint), endpoint.Announce{Device: d, Serial: last})
 }
 
 // TestRegister: what an operator says of a device opens both of its connections; whoever
@@ -86,7 +87,7 @@ func TestRegister(t *testing.T) {
 		if err := n.register("", d); err != nil {
 			t.Fatal(err)
 		}
-		if err := n.Register(background, n.of(d.Endpoint), d, last, 0); err != nil {
+		if err := n.Announce(background, n.of(d.Endpoint), endpoint.Announce{Device: d, Serial: last}); err != nil {
 			t.Errorf("the same call: %v", err)
 		}
 		// Once the devices are removed, only the records of their deletion are left.
@@ -157,7 +158,7 @@ func TestAtOnce(t *testing.T) {
 			last += many
 			for i := range many {
 				go func() {
-					errs[i] = n.In(tenants[i%2]).Register(background, n.of(of(i).Endpoint), of(i), serials+uint64(i)+1, 0)
+					errs[i] = n.In(tenants[i%2]).Announce(background, n.of(of(i).Endpoint), endpoint.Announce{Device: of(i), Serial: serials + uint64(i) + 1})
 				}()
 			}
 			pass(2 * patience)

@@ -2,9 +2,11 @@ package fleet
 
 import (
 	"context"
+	"slices"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
 )
 
@@ -50,12 +52,17 @@ func (f *Fleet) changeConfigurationAndGroup(ctx context.Context, id ids.Object, 
 // planMove returns the arguments of moveToGroup for a new path in a device's configuration, and creates the group at that
 // path. A move that lets data expire needs a confirmation.
 func (f *Fleet) planMove(ctx context.Context, device ids.Object, storedPath, path string) (from, to membership, err error) {
-	p, err := f.request().newGroupLocator().place(device, storedPath)
+	locator := f.request().newGroupLocator()
+	p, err := locator.place(device, storedPath)
+	switch {
+	case err != nil:
+	case p.isImported:
+		from = p.shown
+	case path != "" && provision.SamePath(path, storedPath):
+		from, err = locator.onlyGroupFromPath(p)
+	}
 	if err != nil {
 		return from, to, err
-	}
-	if p.isImported {
-		from = p.shown
 	}
 	if p.isImported && p.isAt(path) {
 		return membership{}, membership{path: path}, nil
@@ -77,4 +84,23 @@ func (f *Fleet) planMove(ctx context.Context, device ids.Object, storedPath, pat
 		err = api.ConfirmConfigEffects(ctx, loss)
 	}
 	return from, to, err
+}
+
+// onlyGroupFromPath returns the one group of a device that was created from a path, or zero if there is none or there
+// are several. It identifies the group to leave if the device is not in the group of its stored path. Releases up to
+// 0.7.0 stored a new path without moving the device, and did not keep the old path.
+func (l *groupLocator) onlyGroupFromPath(p placement) (only membership, err error) {
+	for _, m := range p.all {
+		created, err := l.createdAt(m.path)
+		switch {
+		case err != nil:
+			return membership{}, err
+		case !slices.Contains(created, m.group):
+		case only.group != 0:
+			return membership{}, nil
+		default:
+			only = m
+		}
+	}
+	return only, nil
 }

@@ -102,6 +102,9 @@ func (f *Fleet) registerDevice(ctx context.Context, at owner.Here, a *registerAr
 		return result, err
 	}
 	announce := endpoint.Announce{Device: d, Serial: uint64(a.Call), Unclaimed: a.Unclaimed}
+	if isKnown { // a device that has registered without being added keeps the settings that the configuration omits
+		announce.Untouched = new(provision.Device).UntouchedFragments(&d, nil)
+	}
 	if !isKnown && !a.Details.IsEmpty() {
 		announce.Fragments, err = f.fragmentsFor(provision.Details{}.Difference(a.Details))
 		if err != nil {
@@ -287,14 +290,18 @@ func (f *Fleet) changeRegistration(ctx context.Context, at owner.Here, a *change
 	if err != nil {
 		return err
 	}
-	changed, err := f.applyChange(asObject(d, &r), a.Change)
+	current := asObject(d, &r)
+	changed, err := f.applyChange(current, a.Change)
 	if err != nil {
 		return err
 	}
 	changed.HasUsedKey = a.HasUsedKey
 	f.prepareKeyPair(&changed)
 	ctx = credentials.WithConsent(ctx, a.Consent)
-	return f.credentials.In(f.whose.tenant).Register(ctx, at, changed, uint64(a.Call), p.Serial)
+	request, _ := platform.ParseFragments(a.Change) // applyChange has checked the syntax
+	return f.credentials.In(f.whose.tenant).Announce(ctx, at, endpoint.Announce{
+		Device: changed, Untouched: current.UntouchedFragments(&changed, request), Serial: uint64(a.Call), Before: p.Serial,
+	})
 }
 
 // applyChange returns a configuration, which must have its keys, with the fields of a JSON object in place of its own.

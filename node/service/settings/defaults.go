@@ -47,7 +47,7 @@ func Canonical(name string, value json.RawMessage) (json.RawMessage, error) {
 	}
 	d := provision.Device{}.WithFragments(platform.Fragments{{Name: name, Raw: value}})
 	read := d.Fragments().Get(name)
-	replaced := read[0] == '"' && !strings.EqualFold(string(read), string(value)) // a device configuration silently replaces some invalid choices
+	replaced := read[0] == '"' && !strings.EqualFold(string(read), string(value)) // a device configuration accepts other spellings of a choice
 	if string(read) == "null" || replaced {
 		return nil, fmt.Errorf("%s: %.60s is not valid: it must be %s", name, value, describeAllowedValues(name))
 	}
