@@ -24,6 +24,8 @@ const (
 	NoLimit          Blindness = "noLimit"
 	NoRhythm         Blindness = "noRhythm"
 	TooManyInstances Blindness = "tooManyInstances"
+	ClockBehind      Blindness = "clockBehind"
+	ClockStopped     Blindness = "clockStopped"
 )
 
 // staleGaps is the age, in multiples of the device's usual check-in interval, at which the last value
@@ -59,11 +61,20 @@ func (r *Rule) BlindFor(d Device, now time.Time, isObserved func(lwm2m.Path) boo
 	case len(last) > MaxInstances:
 		return TooManyInstances, source.path
 	}
+	values := d.LastValues(last[0].path.Object())
 	for _, s := range last {
 		if r.Measure == OfDistance {
 			s.path = latitude
 		}
+		var stored Value
+		if i := slices.IndexFunc(values, func(v Value) bool { return v.Path == s.path }); i >= 0 {
+			stored = values[i]
+		}
 		switch limit := (&Level{Times: staleGaps}).silenceLimit(&facts); {
+		case stored.IsDisputed && r.Measure != OfSilence:
+			return ClockBehind, s.path
+		case stored.HasStoppedClock && r.needsRunningClock():
+			return ClockStopped, s.path
 		case s.hasOtherUnit:
 			return OtherUnit, s.path
 		case math.IsNaN(s.number):
@@ -73,6 +84,14 @@ func (r *Rule) BlindFor(d Device, now time.Time, isObserved func(lwm2m.Path) boo
 		}
 	}
 	return "", source.path
+}
+
+// needsRunningClock reports whether the rule measures the time between the timestamps of a resource's readings.
+func (r *Rule) needsRunningClock() bool {
+	if r.Field != "" || r.Measure == OfSilence {
+		return false
+	}
+	return r.Measure == OfChange || !r.Hold && slices.ContainsFunc(r.Levels, func(l Level) bool { return l.For > 0 })
 }
 
 // Explain returns a sentence that tells the user why the alarm rule cannot be evaluated for a device. The
@@ -92,6 +111,10 @@ func (r *Rule) Explain(b Blindness, p lwm2m.Path, d Subject) string {
 		return fmt.Sprintf("The device has more than %d matching instances, which is the most that a rule can track at a time.", MaxInstances)
 	case Stale:
 		return fmt.Sprintf("The last value of %s is older than %d times the device's usual check-in interval.", r.source(p.String()), staleGaps)
+	case ClockBehind:
+		return fmt.Sprintf("The device's latest reading of %s is dated before its last known value. Either the device is uploading old readings, or its clock is wrong and must be set.", p)
+	case ClockStopped:
+		return fmt.Sprintf("The timestamp of %s does not advance, so the rule cannot measure time. Set the device's clock.", p)
 	case OtherUnit:
 		return fmt.Sprintf("The device reports %s in a unit that cannot be converted to the unit of the rule's limits.", p)
 	case NoNumber:

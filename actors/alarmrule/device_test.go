@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -65,6 +66,35 @@ func TestBlindness(t *testing.T) {
 		r.LabelOf = func(lwm2m.Path) Label { return Label{Unit: "Cel"} }
 		if got, _ := r.BlindFor(c.subject, noon, func(lwm2m.Path) bool { return c.observed }); got != c.want {
 			t.Errorf("case %d: %q, want %q", i, got, c.want)
+		}
+	}
+}
+
+func TestAWrongClockMakesARuleBlind(t *testing.T) {
+	const plain, lasting = `"levels":[{"severity":"MAJOR","above":30}]`, `"levels":[{"severity":"MAJOR","above":30,"for":"1h"}]`
+	for _, c := range []struct {
+		members string
+		value   Value
+		want    Blindness
+	}{
+		{plain, Value{IsDisputed: true}, ClockBehind},
+		{plain, Value{HasStoppedClock: true}, ""},
+		{lasting, Value{}, ""},
+		{lasting, Value{HasStoppedClock: true}, ClockStopped},
+		{lasting + `,"hold":true`, Value{HasStoppedClock: true}, ""},
+		{plain + `,"measure":"change"`, Value{HasStoppedClock: true}, ClockStopped},
+	} {
+		c.value.Path = lwm2m.NewPath(3303, 0, 5700)
+		c.value.Value = lwm2m.Float(3)
+		c.value.Arrival = noon.UnixNano()
+		d, err := parseText(`{"name":"a","path":"/3303/*/5700",` + c.members + `}`)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := NewRule(d, noon)
+		got, p := r.BlindFor(subject{values: []Value{c.value}}, noon, func(lwm2m.Path) bool { return true })
+		if got != c.want || got != "" && !strings.Contains(r.Explain(got, p, subject{}), "clock") {
+			t.Errorf("%s: %q, want %q", c.members, got, c.want)
 		}
 	}
 }

@@ -133,6 +133,12 @@ func (f *follower) takeSamples(all []sample) {
 		f.timed = progress{} // the server's clock was ahead, and has been corrected
 		f.current.breakRuns()
 	}
+	if slices.ContainsFunc(all, func(s sample) bool { return s.Rewinds }) {
+		f.timed = progress{} // the device's clock is behind, so its timestamps cannot be compared with the earlier times
+		f.calm = progress{}
+		f.current.breakRuns()
+		all = slices.DeleteFunc(all, func(s sample) bool { return s.Kind == reading.Old })
+	}
 	all = f.skipKnown(f.holdBackLoneCoordinate(all))
 	var late []sample
 	for _, s := range all {

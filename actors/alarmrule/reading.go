@@ -18,6 +18,10 @@ type Value struct {
 	reading.Time
 	reading.Verdict      // zero for a stored last known value
 	AfterGap        bool // preceding readings are missing, so no change is computed and no run continues
+
+	// The following fields are set only for a stored last known value, and only Rule.BlindFor reads them.
+	IsDisputed      bool // the device's latest reading of the resource was dated before this value
+	HasStoppedClock bool // the value has the timestamp of a clock that stands still
 }
 
 // sample is a Value converted to the number that one rule evaluates.

@@ -87,7 +87,7 @@ func evaluateRules(e *Endpoint, arrival time.Time, nodes []lwm2m.Node, from *ori
 		values := make([]alarmrule.Value, len(nodes))
 		for i, n := range nodes {
 			values[i] = alarmrule.Value{
-				Path: n.Path, Value: n.Value, Unit: n.Unit, Time: from.clock.Correct(timeOfReading(arrival, n.At)),
+				Path: n.Path, Value: n.Value, Unit: n.Unit, Time: timeOfReading(arrival, n.At),
 				Verdict: e.judge(arrival, n.Path, n.At, from),
 			}
 			if isAskedAgain(e, arrival, &n, from) {

@@ -79,7 +79,6 @@ func (ev *ClockCorrected) correctValues(e *Endpoint, fx *Effects) {
 			continue
 		}
 		v.Received = v.Received.Add(-ev.Ahead)
-		v.lag = max(v.lag-ev.Ahead, 0) // the server's clock made that of the device look slow
 		if v.At.Sub(v.Received) > MaxClockLead {
 			v.At = v.At.Add(-ev.Ahead)
 		}

@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"encoding/binary"
+	"math"
 	"time"
 
 	"dormouse/actors/desired"
@@ -10,7 +11,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/checkin"
-	"dormouse/internal/domain/reading"
 	"dormouse/internal/domain/traffic"
 )
 
@@ -75,7 +75,7 @@ type Contact struct {
 
 	RoundTrip exchange.RoundTrip // it fills the padding behind the flags
 
-	Clock *reading.Clock // nil unless its timestamps lie in the past; the Clock itself is never changed
+	StoppedAt int64 // the Unix nanoseconds at which its clock stood still when its last values were erased, or 0
 
 	Data    []byte // what its next report must know (history.Mark), nil for nothing
 	Session []byte // state of the session (session.AppendState), nil for none
@@ -85,6 +85,9 @@ type Contact struct {
 
 	Traffic traffic.Usage
 }
+
+// MaxRedelivered is the highest number that Contact.Redelivered can hold, and therefore the limit of Config.MaxPending.
+const MaxRedelivered = math.MaxUint16
 
 // isConnected reports whether a device with credentials has a connection over which it can be reached.
 func (c *Contact) isConnected() bool { return c.Session != nil }
@@ -161,7 +164,7 @@ const (
 const (
 	contactReach byte = 1 << iota
 	contactNotResponding
-	contactClock
+	contactStoppedAt
 )
 
 const (
@@ -265,7 +268,7 @@ func (c *Contact) parseFifth(f *wire.Fields) bool {
 
 // sixth is the sixth byte of flags, 0 where version 5 says all.
 func (c *Contact) sixth() byte {
-	return flagIf(c.Reach != 0, contactReach) | flagIf(c.NotResponding, contactNotResponding) | flagIf(c.Clock != nil, contactClock)
+	return flagIf(c.Reach != 0, contactReach) | flagIf(c.NotResponding, contactNotResponding) | flagIf(c.StoppedAt != 0, contactStoppedAt)
 }
 
 // appendSixth appends that byte and the fields that it announces.
@@ -274,8 +277,8 @@ func (c *Contact) appendSixth(dst []byte, flags byte) []byte {
 	if flags&contactReach != 0 {
 		dst = append(dst, byte(c.Reach))
 	}
-	if flags&contactClock != 0 {
-		dst = c.Clock.Append(dst)
+	if flags&contactStoppedAt != 0 {
+		dst = binary.AppendVarint(dst, c.StoppedAt)
 	}
 	return dst
 }
@@ -287,13 +290,8 @@ func (c *Contact) parseSixth(f *wire.Fields) bool {
 	if flags&contactReach != 0 {
 		c.Reach = checkin.Reach(f.Byte())
 	}
-	if flags&contactClock != 0 {
-		clock, n, err := reading.ParseClock(f.Peek())
-		if err != nil {
-			return false
-		}
-		f.Cut(n)
-		c.Clock = &clock
+	if flags&contactStoppedAt != 0 {
+		c.StoppedAt = f.Varint()
 	}
 	return flags != 0 && flags == c.sixth() && c.Reach <= checkin.MaxReach
 }

@@ -104,6 +104,7 @@ func eraseValues(e *Endpoint, until time.Time, fx *Effects) {
 	erased := map[lwm2m.Path]bool{}
 	fx.Fail(EachValueBefore(e.shard.state(), e.shard.ID, e.id, until, func(p lwm2m.Path, v *LastValue) {
 		erased[p] = true
+		e.rememberStoppedClock(v)
 		if p.Object() == location && p.Resource() == latitude {
 			erasePosition(e, v.Value)
 		}

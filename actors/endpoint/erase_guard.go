@@ -41,15 +41,15 @@ func withoutErasedValues(e *Endpoint, arrival time.Time, nodes []lwm2m.Node, fro
 	if until.IsZero() {
 		return nodes
 	}
-	from.erasedUntil = until.UnixNano()
 	kept := slices.DeleteFunc(slices.Clone(nodes), func(n lwm2m.Node) bool { return e.datingOf(arrival, &n, from).Before(until) })
 	countDiscarded(e, from.storedAt, len(nodes)-len(kept), fx)
 	return kept
 }
 
 // datingOf returns the time that dates a value in the history, as devicetype.Map chooses it. That is the arrival if the
-// device's clock is wrong, because such a device would otherwise lose all of its future readings. A timestamp that only
-// the retention period would replace still counts, because the reading really is that old.
+// device's clock was never set, shows the wrong year or is known to stand still, because such a device would otherwise
+// lose all of its future readings. A timestamp that only the retention period would replace still counts, because
+// the reading really is that old.
 func (e *Endpoint) datingOf(arrival time.Time, n *lwm2m.Node, from *origin) time.Time {
 	at, isStamped := n.At.Resolve(arrival)
 	gathered := from.readings[n.Path]
@@ -58,10 +58,12 @@ func (e *Endpoint) datingOf(arrival time.Time, n *lwm2m.Node, from *origin) time
 		return arrival
 	case gathered != nil && gathered.IsLog():
 		return at
-	case !reading.IsCredibleAlone(at, arrival), e.judge(arrival, n.Path, n.At, from).Stopped && !e.flag(deviceTimeSetting):
+	case e.judge(arrival, n.Path, n.At, from).Stopped && !e.flag(deviceTimeSetting):
 		return arrival
+	case gathered != nil && gathered.ClockRan, reading.IsCredibleAlone(at, arrival):
+		return at
 	}
-	return at
+	return arrival
 }
 
 // withoutErasedResults returns a decoder's result without the readings from before the device's cut-off, and their number.

@@ -25,7 +25,6 @@ func newKnownValue(v *LastValue) knownValue {
 	known := knownValue{Last: reading.Last{Time: reading.Time{Arrival: v.Received.UnixNano()}, Doubt: v.doubt}}
 	if v.Stamped {
 		known.Time = reading.TimeOf(v.At, v.Received)
-		known.Lag = int64(v.lag)
 		known.Distrusted = known.Stamp == 0
 	}
 	known.value, known.long = shortened(v.Value)

@@ -10,7 +10,6 @@ import (
 	"dormouse/actors/observe"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/reading"
 )
 
 // origin describes how the values of a message reached the server: in a Read response, a notification or an LwM2M Send.
@@ -44,10 +43,6 @@ type origin struct {
 
 	lists    *lists   // set by store; nil if the message cannot remove an instance
 	readings readings // set by store
-	// clock is what is known about a wrong clock of the device, or nil. store sets it.
-	clock *reading.Clock
-	// erasedUntil is the device's cut-off in Unix nanoseconds, if the message has timestamps before it. storePart sets it.
-	erasedUntil int64
 }
 
 // readOf returns an origin that marks values as the response to a Read of the given paths.

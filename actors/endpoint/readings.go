@@ -106,7 +106,7 @@ func (e *Endpoint) delivery(arrival time.Time, from *origin) reading.Message {
 	}
 	return reading.Message{
 		Now: asOf.UnixNano(), Current: from.current, Sent: from.source == changelog.Send,
-		Overtaken: from.overtaken, Clock: from.clock,
+		Overtaken: from.overtaken, StoppedAt: e.at.StoppedAt,
 	}
 }
 
@@ -136,12 +136,7 @@ func (j *resourceJudge) judge(e *Endpoint, arrival time.Time, p lwm2m.Path, s lw
 	} else if s >= lwm2m.RelativeBelow {
 		stamp = t.Stamp
 	}
-	v := reading.Judge(t, stamp, &j.Resource, j.message)
-	// A slow clock would file a new reading under an erased time, so the arrival must date it, as if the clock had stopped.
-	if t.Stamp != 0 && t.Stamp < from.erasedUntil && from.clock.Correct(t).Order() >= from.erasedUntil {
-		v.Stopped = true
-	}
-	return v
+	return reading.Judge(t, stamp, &j.Resource, j.message)
 }
 
 func (j *resourceJudge) lookUp(e *Endpoint, arrival time.Time, p lwm2m.Path, from *origin) {

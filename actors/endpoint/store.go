@@ -34,9 +34,6 @@ func (e *Endpoint) store(now time.Time, nodes []lwm2m.Node, from origin, fx *Eff
 	arrival = e.shard.Env.RecordTime(arrival)
 	timed := hasDeviceTimes(nodes)
 	nodes = e.applyTimes(arrival, nodes, timed, &from)
-	if timed {
-		from.clock = e.followClock(arrival, nodes, &from)
-	}
 	if len(nodes) > 0 && !e.listingSuffices(nodes, &from) && !e.loadValues(timed) {
 		fx.Fail(errValues)
 	}
@@ -57,6 +54,7 @@ func (e *Endpoint) store(now time.Time, nodes []lwm2m.Node, from origin, fx *Eff
 // storePart saves the resource values of a message, or of one part of a large message, and derives measurements, events
 // and alarms from them. It also passes the values to data forwarding and to a running firmware update.
 func (e *Endpoint) storePart(arrival time.Time, nodes []lwm2m.Node, from origin, fx *Effects) {
+	e.noteSetbacks(arrival, nodes, &from, fx)
 	nodes = withoutErasedValues(e, arrival, nodes, &from, fx)
 	if fx.Failed != nil {
 		return
@@ -139,9 +137,6 @@ func (e *Endpoint) storeOne(arrival time.Time, n lwm2m.Node, from *origin, fx *E
 		v.doubt = r.Doubt(verdict, e.delivery(arrival, from))
 	}
 	v.At, v.Stamped = n.At.Resolve(arrival)
-	if from.clock != nil {
-		v.lag = time.Duration(from.clock.Correct(timeOfReading(arrival, n.At)).Lag)
-	}
 	_, known := e.values[n.Path]
 	switch {
 	case verdict.Kind == reading.Old, from.lists != nil && from.lists.ended(n.Path):

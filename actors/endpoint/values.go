@@ -22,8 +22,8 @@ type LastValue struct {
 	Outdated bool
 	// doubt says why the next reading may have the same stamp.
 	doubt reading.Doubt
-	// lag is by how much the device's clock was known to be behind.
-	lag time.Duration
+	// setback describes the later messages whose readings were dated before this value.
+	setback reading.Setback
 }
 
 // The bits of the first byte of a stored LastValue.
@@ -32,30 +32,39 @@ const (
 	valueOutdated
 	valueDoubt // and the next bit
 	_
-	valueLag // from format level 9 on
+	valueSetback // from format level 9 on
 )
 
 // Time is when the device had the value: its own stamp, unless that is one which a
 // clock that was never set gives, before 2001 or more than a day ahead. The time of
 // reception stands in its place then, and where there is none: no time means now
-// (RFC 8428 section 4.5.3). The stamp of a clock that is known to be slow is corrected.
+// (RFC 8428 section 4.5.3).
 func (v *LastValue) Time() time.Time {
 	if !v.Stamped || !reading.Trusted(v.At, v.Received) {
 		return v.Received
 	}
-	return v.At.Add(v.lag)
+	return v.At
 }
+
+// IsDisputed reports whether the device's latest reading of the resource was dated before this value. That reading
+// was treated as old, but it is the current one if the device's clock is wrong.
+func (v *LastValue) IsDisputed() bool { return v.setback.Messages > 0 }
+
+// HasStoppedClock reports whether the value has the timestamp of a clock that is known to stand still.
+func (v *LastValue) HasStoppedClock() bool { return v.Stamped && v.doubt == reading.Still }
 
 // Append appends the stored form (docs/formats/endpoint.md).
 func (v *LastValue) Append(dst []byte) []byte {
 	flags := byte(v.doubt)*valueDoubt | flagIf(v.Stamped, valueStamped) | flagIf(v.Outdated, valueOutdated)
-	dst = append(dst, flags|flagIf(v.lag != 0, valueLag))
+	dst = append(dst, flags|flagIf(v.IsDisputed(), valueSetback))
 	dst = wire.AppendTime(dst, v.Received)
 	if v.Stamped {
 		dst = binary.AppendVarint(dst, v.At.UnixNano())
 	}
-	if v.lag != 0 {
-		dst = binary.AppendVarint(dst, int64(v.lag))
+	if v.IsDisputed() {
+		dst = append(dst, v.setback.Messages)
+		dst = binary.AppendVarint(dst, v.setback.First.Stamp)
+		dst = binary.AppendVarint(dst, v.setback.First.Arrival)
 	}
 	return lwm2m.AppendValue(dst, v.Value)
 }
@@ -70,8 +79,9 @@ func ParseLastValue(b []byte) (v LastValue, err error) {
 	if v.Stamped {
 		v.At = time.Unix(0, f.Varint())
 	}
-	if flags&valueLag != 0 {
-		v.lag = time.Duration(f.Varint())
+	if flags&valueSetback != 0 {
+		v.setback.Messages = f.Byte()
+		v.setback.First = reading.Time{Stamp: f.Varint(), Arrival: f.Varint()}
 	}
 	value, n, err := lwm2m.ParseValue(f.Peek())
 	if err != nil {

@@ -33,6 +33,8 @@ type Verdict struct {
 	// readings, and still shows the same time for another value although that time has passed. An equal value may be
 	// a repetition, so it counts only if the clock has already been found to stand still.
 	Stopped bool
+	// Rewinds is true if the reading is new although it is dated before the last one; see Resource.IsSetBack.
+	Rewinds bool
 }
 
 // Message describes the message in which readings arrived.
@@ -41,8 +43,7 @@ type Message struct {
 	Current   bool  // the values are the device's current ones, even if its clock is behind
 	Sent      bool  // the message is a Send; notifications and responses may repeat a reading many times
 	Overtaken bool  // a later message arrived first; only a later timestamp overrides that
-
-	Clock *Clock // what is known about the device's clock, including this message; nil if the clock is right
+	StoppedAt int64 // a timestamp at which the device's clock is known to stand still, or 0
 }
 
 // Doubt tells why a device might put the timestamp of its last reading on its next reading too, for example
@@ -75,6 +76,7 @@ type Resource struct {
 	Known     bool  // the resource has a last known reading
 	LastStamp int64 // the timestamp of that reading; 0 if it has none
 	ClockRan  bool  // the message contains several timestamps, across all resources
+	IsSetBack bool  // a Setback has lasted, so the message's newest reading replaces the last known one
 
 	stamped        int   // the number of readings with a timestamp
 	oldest, newest int64 // the range of their timestamps
@@ -110,6 +112,9 @@ func (r *Resource) Add(stamp int64, same bool) {
 // IsLog reports whether the message has several readings of the resource with timestamps.
 func (r *Resource) IsLog() bool { return r.stamped > 1 }
 
+// Newest returns the newest timestamp among the message's readings of the resource, or 0 if they have none.
+func (r *Resource) Newest() int64 { return r.newest }
+
 // Judge classifies one reading of the resource r, which arrived in the message m, as new, old or a
 // repeat. t is the time by which the reading is ordered, and stamp is the timestamp that was passed to
 // Resource.Add.
@@ -118,8 +123,10 @@ func Judge(t Time, stamp int64, r *Resource, m Message) Verdict {
 	isStampAgain := stamp != 0 && stamp == r.LastStamp && r.oldest == r.newest
 	standsStill := r.Last.Doubt == Still || r.Last.Doubt == Vague && !r.same
 	v.Stopped = isStampAgain && standsStill && !clockMayStillShow(stamp, t.Arrival) ||
-		r.oldest == r.newest && m.Clock.standsStillAt(stamp)
+		stamp != 0 && stamp == m.StoppedAt && r.oldest == r.newest
 	switch {
+	case r.IsSetBack && t.Stamp == r.newest:
+		v.Rewinds = true
 	case m.Overtaken && (r.Last.Stamp == 0 || t.Stamp <= r.Last.Stamp), r.Known && r.Last.Outdates(t, m):
 		v.Kind = Old
 	case stamp == r.LastStamp && r.oldest < stamp && !r.hasLast && t.Arrival-stamp < day:

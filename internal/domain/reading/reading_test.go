@@ -9,7 +9,7 @@ import (
 func TestJudge(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 7, 0, time.UTC)
 	ago := func(seconds float64) int64 { return now.UnixNano() - int64(seconds*1000)*1e6 }
-	stamped := func(seconds float64) Last { return Last{Time: Time{Stamp: ago(seconds), Arrival: ago(1)}} }
+	stamped := func(seconds float64) Last { return Last{Time: Time{ago(seconds), ago(1)}} }
 	untimed, vague := Last{Time: Time{Arrival: ago(1)}}, Last{Time: stamped(100).Time, Doubt: Vague}
 	for _, c := range []struct {
 		name   string
@@ -59,7 +59,7 @@ func TestJudge(t *testing.T) {
 		}
 		stamp := c.stamps[len(c.stamps)-1]
 		c.how.Now = now.UnixNano()
-		if got := Judge(Time{Stamp: stamp, Arrival: c.how.Now}, stamp, &r, c.how); got != c.want {
+		if got := Judge(Time{stamp, c.how.Now}, stamp, &r, c.how); got != c.want {
 			t.Errorf("%s: %+v, want %+v", c.name, got, c.want)
 		}
 	}

@@ -30,7 +30,6 @@ func IsCredibleAlone(stamp, arrival time.Time) bool {
 type Time struct {
 	Stamp   int64 // 0 if the device sent no plausible timestamp
 	Arrival int64
-	Lag     int64 // by how much the device's clock is known to be behind; see Clock
 }
 
 // TimeOf returns the Time of a reading with the given timestamp and arrival time. A zero or implausible
@@ -39,15 +38,15 @@ func TimeOf(stamp, arrival time.Time) Time {
 	if !Trusted(stamp, arrival) {
 		return Time{Arrival: arrival.UnixNano()}
 	}
-	return Time{Stamp: stamp.UnixNano(), Arrival: arrival.UnixNano()}
+	return Time{stamp.UnixNano(), arrival.UnixNano()}
 }
 
-// Order returns the time by which the readings of a resource are ordered: the device's timestamp plus Lag, or
+// Order returns the time by which the readings of a resource are ordered: the device's timestamp, or
 // the arrival time if the timestamp is absent or in the future. Using a future timestamp would make
 // later readings appear old once the device's clock is corrected.
 func (t Time) Order() int64 {
 	if t.byDevice() {
-		return min(t.Stamp+t.Lag, t.Arrival-1)
+		return t.Stamp
 	}
 	return t.Arrival
 }
@@ -71,10 +70,6 @@ const maxClockSkew = int64(5 * time.Minute)
 // Outdates reports whether the resource's last known reading is newer than an incoming reading. The argument
 // t is the time of the incoming reading, and m is the message that carried it.
 func (last Last) Outdates(t Time, m Message) bool {
-	t = m.Clock.Correct(t)
-	if t.Lag != 0 && last.byDevice() && last.Arrival-last.Stamp+leastLag*int64(time.Millisecond) >= t.Lag {
-		t.Lag = last.Lag // the same slow clock has stamped both, perhaps before its lag was known
-	}
 	switch {
 	case last.Order()-m.Now > maxClockSkew: // the server's clock was wrong, and has been corrected
 		return false

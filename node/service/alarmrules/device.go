@@ -104,6 +104,7 @@ func (d *device) LastValues(uint16) []alarmrule.Value {
 			if v, err := endpoint.ParseLastValue(record); err == nil && malformed == nil {
 				d.values = append(d.values, alarmrule.Value{
 					Path: p, Value: v.Value, Unit: units.Of(p).Unit, Time: reading.TimeOf(v.At, v.Received),
+					IsDisputed: v.IsDisputed(), HasStoppedClock: v.HasStoppedClock(),
 				})
 			}
 			return true
