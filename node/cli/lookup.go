@@ -122,18 +122,6 @@ func listed[T any](a *nodeAPI, path string, query url.Values, list string, limit
 	}
 }
 
-// shrinkPage lowers the pageSize in query to the size that the node suggests, if err is the rejection
-// of a page that was too large. It reports whether it changed the query.
-func shrinkPage(query url.Values, err error) bool {
-	refusal, ok := errors.AsType[*client.Error](err)
-	size, _ := strconv.Atoi(query.Get("pageSize"))
-	if !ok || refusal.MaxPageSize < 1 || refusal.MaxPageSize >= size {
-		return false
-	}
-	query.Set("pageSize", strconv.Itoa(refusal.MaxPageSize))
-	return true
-}
-
 // listAll reads all pages of a list.
 func listAll[T any](a *nodeAPI, path string, query url.Values, list string) (items []T, err error) {
 	for item, err := range listed[T](a, path, query, list, all) {

@@ -18,7 +18,6 @@ import (
 	"dormouse/actors/intake"
 	"dormouse/actors/shell"
 	"dormouse/cluster/shards"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
@@ -58,8 +57,6 @@ func check(t *testing.T, err error) {
 		t.Fatal(err)
 	}
 }
-
-func newestLevel() format.Level { return format.Program().Newest }
 
 func newCluster(t *testing.T, nodes int, deviceTypes *devicetype.Set) *cluster {
 	c := &cluster{t: t, engines: make([]*shards.Engine, nodes)}
