@@ -25,6 +25,8 @@ var reword = strings.NewReplacer(
 	"Not begun.", "Not started yet.",
 	"passed the watch, which proves too little: a person must open the next wave.",
 	"passed the monitoring period, which is not enough to continue automatically. Open the next wave manually.",
+	"The device was woken at", "The provider accepted the call to wake the device at",
+	", not heard yet.", ". The device has not been heard yet.",
 
 	"\ufeff", "", // the CSV files of release 0.1.0 have no byte order mark
 ).Replace

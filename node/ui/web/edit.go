@@ -85,20 +85,6 @@ type storedField struct {
 	unit            string // fields with the same unit are merged as one
 }
 
-// described returns the field's value for use in a sentence.
-func (f storedField) described() string {
-	value := NormalizeText(strings.Join(f.wording, ", "))
-	switch {
-	case f.isSwitch && value == "":
-		return "off"
-	case f.isSwitch:
-		return "on"
-	case value == "":
-		return "empty"
-	}
-	return "“" + value + "”"
-}
-
 // storedFields returns the fields of a form that take part in a merge, by name.
 func storedFields(f *htmlForm) map[string]storedField {
 	fields := map[string]storedField{}
