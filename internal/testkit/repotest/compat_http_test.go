@@ -126,6 +126,9 @@ func listHeaders(t *testing.T, b build) surface {
 				}
 			}
 		case *ast.CallExpr:
+			if strings.HasPrefix(file, filepath.Join(b.source, "node", "cli")+string(filepath.Separator)) {
+				return // the command line reads the headers of responses
+			}
 			if f := types.ExprString(n.Fun); strings.HasSuffix(f, ".Header.Get") || strings.HasSuffix(f, ".Header.Values") {
 				read[n.Args[0]], packageOf[n.Args[0]] = "the API", filepath.Base(filepath.Dir(file))
 				if strings.HasPrefix(file, filepath.Join(b.source, "node", "ui")) {
