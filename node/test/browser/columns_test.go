@@ -105,6 +105,7 @@ func TestListFits(t *testing.T) {
 		voltages := lwm2m.NewPath(3, 0, 7)
 		d.Set(voltages.Child(0), lwm2m.Integer(int64(900+300*i))) // a read of /3/0 that lacks them would end them
 		d.Set(voltages.Child(1), lwm2m.Integer(5000))
+		d.Set(lwm2m.NewPath(3, 0, 1), lwm2m.String("M1")) // without a model, a note about unread devices could precede the list
 		registration := d.Registration(d.Name)
 		registration.Payload = []byte(meterObjects)
 		answer, err := d.Exchange(registration)
@@ -115,7 +116,7 @@ func TestListFits(t *testing.T) {
 		value := func(v lwm2m.Value, ids ...uint16) lwm2m.Node {
 			return lwm2m.Node{Path: lwm2m.NewPath(ids...), Value: v}
 		}
-		if code, err := d.Send(value(lwm2m.Integer(int64(900+300*i)), 3, 0, 7, 0), value(lwm2m.Integer(5000), 3, 0, 7, 1), value(lwm2m.Integer(int64(9*i)), 3, 0, 9),
+		if code, err := d.Send(value(lwm2m.String("M1"), 3, 0, 1), value(lwm2m.Integer(int64(900+300*i)), 3, 0, 7, 0), value(lwm2m.Integer(5000), 3, 0, 7, 1), value(lwm2m.Integer(int64(9*i)), 3, 0, 9),
 			value(lwm2m.String("+02:00"), 3, 0, 14), value(lwm2m.Integer(int64(-11*i)), 4, 0, 2), value(lwm2m.Float(51.218), 6, 0, 0)); err != nil || code != coap.Changed {
 			t.Fatal(code, err)
 		}
