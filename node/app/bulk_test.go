@@ -36,6 +36,7 @@ var faults = []struct {
 	{func(i int) string { return fmt.Sprintf("b%d;PSK;taken%d;00;;;", i, i) }, "error", "lwm2m psk_id", "belongs to another endpoint"},
 	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;UX;", i) }, "error", "bindingMode", "must be U, UQ or T"},
 	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;1h;;", i) }, "error", "registrationLifetime", "must be a whole number of seconds from 0 to 4294967295"},
+	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;-1;;", i) }, "error", "registrationLifetime", "must be a whole number of seconds from 0 to 4294967295"},
 	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;;;", i) }, "error", "", "has too many columns: it has 8, but the header has 7"},
 }
 
