@@ -15,6 +15,7 @@ import (
 	"dormouse/internal/domain/checkin"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/reading"
+	"dormouse/internal/domain/search"
 )
 
 // subject checks in hourly, was heard at noon, and lists two temperatures.
@@ -29,9 +30,10 @@ var noon = time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC)
 func (subject) Objects() []link.Object {
 	return []link.Object{{Path: lwm2m.NewPath(3303, 0)}, {Path: lwm2m.NewPath(3303, 1)}}
 }
-func (s subject) ManagedObject() (_, _ []byte) { return []byte("meter"), []byte(s.fragments) }
-func (s subject) LastValues(uint16) []Value    { return s.values }
-func (subject) Rhythm() checkin.Facts          { return checkin.Facts{Last: noon, Lifetime: time.Hour} }
+func (s subject) ManagedObject() (_, _ []byte)    { return []byte("meter"), []byte(s.fragments) }
+func (subject) Predecessors() search.Predecessors { return nil }
+func (s subject) LastValues(uint16) []Value       { return s.values }
+func (subject) Rhythm() checkin.Facts             { return checkin.Facts{Last: noon, Lifetime: time.Hour} }
 
 func ruleWith(t *testing.T, members string) *Rule {
 	d, err := parseText(`{"name":"a","levels":[{"severity":"MAJOR","above":{"field":"warm","default":8}}],` + members + `}`)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"math"
 	"regexp"
@@ -180,7 +179,7 @@ func (d *Definition) check() error {
 	isSilence := d.Measure == OfSilence
 	isDistance := d.Measure == OfDistance
 	isChange := d.Measure == OfChange
-	_, badFilter := parseFilter(d.Filter)
+	_, badFilter := search.ParseForMessages(d.Filter)
 	_, badAttributes := devicetype.ParseAttributes(d.Observe.Attributes)
 	const notForSilence = "must not be set for a silence rule, because any message clears its alarm"
 	err := firstBroken([]requirement{
@@ -236,23 +235,4 @@ func (d *Definition) checkLevel(i int) error {
 		{"hysteresis", room < 2*d.Hysteresis, "is too large for the range " +
 			"between the two thresholds of " + member + ", so the alarm would never clear"},
 	})
-}
-
-// scopeKeys lists the search filter keys that a rule may use to select devices. They describe stable
-// properties of a device, whereas the other keys change with every message or with the alarm itself.
-var scopeKeys = []search.Key{search.Free, search.Endpoint, search.Group, search.Type, search.Hardware, search.Revision, search.Firmware, search.Cell}
-
-// parseFilter parses the search filter that selects a rule's devices. It rejects sort orders and keys
-// that are not in scopeKeys.
-func parseFilter(text string) (s search.Search, err error) {
-	s, err = search.Parse(text)
-	switch {
-	case err != nil:
-		return s, err
-	case len(s.Unknown) > 0:
-		return s, errors.New(s.Unknown[0].Text)
-	case s.Sorted, text != "" && len(s.Words) == 0, slices.ContainsFunc(s.Words, func(w search.Word) bool { return !slices.Contains(scopeKeys, w.Key) }):
-		return s, errors.New("the filter of an alarm rule can select devices only by name, or with the keys endpoint, group, type, hw, hwrev, fw and cell")
-	}
-	return s, s.CheckFreeWords(text)
 }

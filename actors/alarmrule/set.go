@@ -54,7 +54,7 @@ type Shelf struct {
 // NewRule prepares a definition for evaluation. The definition must have been accepted by Parse.
 func NewRule(d Definition, created time.Time) *Rule {
 	r := &Rule{Definition: d, Created: created}
-	r.Scope, _ = parseFilter(d.Filter)
+	r.Scope, _ = search.ParseForMessages(d.Filter)
 	r.attributes, _ = devicetype.ParseAttributes(d.Observe.Attributes)
 	r.hasFields = slices.ContainsFunc(d.Levels, func(l Level) bool { return l.Above.hasField() || l.Below.hasField() })
 	r.identity = Hash(created.UnixMilli(), d.Measure, d.source(d.Path.String()), d.Per)
@@ -87,9 +87,8 @@ func (r *Rule) shelvedUntil(d Device, now time.Time) (end time.Time) {
 // Subject provides the information that determines whether a rule applies to a device. Each method is
 // called only if the rule requires its result.
 type Subject interface {
+	search.Subject
 	Objects() []link.Object
-	ManagedObject() (endpoint, fragments []byte)
-	Groups() []ids.Object // the groups that directly contain the device
 }
 
 // InScope reports whether the alarm rule's device filter matches the device. If the rule has no filter, it
@@ -98,15 +97,7 @@ func (r *Rule) InScope(d Subject) bool {
 	if r.Filter == "" {
 		return r.hasObject(d)
 	}
-	var described search.Device
-	needs := r.Scope.Needs()
-	if needs != 1<<search.Group {
-		described = search.DescribeDevice(d.ManagedObject())
-	}
-	if needs.Has(search.Group) {
-		described.Groups = d.Groups()
-	}
-	return r.Scope.Match(&described, r.Groups, time.Time{})
+	return r.Scope.MatchSubject(d, r.Groups)
 }
 
 func (r *Rule) hasObject(d Subject) bool {

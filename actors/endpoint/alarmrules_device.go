@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/checkin"
 	"dormouse/internal/domain/decoder"
+	"dormouse/internal/domain/search"
 	"dormouse/internal/util/timing"
 )
 
@@ -38,6 +39,10 @@ func (d judgedDevice) LastFields() []decoder.LastValue {
 
 func (d judgedDevice) ManagedObject() (endpoint, fragments []byte) {
 	return []byte(d.e.reg().Name), []byte(d.e.reg().Settings.Fragments)
+}
+
+func (d judgedDevice) Predecessors() search.Predecessors {
+	return d.e.reg().Replacement().Previous.Line
 }
 
 func (d judgedDevice) Groups() []ids.Object {

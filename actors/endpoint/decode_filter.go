@@ -274,7 +274,7 @@ func mappingAt(e *Endpoint, p lwm2m.Path) *devicetype.Mapping {
 func (c *decoderChoice) describe(m *devicetype.Mapping) *search.Device {
 	subject := judgedDevice{e: c.e, fx: c.fx}
 	if c.device == nil {
-		c.device = new(search.DescribeDevice(subject.ManagedObject()))
+		c.device = new(search.Describe(subject, 1<<search.Free))
 	}
 	if len(m.Groups) > 0 && c.device.Groups == nil {
 		c.device.Groups = append(c.device.Groups, subject.Groups()...)
@@ -300,7 +300,9 @@ func (c *decoderChoice) jobsOfLastValues(before *search.Device, heldPaths []lwm2
 				!m.Selects(a, c.describe(m)) {
 				continue
 			}
+			before.ID = c.device.ID
 			before.Groups = c.device.Groups
+			before.Predecessors = c.device.Predecessors
 			if m.Selects(a, before) {
 				continue
 			}

@@ -3,8 +3,10 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/replacement"
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/search"
 )
 
 // Glimpse holds the fields of a registration record that a scan of all devices needs. Parsing it does not decode nested
@@ -65,4 +67,13 @@ func isRegistration(f *wire.Fields, reads format.Range) bool {
 	default:
 		return version == registrationVersion
 	}
+}
+
+// Predecessors returns the devices in whose place the device serves.
+func (g *Glimpse) Predecessors() search.Predecessors {
+	if g.Replacement == nil {
+		return nil
+	}
+	links, _ := replacement.Parse(g.Replacement) // a malformed section is reported when the device is read
+	return links.Previous.Line
 }

@@ -158,11 +158,15 @@ func (r *replacer) reinstate() {
 func (r *replacer) takeOver(s *replacement.Step) error {
 	switch {
 	case r.record.Previous.Link == s.Other:
+		if s.Action == replacement.TakeOver && len(s.Line) > len(r.record.Previous.Line) { // an earlier release wrote no line
+			r.record.Previous.Line = s.Line
+			r.setTakeover(r.record.Previous, r.e.reg().Settings)
+		}
 		return nil
 	case r.record.IsReplacement(), r.record.IsReplaced():
 		return errOtherReplacement
 	}
-	t := replacement.Takeover{Link: s.Other, Groups: s.Groups}
+	t := replacement.Takeover{Link: s.Other, Groups: s.Groups, Line: s.Line}
 	settings, err := r.settingsWith(t.Give(r.details(s.Details), s.Details))
 	keep, rejected := r.admitProfile(s.Profile)
 	err = cmp.Or(err, rejected)
@@ -204,7 +208,7 @@ func (r *replacer) giveBack(predecessor replacement.Link) error {
 func (r *replacer) setTakeover(t replacement.Takeover, settings Settings) {
 	r.record.Previous, r.e.reg().Settings = t, settings
 	r.save()
-	r.e.rules().Review(r.now, time.Time{}, r.fx) // a rule's filter may refer to the name
+	r.e.rules().Review(r.now, time.Time{}, r.fx) // a rule's filter may refer to the name or the line
 }
 
 func (r *replacer) details(like replacement.Details) replacement.Details {

@@ -43,7 +43,7 @@ type View struct {
 	Replaces   *Other   `json:"replaces,omitempty"`
 	ReplacedBy *Other   `json:"replacedBy,omitempty"`
 	Warnings   []string `json:"warnings,omitempty"` // only in the response to a Request
-	Followed   []string `json:"followed,omitempty"` // likewise; the items to which the new device was added
+	Followed   []string `json:"followed,omitempty"` // likewise; the items that follow the replacement
 }
 
 // Other shows one replacement. It has only At and State if the other device is gone, or hidden from the caller.

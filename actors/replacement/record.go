@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/domain/search"
 )
 
 // ErrReplaced rejects a request that only a device in service can carry out.
@@ -60,6 +61,8 @@ type Takeover struct {
 	Given  Details      `json:"given,omitempty"`  // the details that the replacement has changed
 	Before Details      `json:"before,omitempty"` // their earlier values, if they had any
 	Groups []ids.Object `json:"groups,omitempty"` // the groups to which the replacement adds the device
+	// Line lets stored selections follow the replacement. It is written from format level 9 on.
+	Line search.Predecessors `json:"line,omitempty"`
 	// ProfileSince is the desired.Kept.Since of the profile that the device was given, or 0 if it got none.
 	ProfileSince  int64  `json:"profileSince,omitempty"`
 	ProfileBefore []byte `json:"profileBefore,omitempty"` // an encoded desired.Kept
@@ -130,4 +133,6 @@ type Step struct {
 	Details Details      `json:"details,omitempty"`
 	Groups  []ids.Object `json:"groups,omitempty"`
 	Profile []byte       `json:"profile,omitempty"` // an encoded desired.Kept
+
+	Line search.Predecessors `json:"line,omitempty"`
 }

@@ -1,7 +1,6 @@
 package admin_test
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -10,10 +9,10 @@ import (
 	"dormouse/actors/alarmrule"
 	"dormouse/codec/model"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
 	"dormouse/node/core/system"
 	"dormouse/node/service/alarmrules"
+	"dormouse/node/service/selections/selectionstest"
 	"dormouse/node/service/telemetry"
 )
 
@@ -24,11 +23,8 @@ func init() {
 			door, _ := group.Door()
 			door.Env.Model = model.Core()
 			door.Env.ProtocolsChanged = func(now time.Time) time.Time { return now }
-			noGroups := func(context.Context, string, ...search.Search) ([]search.Groups, error) {
-				return []search.Groups{nil}, nil
-			}
 			noMeasurement := func(_, _, _ string) *devicetype.Measurement { return nil }
-			return admin.AlarmRuleRoutes(alarmrules.New(alarmrules.Options{Group: group, ResolveGroups: noGroups, FieldMeasurement: noMeasurement,
+			return admin.AlarmRuleRoutes(alarmrules.New(alarmrules.Options{Group: group, Selections: selectionstest.WithGroups(nil), FieldMeasurement: noMeasurement,
 				Data: telemetry.New(telemetry.Options{Door: door, Env: door.Env})}))
 		},
 		populate: func(w *world, _ string) map[string]string {

@@ -14,7 +14,7 @@ import (
 // fixedGroups has the group North with the subgroup Harbour.
 type fixedGroups struct{}
 
-var fixedTree = groups.NewTableTree(map[ids.Object]groups.TableGroup{
+var fixedTree = groups.NewTableTree(map[ids.Object]groups.Group{
 	1: {Name: "North"}, 2: {Name: "Harbour", Parents: []ids.Object{1}},
 })
 

@@ -38,7 +38,7 @@ func EffectRoutes(service coverage.API) RouteSet {
 		return inArea("inventory", []route{{
 			id: "previewEffects", method: "POST", path: api.EffectsPath,
 			serve: need(access.InventoryRead, preview), scope: denied, quotaFree: true,
-			summary: "Show which devices alarm rules, reports and subscriptions would lose through planned changes, and which data would be deleted",
+			summary: "Show which devices stored selections would lose through planned changes, and which data would be deleted",
 			body:    plannedChangesSchema, example: example, answer: effectsSchema,
 		}})
 	}}
@@ -46,12 +46,12 @@ func EffectRoutes(service coverage.API) RouteSet {
 
 var (
 	plannedChangesSchema = schemaOf[api.ConfigPlan]("PlannedChanges", notes{
-		"items.selector": "The filter of an alarm rule or a subscription, or the query of a report.",
+		"items.selector": "The filter of an alarm rule, a decoder, a schedule or a subscription, or the query of a report.",
 		"items.rule":     "A retention rule. It stands for all stored rules that select the same data.",
 		"groups":         "The groups to remove, and the groups to create, with any unused IDs.",
 		"links":          "The devices and groups that join or leave groups.",
 		"undo":           "The new device of a replacement that is to be undone.",
-	}).enum("items.kind", "rules reports subscriptions retention")
+	}).enum("items.kind", "rules reports subscriptions retention schedules mappings")
 	effectsSchema = schemaOf[api.ConfigEffects]("Effects", notes{
 		"effects.lost":     "The number of devices that the item stops covering.",
 		"effects.dataLoss": "Describes the data that the change would delete.",
@@ -118,7 +118,7 @@ func (s *site) regroupAndWarn(w http.ResponseWriter, r *http.Request, plan api.C
 		return err
 	}
 	var warnings []string
-	if r.Header.Get(api.PreviewedHeader) == "" && s.watchFor(r).MayLoseBy(plan) {
+	if r.Header.Get(api.PreviewedHeader) == "" && s.watchFor(r).MayLoseBy(r.Context(), plan) {
 		warnings = s.reviewPlan(r, plan)
 	}
 	err = change()

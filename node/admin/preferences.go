@@ -61,7 +61,7 @@ var (
 )
 
 func (p ownPreferences) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	all, err := p.store.Get(callerOf(r))
+	all, err := p.store.Get(r.Context(), callerOf(r))
 	return jsonAnswer(mediaPreferences, all, err)
 }
 
@@ -81,7 +81,7 @@ func (p ownPreferences) checkViewsUnchanged(r *http.Request, raw []byte) error {
 	if raw == nil {
 		return nil
 	}
-	stored, err := p.store.Get(callerOf(r))
+	stored, err := p.store.Get(r.Context(), callerOf(r))
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/api/preferences"
 	"dormouse/node/core/system"
+	"dormouse/node/service/selections/selectionstest"
 	"dormouse/node/service/settings"
 )
 
@@ -16,7 +17,7 @@ func init() {
 	features["PreferenceRoutes"] = feature{
 		declared: admin.PreferenceRoutes(nil),
 		serve: func(_ *testing.T, group *system.Group) admin.RouteSet {
-			return admin.PreferenceRoutes(settings.NewPreferences(group))
+			return admin.PreferenceRoutes(settings.NewPreferences(group, selectionstest.WithGroups(nil)))
 		},
 		populate: func(w *world, route string) map[string]string {
 			if strings.Contains(route, preferences.Path) {

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 )
@@ -128,9 +129,11 @@ func (s *site) getProtocol(_ http.ResponseWriter, r *http.Request) (answer, erro
 	if err != nil {
 		return answer{}, err
 	}
+	show := s.Protocols.FilterShower(r.Context(), callerOf(r).Tenant)
 	if callerOf(r).Scope.Limited() { // the filters of decoders may name foreign groups and devices
-		p.Protocol = p.Protocol.WithoutDeviceFilters()
+		show = func(search.Selection) string { return "" }
 	}
+	p.Protocol = p.Protocol.WithShownFilters(show)
 	return answer{status: http.StatusOK, media: mediaProtocol, body: devicetype.AppendProtocol(nil, p.Protocol, p.Created, p.Updated)}, nil
 }
 
@@ -228,7 +231,8 @@ func (s *site) storeMapping(_ http.ResponseWriter, r *http.Request, body []byte)
 	if err != nil || body == nil {
 		return answer{}, err
 	}
-	return answer{status: http.StatusOK, media: mediaMapping, body: devicetype.AppendMapping(nil, &m)}, nil
+	shown := m.WithShownFilters(s.Protocols.FilterShower(r.Context(), callerOf(r).Tenant))
+	return answer{status: http.StatusOK, media: mediaMapping, body: devicetype.AppendMapping(nil, shown)}, nil
 }
 
 // readUploadedFile returns the file uploaded with a request. The file is either the whole body or the only

@@ -65,7 +65,7 @@ var (
 	}).enum("state", "completed unfinished undoing")
 	replacementSchema = schemaOf[replacement.View]("Replacement", notes{
 		"warnings": "What to check after the replacement. Only the request that replaces a device returns warnings.",
-		"followed": "The alarm rules, reports, subscriptions and retention rules to which that request has added the new device.",
+		"followed": "The items that name the old device, such as alarm rules and schedules, and that now treat the new one in the same way.",
 	}).member("replaces", otherDeviceSchema).member("replacedBy", otherDeviceSchema)
 )
 
@@ -88,6 +88,12 @@ func (x replacementRoutes) replace(_ http.ResponseWriter, r *http.Request, wante
 		return answer{}, err
 	}
 	readings, err := x.planReadings(r, wanted, old, successor)
+	if err != nil {
+		return answer{}, err
+	}
+	if x.Coverage != nil {
+		err = x.Coverage.CheckReplacement(r.Context(), callerOf(r), old)
+	}
 	if err != nil {
 		return answer{}, err
 	}

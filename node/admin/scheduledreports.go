@@ -85,7 +85,7 @@ func withReportEnums(s *schema) *schema {
 }
 
 func (h scheduledReportHandlers) list(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
-	all, err := h.service.List(callerOf(r).Tenant)
+	all, err := h.service.List(r.Context(), callerOf(r).Tenant)
 	return sortedPageOf(r, "reports", "", g, all, func(one *mail.Report) string { return one.Name }, err)
 }
 
@@ -100,7 +100,7 @@ func (h scheduledReportHandlers) create(_ http.ResponseWriter, r *http.Request, 
 }
 
 func (h scheduledReportHandlers) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	one, err := h.service.Get(callerOf(r).Tenant, r.PathValue("report"))
+	one, err := h.service.Get(r.Context(), callerOf(r).Tenant, r.PathValue("report"))
 	return jsonAnswer("", one, err)
 }
 

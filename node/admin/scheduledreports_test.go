@@ -10,6 +10,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/core/system"
 	"dormouse/node/service/dataout/mail"
+	"dormouse/node/service/selections/selectionstest"
 )
 
 // acceptingMailer accepts every email without sending it.
@@ -34,7 +35,8 @@ func init() {
 				},
 			}
 			return admin.ScheduledReportRoutes(mail.NewReports(mail.ReportOptions{
-				Group: group, Mail: acceptingMailer{}, Exporters: map[string]mail.ReportExporter{mail.TypeAlarms: alarms, mail.TypeConsumption: alarms},
+				Selections: selectionstest.WithGroups(nil),
+				Group:      group, Mail: acceptingMailer{}, Exporters: map[string]mail.ReportExporter{mail.TypeAlarms: alarms, mail.TypeConsumption: alarms},
 				Suspended: func() map[string]bool { return nil },
 			}))
 		},

@@ -9,6 +9,7 @@ import (
 	"dormouse/node/service/campaigns/campaignstest"
 	"dormouse/node/service/login"
 	"dormouse/node/service/schedules"
+	"dormouse/node/service/selections/selectionstest"
 )
 
 const nightlySchedule = `{"name":"nightly","command":"read /3/0/9","filter":"*","cron":"30 2 * * *"}`
@@ -18,7 +19,10 @@ func init() {
 		declared: admin.ScheduleRoutes(nil),
 		serve: func(t *testing.T, group *system.Group) admin.RouteSet {
 			bulk, _ := campaignstest.New(t).Start()
-			return admin.ScheduleRoutes(schedules.New(schedules.Options{Group: group, Bulk: bulk, Users: login.New(login.Options{Group: group})}))
+			return admin.ScheduleRoutes(schedules.New(schedules.Options{
+				Selections: selectionstest.WithGroups(nil),
+				Group:      group, Bulk: bulk, Users: login.New(login.Options{Group: group}),
+			}))
 		},
 		populate: func(w *world, route string) map[string]string {
 			if strings.Contains(route, schedules.Path) {

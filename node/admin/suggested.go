@@ -1,8 +1,10 @@
 package admin
 
 import (
+	"context"
 	"net/http"
 
+	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/devicetypes"
@@ -27,6 +29,7 @@ var (
 // Protocols manages the device types of all tenants, including those that are created from the built-in registry.
 type Protocols interface {
 	api.Protocols
+	FilterShower(ctx context.Context, tenant string) func(search.Selection) string
 	devicetypes.Recorder
 }
 

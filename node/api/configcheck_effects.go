@@ -24,6 +24,8 @@ const (
 	ConfigRules         = "rules"
 	ConfigReports       = "reports"
 	ConfigSubscriptions = "subscriptions"
+	ConfigSchedules     = "schedules"
+	ConfigMappings      = "mappings"
 	ConfigRetention     = "retention"
 	ConfigGroups        = "groups"       // only of a ConfigEffect, whose name is then the group's ID
 	ConfigMeasurements  = "measurements" // likewise
@@ -33,7 +35,7 @@ const (
 type ConfigItem struct {
 	Kind string `json:"kind"`
 	Name string `json:"name"`
-	// Selector is the filter of an alarm rule or a subscription, or the query of a report.
+	// Selector is the filter of an alarm rule, a decoder, a schedule or a subscription, or the query of a report.
 	Selector string `json:"selector,omitempty"`
 	// Rule is set for a retention rule. It stands for all stored rules that select the same data.
 	Rule    *platform.RetentionRule `json:"rule,omitempty"`

@@ -39,7 +39,7 @@ type Found struct {
 	Warnings  []string   `json:"warnings,omitempty"`  // names the doubtful terms of a strict search
 
 	// NamedGroups has the groups that each group value of the filter refers to, without their subgroups. It is set only
-	// for the purpose search.ToAct.
+	// in the mode search.Act.
 	NamedGroups search.Groups `json:"-"`
 }
 

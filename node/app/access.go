@@ -27,8 +27,9 @@ func (a *App) openAccess(given Options) error {
 	group := system.New(system.Options{Store: systemStore{a}, Door: a.door})
 	a.lastBackup = backup.NewTracker(group)
 	a.claims = claims.New(group)
-	a.preferences = settings.NewPreferences(group)
-	a.protocols = devicetypes.New(group, a.logger)
+	a.selections = a.newSelections()
+	a.preferences = settings.NewPreferences(group, a.selections)
+	a.protocols = devicetypes.New(group, a.selections, a.logger)
 	if err := a.newDecoders(group); err != nil {
 		return err
 	}

@@ -50,6 +50,7 @@ import (
 	"dormouse/node/service/retention"
 	"dormouse/node/service/schedules"
 	"dormouse/node/service/searchindex"
+	"dormouse/node/service/selections"
 	"dormouse/node/service/settings"
 	"dormouse/node/service/telemetry"
 	"dormouse/node/service/wakeup"
@@ -176,6 +177,7 @@ type App struct {
 	restore       *backup.Assembly
 	lastBackup    *backup.Tracker
 	coverage      *coverage.Service
+	selections    *selections.Registry
 	registered    *searchindex.RegisteredCounter
 	preferences   *settings.Preferences
 	claims        *claims.Service
@@ -352,7 +354,7 @@ func (a *App) openFleet(Options) error {
 	a.fleet = fleet.New(a.env, state, a.door, a.credentials, a.logger, fleet.Options{
 		Tenants:   fleet.Tenants{Exists: a.hasTenant, Single: a.onlyManagement, Queue: a.tenants.operations.Quota},
 		Limits:    &fleet.BinaryLimits{File: int64(a.config.MaxBinary), Stored: a.storedQuota},
-		Connector: a.connector, LimitedViews: a.preferences, HasServerCertificate: a.serverCertificates.HasLwM2MCertificate,
+		Connector: a.connector, Selections: a.selections, HasServerCertificate: a.serverCertificates.HasLwM2MCertificate,
 	})
 	a.openTrust()
 	if err := a.newDownloads(state); err != nil {
@@ -373,8 +375,6 @@ func (a *App) openFleet(Options) error {
 	a.revisions = &profiles.Revisions{Group: a.access.System(), Env: a.env}
 	a.services = a.listServices()
 	a.fleet.OnOwnerChange(a.services.ChangeOwner)
-	a.fleet.OnGroupRename(a.services.RewriteFilters)
-	a.fleet.ProtectFilters(a.services.Filters)
 	a.door.Open(a.shell, a.services.Methods()...)
 	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -26,6 +25,7 @@ func (a *App) newBulkOperations() (s *campaigns.Service, bulk, entry serviceEntr
 		},
 	})
 	a.jobs = s
+	s.DeclareSelections(a.selections)
 	a.env.AskPermit = s.Campaigns().AskPermit
 	a.env.CampaignPaused = s.Campaigns().Paused
 	a.revisions.Needed = s.NeededRevisions
@@ -36,13 +36,7 @@ func (a *App) newBulkOperations() (s *campaigns.Service, bulk, entry serviceEntr
 		Records:      records{wire.ClassBulk: {Moved: stays, Removed: stays, CleanedUp: stays, TenantRemoved: deleted}},
 	}
 	routes := admin.CampaignRoutes(func(tenant string) rollout.Service { return s.In(access.Stored(tenant)).Campaigns() })
-	rewriteFilters := func(ctx context.Context, tenant string, rewrite func(string) string) error {
-		return s.In(tenant).Campaigns().RewriteFilters(ctx, rewrite)
-	}
-	listFilters := func(_ context.Context, tenant string) ([]search.StoredFilter, error) {
-		return s.In(tenant).Campaigns().Filters()
-	}
-	return s, bulk, serviceEntry{Name: "campaigns", Routes: routes, RewriteFilters: rewriteFilters, Filters: listFilters}
+	return s, bulk, serviceEntry{Name: "campaigns", Routes: routes}
 }
 
 // cancelJob stops a bulk operation or a campaign of a tenant.

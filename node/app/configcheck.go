@@ -1,26 +1,20 @@
 package app
 
 import (
-	"cmp"
 	"context"
-	"math"
 	"time"
 
 	"dormouse/actors/alarmrule"
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/core/system"
-	"dormouse/node/service/alarmrules"
-	"dormouse/node/service/campaigns"
 	"dormouse/node/service/coverage"
 	"dormouse/node/service/dataout/mail"
-	"dormouse/node/service/groups"
 	"dormouse/node/service/wakeup"
 )
 
 // newConfigurationCheck connects the route that checks changes of a configuration to the services that store it.
-func (a *App) newConfigurationCheck(scheduled *mail.Reports, bulk *campaigns.Service) serviceEntry {
+func (a *App) newConfigurationCheck(scheduled *mail.Reports) serviceEntry {
 	roomFor := func(kind string) func(context.Context, *access.Principal, int) error {
 		return func(_ context.Context, by *access.Principal, added int) error {
 			return a.access.System().CheckRoom(by, kind, added)
@@ -30,7 +24,7 @@ func (a *App) newConfigurationCheck(scheduled *mail.Reports, bulk *campaigns.Ser
 		return roomFor("postOperations")(ctx, by, 0)
 	}
 	groupUses := func(ctx context.Context, by *access.Principal, _ string) (r api.ConfigResult, err error) {
-		r.InUse, err = a.findGroupUses(ctx, access.Stored(by.Tenant), bulk)
+		r.InUse, err = a.selections.GroupUses(ctx, access.Stored(by.Tenant))
 		return r, err
 	}
 	typeUses := func(_ context.Context, by *access.Principal, name string) (api.ConfigResult, error) {
@@ -58,11 +52,11 @@ func (a *App) newConfigurationCheck(scheduled *mail.Reports, bulk *campaigns.Ser
 }
 
 // newCoverage creates the service that works out what changes do to stored selections of devices.
-func (a *App) newCoverage(rules *alarmrules.Service, scheduled *mail.Reports, eraser coverage.Erasures) serviceEntry {
+func (a *App) newCoverage(eraser coverage.Erasures) serviceEntry {
 	a.coverage = &coverage.Service{
 		Fleet:      func(tenant string) coverage.Fleet { return a.fleet.In(access.Stored(tenant)) },
 		AlarmRules: func(tenant string) *alarmrule.Set { return a.env.AlarmRules(time.Now(), access.Stored(tenant)) },
-		Stores:     map[string]coverage.Store{api.ConfigRules: rules, api.ConfigReports: scheduled, api.ConfigSubscriptions: a.subscriptions},
+		Selections: a.selections,
 		Data:       a.reported, Retention: a.retention, Erasures: eraser,
 	}
 	return serviceEntry{Name: "effects of changes", Routes: admin.EffectRoutes(a.coverage)}
@@ -73,23 +67,4 @@ func (a *App) checkRoomForGroups(ctx context.Context, by *access.Principal, adde
 		return err
 	}
 	return a.fleet.In(access.Stored(by.Tenant)).CheckRoomForGroups(ctx, added)
-}
-
-// findGroupUses returns, by group ID, the uses of a tenant's groups that are not part of its configuration files.
-func (a *App) findGroupUses(ctx context.Context, tenant string, bulk *campaigns.Service) (map[string]string, error) {
-	tree, treeErr := a.fleet.In(tenant).GroupTree(ctx)
-	filters, campaignErr := bulk.In(tenant).Campaigns().Filters()
-	targets, bulkErr := bulk.In(tenant).Campaigns().ScheduledTargets()
-	views, viewErr := a.preferences.Filters(ctx, tenant)
-	users, userErr := a.access.Users(system.NodeIn(tenant), "", math.MaxInt)
-	if err := cmp.Or(treeErr, campaignErr, bulkErr, viewErr, userErr); err != nil {
-		return nil, err
-	}
-	refs := groups.References{Filters: append(filters, targets...), Views: views, Users: users}
-	for _, grant := range a.config.SingleSignOn.Groups {
-		if grant.Tenant == access.Named(tenant) && grant.DeviceGroup != 0 {
-			refs.SignOnGroups = append(refs.SignOnGroups, grant.DeviceGroup)
-		}
-	}
-	return tree.Uses(refs), nil
 }

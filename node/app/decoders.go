@@ -1,12 +1,10 @@
 package app
 
 import (
-	"context"
 	"fmt"
 	"strings"
 
 	"dormouse/internal/domain/decoder"
-	"dormouse/internal/domain/search"
 	"dormouse/node/core/system"
 	"dormouse/node/service/decoders"
 )
@@ -31,20 +29,11 @@ func (a *App) newDecoders(group *system.Group) (err error) {
 	}
 	a.decoders = decoders.New(decoders.Options{
 		Env: a.env, Door: a.door, Group: group, Logger: a.logger,
-		Guard: decoders.Guard{Targets: targets}, Uses: a.protocols.Decoded, Tenants: a.allTenants, ResolveGroups: a.resolveGroupsOfDecoders,
+		Guard: decoders.Guard{Targets: targets}, Uses: a.protocols.Decoded, Tenants: a.allTenants, ResolveGroups: a.protocols.ResolveGroups,
 	})
 	a.protocols.Decode(a.decoders.Names)
 	a.protocols.ListTenantsWith(a.allTenants)
-	a.protocols.ResolveGroupsWith(a.resolveGroupsOfDecoders)
 	return nil
-}
-
-func (a *App) resolveGroupsOfDecoders(ctx context.Context, tenant string, s search.Search) (search.Groups, error) {
-	groups, err := a.fleet.In(tenant).ResolveGroups(ctx, s)
-	if err != nil {
-		return nil, err
-	}
-	return groups[0], nil
 }
 
 func (a *App) measureDecoders() {

@@ -19,7 +19,7 @@ func (a *App) pages(ctx context.Context, exports *admission.Pool) func(http.Hand
 		return ui.New(ctx, ui.Options{
 			API: api, Access: a.access, Node: a.name(), Source: source, Devices: a.addressesFor, Logger: a.logger, Claims: a.claims, Exports: exports,
 			MapTiles: a.config.MapTiles, MapAttribution: a.config.MapAttribution, LacksMail: a.config.Mail.Server == "",
-			Preferences: a.preferences.Get, SingleSignOn: a.newSingleSignOn(), PublicURL: a.config.PublicURL, AwaitSession: a.access.AwaitSession,
+			Preferences: a.preferences.Stored, SingleSignOn: a.newSingleSignOn(), PublicURL: a.config.PublicURL, AwaitSession: a.access.AwaitSession,
 			Definitions: a.modelOf, NodeSettings: a.nodeSettings, AcceptsUnknown: func() bool { return a.env.Settings().AcceptUnknown },
 		})
 	}

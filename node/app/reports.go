@@ -6,12 +6,10 @@ import (
 	"io"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/services"
 	"dormouse/node/service/consumption"
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/view"
@@ -23,10 +21,7 @@ func (a *App) newReports() (*mail.Reports, serviceEntry) {
 	message, _ := a.mailServer() // openSubscriptions has checked the server's files
 	s := mail.NewReports(mail.ReportOptions{
 		Group: a.access.System(), Mail: message, BaseURL: a.config.PublicURL,
-		Tenants: a.allTenants, Suspended: a.tenants.Suspended,
-		ResolveGroups: func(ctx context.Context, tenant string, searches ...search.Search) ([]search.Groups, error) {
-			return a.fleet.In(tenant).ResolveGroups(ctx, searches...)
-		},
+		Tenants: a.allTenants, Suspended: a.tenants.Suspended, Selections: a.selections,
 		Exporters: map[string]mail.ReportExporter{
 			mail.TypeConsumption: mail.ConsumptionExporter{
 				Path:       consumption.ExportPath,
@@ -40,7 +35,7 @@ func (a *App) newReports() (*mail.Reports, serviceEntry) {
 					return err
 				},
 				WriteFile: func(ctx context.Context, w io.Writer, e mail.ReportExport) (string, error) {
-					summary, err := a.consumption(e.Tenant).WriteReport(ctx, w, e.Query, e.From, e.To, e.Zone, e.Format, e.MayWait)
+					summary, err := a.consumption(e.Tenant).WriteReport(ctx, w, e.Query, e.Devices, e.From, e.To, e.Zone, e.Format, e.MayWait)
 					if errors.Is(err, consumption.ErrAwaited) {
 						err = mail.ErrAwaited
 					}
@@ -62,7 +57,6 @@ func (a *App) newReports() (*mail.Reports, serviceEntry) {
 	})
 	return s, serviceEntry{
 		Name: "reports by email", Methods: s, Run: s.Run, Routes: admin.ScheduledReportRoutes(s),
-		Filters:        services.FiltersOf(s.RewriteFilters, search.StoredFilter{Owner: "a scheduled report", Stops: true}),
-		RewriteFilters: s.RewriteFilters, Caches: caches{"definitions of reports": ofTenant},
+		Caches: caches{"definitions of reports": ofTenant},
 	}
 }

@@ -2,7 +2,6 @@ package app
 
 import (
 	"dormouse/node/admin"
-	"dormouse/node/core/services"
 	"dormouse/node/service/campaigns"
 	"dormouse/node/service/schedules"
 )
@@ -12,11 +11,11 @@ import (
 func (a *App) newSchedules(bulk *campaigns.Service) serviceEntry {
 	s := schedules.New(schedules.Options{
 		Group: a.access.System(), Bulk: bulk, Users: a.access, Tenants: a.allTenants, Suspended: a.tenants.Suspended,
+		Selections: a.selections,
 	})
 	a.schedules = s
 	return serviceEntry{
 		Name: "schedules", Methods: s, Run: s.Run, Routes: admin.ScheduleRoutes(s), RemoveTenant: s.RemoveTenant,
-		Filters: services.FiltersOf(s.RewriteFilters, schedules.StoredFilter), RewriteFilters: s.RewriteFilters,
 		Caches: caches{"definitions of schedules": ofTenant},
 	}
 }

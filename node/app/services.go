@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -74,9 +73,9 @@ func (a *App) listServices() serviceList {
 	sweeper := route.NewSweeper(a.door, a.shell)
 	waking := a.newWaking()
 	bulkService, bulkOperations, campaigns := a.newBulkOperations()
-	ruleService, alarmRules := a.newAlarmRules()
+	alarmRules := a.newAlarmRules()
 	reportService, scheduledReports := a.newReports()
-	typeUpkeep := devicetypes.Upkeep{Service: a.protocols, Door: a.door, Tenants: a.allTenants, Logger: a.logger}
+	typeUpkeep := devicetypes.Upkeep{Service: a.protocols, Door: a.door, Logger: a.logger}
 	eraser := erasure.New(a.door, a.allShards(), a.telemetry, a.changes)
 	return serviceList{
 		{
@@ -155,8 +154,7 @@ func (a *App) listServices() serviceList {
 			Records: records{wire.ClassDecoding: ofOwnership, wire.ClassFields: ofDevice, wire.ClassPayload: ofOwnership},
 			Caches:  caches{"recent calls": {Moved: stays, Removed: stays, CleanedUp: stays, TenantRemoved: deleted}},
 		},
-		{Name: "groups in the filters of decoders", Run: typeUpkeep.FollowGroupsOfDecoders, RewriteFilters: a.protocols.RewriteFilters,
-			Filters: services.FiltersOf(a.protocols.RewriteFilters, search.StoredFilter{Owner: "a decoder in a mapping"})},
+		a.selectionsEntry(),
 		{Name: "changes of many mappings", Routes: admin.MappingRoutes(a.protocols)},
 		{Name: "alarms about inherited mappings", Run: typeUpkeep.RaiseOverdueMappingAlarms},
 		{
@@ -181,8 +179,8 @@ func (a *App) listServices() serviceList {
 		{Name: "consumption", Routes: admin.ConsumptionRoutes(a.consumption)},
 		a.subscriptionsEntry(),
 		scheduledReports,
-		a.newConfigurationCheck(reportService, bulkService),
-		a.newCoverage(ruleService, reportService, eraser),
+		a.newConfigurationCheck(reportService),
+		a.newCoverage(eraser),
 		{Name: "streams", Run: hub.Run, Routes: admin.StreamRoutes(hub), Caches: caches{"recent pages of changes": ofHint}},
 		a.newRealtime(hub),
 		a.newNotifications(hub),
@@ -200,7 +198,7 @@ func (a *App) listServices() serviceList {
 				wire.ClassLock:  {Moved: unrelated, Removed: unrelated, CleanedUp: unrelated, TenantRemoved: expires},
 			},
 		},
-		{Name: "preferences of users", Methods: a.preferences, Routes: admin.PreferenceRoutes(a.preferences), RewriteFilters: a.preferences.RewriteFilters},
+		{Name: "preferences of users", Methods: a.preferences, Routes: admin.PreferenceRoutes(a.preferences)},
 		{Name: "first administrator", Run: a.keepAccess},
 		{
 			Name: "definitions", Methods: a.access.System(), ForgetTenant: a.retention.ForgetTenant,

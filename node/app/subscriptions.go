@@ -28,6 +28,7 @@ func (a *App) openSubscriptions() error {
 		Guard: &outbound.Guard{Targets: targets}, Node: a.self.ID.String(),
 		Tenants: a.allTenants, Suspended: a.tenants.Suspended, Alarms: connectorAlarms{a},
 	})
+	a.subscriptions.DeclareSelections(a.selections)
 	return nil
 }
 

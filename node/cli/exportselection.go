@@ -33,7 +33,7 @@ func (s exportSelection) isSet() bool { return s != exportSelection{} }
 // parse returns the filter that combines both flags.
 func (s exportSelection) parse(inv *invocation) (parsed search.Search, err error) {
 	if s.filter != "" {
-		parsed, err = search.ParseSelection(s.filter)
+		parsed, err = search.ParseStrict(s.filter)
 		if err != nil {
 			return parsed, wrong("--filter: %v", err)
 		}

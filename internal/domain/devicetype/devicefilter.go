@@ -2,7 +2,6 @@ package devicetype
 
 import (
 	"encoding/json"
-	"errors"
 	"slices"
 	"time"
 
@@ -12,23 +11,13 @@ import (
 // Devices from different vendors may use the same resource for payloads with different layouts. Each
 // decoder of a mapping can therefore have a device filter that selects the devices to which it applies.
 
-// filterKeys lists the search keys that a decoder's device filter may use. These keys describe what a
-// device is. All other keys describe the device's state, which changes frequently.
-var filterKeys = []search.Key{search.Free, search.Endpoint, search.Group, search.Type, search.Hardware, search.Revision, search.Firmware, search.Cell}
-
-// parseFilter parses the device filter of a decoder. It rejects a filter that is empty, has a sort
-// order, or uses a key that is not in filterKeys.
+// parseFilter parses the device filter of a decoder.
 func parseFilter(text string) (*search.Search, error) {
-	s, err := search.Parse(text)
-	switch {
-	case err != nil:
+	s, err := search.ParseForMessages(text)
+	if err != nil {
 		return nil, err
-	case len(s.Unknown) > 0:
-		return nil, errors.New(s.Unknown[0].Text)
-	case s.Sorted, len(s.Words) == 0, slices.ContainsFunc(s.Words, func(w search.Word) bool { return !slices.Contains(filterKeys, w.Key) }):
-		return nil, errors.New("the filter of a decoder can select devices only by name, or with the keys endpoint, hw, hwrev, fw, type, group and cell")
 	}
-	return &s, s.CheckFreeWords(text)
+	return &s, nil
 }
 
 // readFilters parses the device filters of a mapping's decoders into m.filters, and records a fault for
@@ -76,25 +65,21 @@ func (m *Mapping) Selects(a *Action, d *search.Device) bool {
 	return a.Filter == "" || s != nil && s.Match(d, m.Groups, time.Time{})
 }
 
-// GroupTerms returns the search terms that select a device group, such as group:Harbour, from all device
-// filters of the mapping. The field Mapping.Groups holds the group IDs to which these terms resolve.
-func (m *Mapping) GroupTerms() (terms search.Search) {
-	for i := range m.Actions {
-		if s := m.FilterOf(&m.Actions[i]); s != nil {
-			for _, w := range s.Words {
-				if w.Key == search.Group {
-					terms.Words = append(terms.Words, w)
-				}
-			}
+// DeviceSelections returns the selection of each of the mapping's decoders that has a device filter.
+func (m *Mapping) DeviceSelections() (all search.Selections) {
+	for _, a := range m.Actions {
+		if a.Filter != "" {
+			all = append(all, m.Selections.Of(a.Filter, search.Watch))
 		}
 	}
-	return terms
+	return all
 }
 
-// readGroups parses the JSON field "groups" of a stored mapping, which contains Mapping.Groups.
-func (b *body) readGroups() (groups search.Groups) {
-	if raw := b.raw("groups"); raw != nil && json.Unmarshal(raw, &groups) != nil {
-		b.fault("groups", "must be an object that maps group names to group IDs")
+// readStored parses a JSON field that only a stored mapping has.
+func readStored[T any](b *body, name string) (value T) {
+	raw := b.raw(name)
+	if raw != nil && json.Unmarshal(raw, &value) != nil {
+		b.fault(name, "is not valid")
 	}
-	return groups
+	return value
 }

@@ -30,6 +30,8 @@ type Mapping struct {
 	// Groups maps the device group names used in decoder filters to group IDs. The server resolves the
 	// names, and the IDs appear only in the stored form of the mapping.
 	Groups search.Groups
+	// Selections has the bindings of the decoder filters, and also appears only in the stored form.
+	Selections search.Selections
 
 	filters map[string]*search.Search // the parsed decoder filters, keyed by Action.Filter
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dormouse/codec/jsontext"
+	"dormouse/internal/domain/search"
 )
 
 // mappingVersion is the "version" of a stored mapping in which {instance}, {value} and {limit} are
@@ -33,6 +34,10 @@ func AppendStoredMapping(dst []byte, m *Mapping) []byte {
 		groups, _ := json.Marshal(m.Groups) // encoding names and numbers cannot fail
 		dst = append(append(jsontext.AppendMember(dst[:len(dst)-1], "groups"), groups...), '}')
 	}
+	if len(m.Selections) > 0 {
+		selections, _ := json.Marshal(m.Selections)
+		dst = append(append(jsontext.AppendMember(dst[:len(dst)-1], "selections"), selections...), '}')
+	}
 	return append(jsontext.AppendMember(dst[:len(dst)-1], "version"), mappingVersion+"}"...)
 }
 
@@ -45,9 +50,11 @@ func ParseStoredMapping(raw []byte) (Mapping, error) {
 		return Mapping{}, faults
 	}
 	version := b.raw("version")
-	groups := b.readGroups()
+	groups := readStored[search.Groups](b, "groups")
+	selections := readStored[search.Selections](b, "selections")
 	m := b.mapping(nil)
 	m.Groups = groups
+	m.Selections = selections
 	switch string(version) {
 	case "":
 		m = m.withTexts(func(text string) string { return strings.ReplaceAll(text, Placeholder, escapedPlaceholder) })

@@ -97,7 +97,7 @@ func (v *Value) OccursIn(value string) bool {
 // RequiresAttributes reports whether only a device that has at least one attribute can match the search.
 func (s *Search) RequiresAttributes() bool {
 	return slices.ContainsFunc(s.Words, func(w Word) bool {
-		return w.Key == Attribute && !w.match(&Device{}, nil, time.Time{})
+		return w.Key == Attribute && !s.matches(&w, &Device{}, nil, time.Time{})
 	})
 }
 

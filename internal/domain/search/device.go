@@ -47,6 +47,9 @@ type Device struct {
 	Attributes attributes.Set
 	Replaced   bool // another device has taken this device's place
 	KeyState   int  // an index into KeyStates
+
+	ID           ids.Object
+	Predecessors Predecessors
 }
 
 // Groups resolves the group names in a search filter. For a term such as group:Harbour, it maps the name (see
@@ -57,7 +60,7 @@ type Groups map[string][]ids.Object
 // names to IDs. The argument now is the reference time for terms with the key "seen:".
 func (s *Search) Match(d *Device, groups Groups, now time.Time) bool {
 	for i := range s.Words {
-		if !s.Words[i].match(d, groups, now) {
+		if !s.matches(&s.Words[i], d, groups, now) {
 			return false
 		}
 	}
@@ -68,7 +71,7 @@ func (s *Search) Match(d *Device, groups Groups, now time.Time) bool {
 // terms whose result does not depend on these Reads.
 func (s *Search) MatchUnread(d *Device, groups Groups, now time.Time) bool {
 	for i := range s.Words {
-		if w := &s.Words[i]; !w.TestsBasics() && !w.match(d, groups, now) {
+		if w := &s.Words[i]; !w.TestsBasics() && !s.matches(w, d, groups, now) {
 			return false
 		}
 	}
@@ -88,16 +91,16 @@ func (w *Word) TestsBasics() bool {
 // satisfies all terms.
 func (s *Search) FirstMiss(d *Device, groups Groups, now time.Time) string {
 	for i := range s.Words {
-		if !s.Words[i].match(d, groups, now) {
+		if !s.matches(&s.Words[i], d, groups, now) {
 			return string(s.Words[i].append(nil))
 		}
 	}
 	return ""
 }
 
-func (w *Word) match(d *Device, groups Groups, now time.Time) bool {
+func (s *Search) matches(w *Word, d *Device, groups Groups, now time.Time) bool {
 	for i := range w.Values {
-		if w.Values[i].holds(w, d, groups, now) {
+		if s.holds(w, &w.Values[i], d, groups, now) {
 			return !w.Not
 		}
 	}
@@ -111,9 +114,12 @@ func (v *Value) Like(text string) bool { return like(text, v) }
 
 // holds reports whether the device d matches v, which is one of the values listed in the search term w. A
 // negation of the term is ignored.
-func (v *Value) holds(w *Word, d *Device, groups Groups, now time.Time) bool {
+func (s *Search) holds(w *Word, v *Value, d *Device, groups Groups, now time.Time) bool {
 	if d.Replaced && (w.Key == Battery || w.Key == Seen || w.Key == LastValue) {
 		return false // what the device last reported says nothing about the devices in service
+	}
+	if len(d.Predecessors) > 0 && (s.IsStored || w.Key == Line) && v.namesAny(w.Key, d.Predecessors) {
+		return true
 	}
 	switch w.Key {
 	case LastValue:
@@ -121,9 +127,14 @@ func (v *Value) holds(w *Word, d *Device, groups Groups, now time.Time) bool {
 	case Attribute:
 		return v.matchesAttribute(w.Attribute, d)
 	case Free:
+		if len(s.Exact) > 0 && !v.Open && !w.Not && slices.Contains(s.Exact, v.Text) {
+			return d.Endpoint == v.Text
+		}
 		return Begins(d.Name, v.Text) || Begins(d.Endpoint, v.Text) || Begins(d.Serial, v.Text)
 	case Endpoint:
 		return d.Endpoint == v.Text || v.Open && strings.HasPrefix(d.Endpoint, v.Text)
+	case Line:
+		return v.names(Line, &Predecessor{ID: d.ID, Endpoint: d.Endpoint})
 	case State:
 		return d.State == v.Place || d.Replaced && v.isReplaced()
 	case Group:

@@ -3,6 +3,7 @@ package search
 import (
 	"cmp"
 
+	"dormouse/internal/domain/attributes"
 	"dormouse/internal/domain/filter"
 )
 
@@ -48,12 +49,18 @@ func (t *DeviceTexts) Read(fragments []byte, other func(name, value []byte)) {
 }
 
 // DescribeDevice returns the description of a device that search filters are matched against. The device's
-// status and groups are not filled in.
+// ID, status, groups and predecessors are not filled in.
 func DescribeDevice(endpoint, fragments []byte) Device {
 	var t DeviceTexts
-	t.Read(fragments, func(_, _ []byte) {})
+	var set attributes.Set
+	t.Read(fragments, func(name, value []byte) {
+		if string(name) == attributes.Fragment {
+			set = attributes.Read(value)
+		}
+	})
 	return Device{
-		Name: string(t.Name), Endpoint: string(endpoint), Serial: string(t.Serial), Type: cmp.Or(string(t.Type), DefaultType),
+		Attributes: set,
+		Name:       string(t.Name), Endpoint: string(endpoint), Serial: string(t.Serial), Type: cmp.Or(string(t.Type), DefaultType),
 		Firmware: string(t.Firmware), Hardware: string(t.Hardware), Revision: string(t.Revision), Cell: string(t.Cell),
 	}
 }

@@ -14,12 +14,18 @@
 // before a colon is treated as a key only if it is a known key or a near misspelling of one, because endpoint names
 // also contain colons. A resource path used as a key tests the resource's last known value, as in /3/0/9:<20. The key
 // attr.NAME tests one of the device's attributes, and the key attr looks for a text in all of them. The key endpoint
-// compares the whole endpoint name, including its letter case.
+// compares the whole endpoint name, including its letter case. The key line also finds the devices that have replaced
+// the named one.
 //
 // [Parse] fails only if a filter exceeds the limits. An invalid term is listed in Search.Unknown with a suggestion,
 // and is left out of the search.
 //
 // Call [CheckLevel] before a filter is stored or sent to another node, because the previous release knows fewer terms.
+//
+// # Stored filters
+//
+// A [Selection] is a filter that is stored. It remembers which groups and devices its names meant when it was saved,
+// and it follows replacements. Package node/service/selections binds the names.
 //
 // # Matching
 //

@@ -29,25 +29,21 @@ func (v *Value) GroupID() ids.Object {
 	return id
 }
 
-// EditGroups rewrites the group terms, such as group:Harbour, in the text of a device filter. It replaces the
-// values of each such term by the result of the callback edit, and returns the new text. Unchanged terms keep
-// their spelling. If the new text would exceed the limits of [Parse], the original text is returned.
-func EditGroups(typed string, edit func(values []Value) []Value) string {
-	return EditTerms(typed, Group, edit)
-}
-
-// EditTerms is like EditGroups for the terms with any one key.
-func EditTerms(typed string, key Key, edit func(values []Value) []Value) string {
+// EditTerms replaces the values of each valid term in the text of a filter by the result of edit, which may change the
+// term's own list. Unchanged terms keep their spelling. If the new text would exceed the limits of [Parse], the original
+// text is returned.
+func EditTerms(typed string, edit func(w *Word) []Value) string {
 	var edited []byte
 	copied := 0 // number of bytes of typed that have been processed into edited
 	for t, rest, ok := cut(typed); ok; t, rest, ok = cut(rest) {
 		var term Search
 		term.addTerm(&t)
-		if len(term.Words) == 0 || term.Words[0].Key != key {
+		if len(term.Words) == 0 {
 			continue
 		}
 		w := term.Words[0]
-		w.Values = edit(slices.Clone(w.Values))
+		w.Values = slices.Clone(w.Values)
+		w.Values = edit(&w)
 		if reflect.DeepEqual(w, term.Words[0]) {
 			continue
 		}
@@ -60,4 +56,14 @@ func EditTerms(typed string, key Key, edit func(values []Value) []Value) string 
 		return typed
 	}
 	return result
+}
+
+// EditGroups is EditTerms for the terms that name groups.
+func EditGroups(typed string, edit func(values []Value) []Value) string {
+	return EditTerms(typed, func(w *Word) []Value {
+		if w.Key != Group {
+			return w.Values
+		}
+		return edit(w.Values)
+	})
 }

@@ -92,14 +92,22 @@ func parseBoolean(text string) (n lwm2m.Value) {
 	return n
 }
 
+// lastValue returns the device's last known value at a path, or the zero Value.
+func (d *Device) lastValue(path lwm2m.Path) (last lwm2m.Value) {
+	i := slices.IndexFunc(d.Values, func(n lwm2m.Node) bool { return n.Path == path })
+	if i >= 0 {
+		last = d.Values[i].Value
+	}
+	return last
+}
+
 // fitsLastValue reports whether the device's last known value at path matches v. It returns false if
 // the device has no such value.
 func (v *Value) fitsLastValue(path lwm2m.Path, d *Device) bool {
-	i := slices.IndexFunc(d.Values, func(n lwm2m.Node) bool { return n.Path == path })
-	if i < 0 || d.Values[i].Value.Kind() == lwm2m.KindNone {
+	last := d.lastValue(path)
+	if last.Kind() == lwm2m.KindNone {
 		return false
 	}
-	last := d.Values[i].Value
 	if v.Open {
 		return v.IsAny() || like(last.String(), v)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/ids"
 	"dormouse/internal/util/human"
 	"dormouse/internal/util/usertext"
 )
@@ -177,7 +178,7 @@ func cutCondition(t *token) *Unknown {
 // examples holds a sample term for each key, for use in error messages.
 var examples = [keys]string{State: "state:late", Group: "group:Harbour", Type: "type:c8y_lwm2m", Cell: "cell:262-01-4711", Node: "node:n1",
 	Firmware: "fw:<4.2", Hardware: "hw:M200", Revision: "hwrev:C", Battery: "battery:<10", Seen: "seen:>2d", Waiting: "waiting:>0", Alarm: "alarm:major", Refused: "refused:wrong_key", Desired: "desired:drifted",
-	Attribute: "attr.customer:0047*", PreSharedKey: "key:old", Endpoint: "endpoint:meter-7", sorted: "sort:name"}
+	Attribute: "attr.customer:0047*", PreSharedKey: "key:old", Line: "line:meter-7", Endpoint: "endpoint:meter-7", sorted: "sort:name"}
 
 // read parses t as the value of a search term with the given key. For an invalid value, the result why is an
 // error message, and the result suggest may hold the value that was probably meant.
@@ -218,6 +219,10 @@ func read(key Key, t text) (v Value, suggest, why string) {
 			suggest = suggestAge(strings.TrimSuffix(t.said, v.Text), v.Text)
 		}
 		ok = ok && v.Op != Equal
+	case Line:
+		id, _ := ids.ParseObject(v.Text) // otherwise the value is only an endpoint name
+		v.Count = int64(id)
+		ok = v.Op == Equal
 	case Group:
 		if id := v.GroupID(); id != 0 { // leading zeros would not survive Search.String
 			v.Text = GroupByID(id).Text

@@ -18,7 +18,7 @@ func TestAReplacedDeviceMatchesNoTermAboutItsReports(t *testing.T) {
 		"state:replaced":                  {false, true},
 		"state:suspended -state:replaced": {true, false},
 	} {
-		s, err := ParseSelection(filter)
+		s, err := ParseStrict(filter)
 		got := [2]bool{s.Match(&suspended, nil, now), s.Match(&replaced, nil, now)}
 		if err != nil || got != want {
 			t.Errorf("%s: the suspended and the replaced device match %v, want %v (%v)", filter, got, want, err)

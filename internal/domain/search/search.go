@@ -24,13 +24,10 @@ type Search struct {
 	// of these resources, and the device's groups. They are not part of the filter's text.
 	WithValues []lwm2m.Path
 	WithGroups bool
-	// Pinned fixes the IDs of the groups that each group name refers to, excluding subgroups, even if
-	// the groups have since been renamed. The search is rejected if one of these groups has been
-	// deleted. String does not include this field.
-	Pinned Groups
-	// Purpose determines whether the search is rejected if it names a group that does not exist. String
-	// does not include this field.
-	Purpose Purpose
+	// Mode and Bound decide which groups the names in the filter stand for. String does not include them.
+	Mode  Mode
+	Bound BoundGroups
+	Evaluation
 	// Current makes the first page wait until the statuses that the filter tests are current for all devices.
 	// Otherwise, they may be minutes old. String does not include this field.
 	Current bool
@@ -41,6 +38,20 @@ type Search struct {
 	// Loose asks the backend to look for the terms without a key anywhere in a device's names, serial number and
 	// attributes. Unless Sorted is set, the best matches come first. Match and String ignore this field.
 	Loose bool
+}
+
+// Evaluation has what the evaluation of a search depends on besides its text and its groups. Nodes send it to each other
+// from format level 9 on.
+type Evaluation struct {
+	// IsStored is true for a Selection. A value that names a device then also matches the devices that have replaced it.
+	IsStored bool `json:"isStored,omitempty"`
+	// Exact lists the included texts without a key that match only the device with that endpoint name.
+	Exact []string `json:"exact,omitempty"`
+}
+
+// GroupTerms returns the terms that name groups.
+func (s *Search) GroupTerms() []Word {
+	return slices.DeleteFunc(slices.Clone(s.Words), func(w Word) bool { return w.Key != Group })
 }
 
 // GroupValues returns the values of all search terms that select device groups, such as Harbour in
@@ -70,7 +81,7 @@ type Value struct {
 	Text  string
 	Open  bool // the value ends with an asterisk, so Text is a prefix
 	Op    Op
-	Count int64         // for the keys Battery and Waiting
+	Count int64         // for the keys Battery and Waiting, and the ID for the key Line
 	Age   time.Duration // for the key Seen
 	Place int           // an index into StateValues (State), Severities (Alarm), AllCauses (Refused) or DesiredStates (Desired)
 
@@ -108,6 +119,7 @@ const (
 	LastValue    // typed as a resource path; uses the highest bit of Needs
 	Attribute    // typed as attr.NAME or attr; shares the bit of Free in Needs
 	PreSharedKey // the state of the device's keys; shares the bit of Desired in Needs
+	Line         // a device and those that have replaced it; shares the bit of Free in Needs
 	Endpoint     // the exact endpoint name; shares the bit of Free in Needs
 	sorted       // the sort: term, which is not a condition
 	keys
@@ -116,7 +128,7 @@ const (
 // names holds the name of each key as it is typed in a search filter.
 var names = [keys]string{State: "state", Group: "group", Type: "type", Cell: "cell", Node: "node", Firmware: "fw", Hardware: "hw",
 	Battery: "battery", Seen: "seen", Waiting: "waiting", Alarm: "alarm", Refused: "refused", Revision: "hwrev", Desired: "desired",
-	Attribute: "attr", PreSharedKey: "key", Endpoint: "endpoint", sorted: "sort"}
+	Attribute: "attr", PreSharedKey: "key", Line: "line", Endpoint: "endpoint", sorted: "sort"}
 
 // keyNames lists the names of all search keys that a user can type, such as "state" and "group".
 var keyNames = slices.Concat(names[State:LastValue], names[Endpoint:])
@@ -124,7 +136,7 @@ var keyNames = slices.Concat(names[State:LastValue], names[Endpoint:])
 func (k Key) String() string { return names[k] }
 
 // IsName reports whether the key selects devices by their names.
-func (k Key) IsName() bool { return k == Free || k == Endpoint }
+func (k Key) IsName() bool { return k == Free || k == Endpoint || k == Line }
 
 // Order is the sort order of a device list.
 type Order uint8
@@ -206,10 +218,10 @@ func (n Needs) HasStatus() bool {
 	return slices.ContainsFunc([]Key{State, Waiting, Battery, Seen, Alarm, Refused, Desired}, n.Has)
 }
 
-// need returns the bit of a key in Needs. Free, Attribute and Endpoint all need the texts that belong to one device alone.
+// need returns the bit of a key in Needs. The keys for names and attributes all need the texts that belong to one device alone.
 func (k Key) need() Needs {
 	switch k {
-	case Attribute, Endpoint:
+	case Attribute, Endpoint, Line:
 		k = Free
 	case PreSharedKey:
 		k = Desired

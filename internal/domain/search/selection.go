@@ -1,94 +1,118 @@
 package search
 
 import (
-	"errors"
-	"fmt"
-	"regexp"
+	"maps"
 	"slices"
-	"strings"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 )
 
-// Purpose says what a search is used for, and thereby how a group that does not exist is treated.
-type Purpose uint8
+// Mode says what a selection is used for, and thereby decides its doubtful cases.
+type Mode uint8
 
 const (
-	// ToShow is for a list that a person reads. A group that does not exist has no devices.
-	ToShow Purpose = iota
-	// ToStore is for a filter that is being saved, and will be applied without a person's review. Each group that
-	// it excludes must exist, but the filter may wait for a group that it includes.
-	ToStore
-	// ToAct is for a request that changes the matching devices. Each group must exist.
-	ToAct
+	// Watch is for a use that only looks at its devices, such as a list or an alarm rule. A group that does not exist
+	// has no devices.
+	Watch Mode = iota
+	// Act is for a use that commands its devices, or sends their data out. It errs towards fewer devices, and stops
+	// if one of its groups is missing.
+	Act
+	// Spare is for a filter that selects the devices which an action leaves alone. It errs towards more devices.
+	Spare
 )
 
-var (
-	// quotedText matches the parts of a term that are literal.
-	quotedText = regexp.MustCompile(`"[^"]*"`)
-	// conditionSign matches a text that could be meant as a condition or a negation, rather than as a name.
-	conditionSign = regexp.MustCompile(`[:=<>：＝＜＞≤≥≠~]|^[\p{Pd}−!]`)
-	// nameWithColons matches a URN, and the beginning of a MAC address or an EUI-64.
-	nameWithColons = regexp.MustCompile(`(?i)^(?:urn:|(?:[0-9a-f]{2}:){2})`)
-)
+// Spares reports whether the devices that have one of a term's values are those that its use leaves out.
+func (m Mode) Spares(w *Word) bool { return w.Not != (m == Spare) }
 
-// misquotedExclusion matches a negated term whose value is in quotation marks that have no meaning in a filter.
-var misquotedExclusion = regexp.MustCompile(`^-(?:[^"]*[:=,])?['‘‚“”„«»]`)
+// GroupRef identifies a device group. A group that is deleted and created again can get the same ID, so the creation
+// time is part of its identity.
+type GroupRef struct {
+	ID      ids.Object `json:"id,string"`
+	Created int64      `json:"created,omitempty"` // Unix milliseconds; 0 if an earlier release has not recorded it
+	Name    string     `json:"name"`              // the name, or else the path, that last selected exactly this group
+}
 
-// misplacedWildcard matches a negated term with a * that would be taken literally.
-var misplacedWildcard = regexp.MustCompile(`^-[^"]*\*[^,]`)
+// BoundGroups has the groups that the values of a filter stand for, by Value.Name and without their subgroups. A name
+// or a path that has an entry means only those groups. The entry of a pattern such as North* has the groups that were
+// renamed or moved out of it. The groups under the key "" belong to no value, and must merely exist.
+type BoundGroups map[string][]GroupRef
 
-// foreignOperator matches the logical operators of other query languages, and a minus that is apart from its term.
-var foreignOperator = regexp.MustCompile(`(?i)^(?:and|or|not|&&|\|\||[-!])$`)
+// Selection is a stored search filter, with what its names meant when it was saved (docs/formats/selections.md).
+// Without these bindings, a name means whatever has that name now.
+type Selection struct {
+	Text   string      `json:"text"` // as it was typed
+	Groups BoundGroups `json:"groups,omitempty"`
+	// Devices says of each text without a key that an action includes whether it selected only the device with that
+	// endpoint name. Such a text goes on selecting only that device.
+	Devices map[string]bool `json:"devices,omitempty"`
 
-// ParseSelection parses a filter that selects devices for an action, and returns a search with the purpose ToAct.
-// Unlike Parse, it returns an error for any part of the filter that it does not understand, because leaving that
-// part out could select more devices than were meant. Except for ErrBounds, the error is a sentence for the user.
-func ParseSelection(typed string) (Search, error) {
-	s, err := Parse(typed)
-	s.Purpose = ToAct
-	switch {
-	case err != nil:
-		return s, err
-	case len(s.Unknown) > 0:
-		return s, errors.New(s.Unknown[0].Text)
-	case strings.Count(typed, `"`)%2 != 0:
-		return s, errors.New("a quotation mark in the filter is not closed")
+	Mode Mode `json:"-"`
+	// MayBeDynamic is true if the text stands for a field with the ID of a group, which may be a dynamic group.
+	MayBeDynamic bool `json:"-"`
+}
+
+// GroupText returns the filter that selects the devices of a group and of its subgroups.
+func GroupText(id ids.Object) string { return GroupIDKey + ":" + id.String() }
+
+// LineText returns the filter that selects a device and the devices that have replaced it.
+func LineText(id ids.Object) string { return names[Line] + ":" + id.String() }
+
+// Search returns the search that finds the selected devices. It leaves out invalid terms, and a filter that exceeds
+// the limits has no terms, so the text must have been validated before it was stored.
+func (s Selection) Search() (parsed Search) {
+	if s.Text != platform.AllDevices {
+		parsed, _ = Parse(s.Text)
 	}
-	for t, rest, ok := cut(typed); ok; t, rest, ok = cut(rest) {
-		err := checkTerm(t)
-		if err != nil {
-			return s, err
+	parsed.Mode = s.Mode
+	parsed.Bound = s.Groups
+	parsed.IsStored = true
+	for _, text := range slices.Sorted(maps.Keys(s.Devices)) {
+		if s.Devices[text] {
+			parsed.Exact = append(parsed.Exact, text)
 		}
 	}
-	return s, nil
+	return parsed
 }
 
-// checkTerm returns an error if a term that Parse accepts may mean something else to the person who typed it.
-func checkTerm(t token) error {
-	key, _ := keyOf(&t) // Parse has accepted the key
-	switch {
-	case key == sorted:
-	case slices.ContainsFunc(t.values, func(v text) bool { return v.isMissing(key) }):
-		return fmt.Errorf("%.60q has an empty value: separate values with single commas and without spaces, as in hw:M100,M200", t.typed)
-	case key == Free && foreignOperator.MatchString(t.typed):
-		return fmt.Errorf("%.60q is not a valid condition: separate terms with spaces, and negate a term as in "+
-			"-hw:M200; to search for this text in device names, put it in double quotes", t.typed)
-	case key != Group && misplacedWildcard.MatchString(t.typed):
-		return fmt.Errorf("%.60q is not a valid exclusion: * is a wildcard only at the end of a value; "+
-			"to exclude a text that contains *, put that text in double quotes", t.typed)
-	case key != Group && misquotedExclusion.MatchString(t.typed):
-		return fmt.Errorf(`%.60q is not a valid exclusion: write it as in -hw:M200 or -hw:"M 200"; `+
-			"to exclude a literal text, put that text in straight double quotes", t.typed)
-	case key == Free && couldBeCondition(t.typed):
-		return fmt.Errorf("%.60q is not a valid condition: use a known key, as in endpoint:meter-7 or -hw:M200; "+
-			"to search for this text in device names, put it in double quotes", t.typed)
-	}
-	return nil
+// GroupTerms returns the terms that name groups.
+func (s Selection) GroupTerms() []Word { return new(s.Search()).GroupTerms() }
+
+// WithText returns the selection of a part of the text, with the same bindings.
+func (s Selection) WithText(text string) Selection {
+	s.Text = text
+	return s
 }
 
-// couldBeCondition reports whether a term without a known key has the signs of a condition outside of quotation marks.
-func couldBeCondition(typed string) bool {
-	bare := quotedText.ReplaceAllString(strings.TrimPrefix(typed, "-"), `""`)
-	return slices.ContainsFunc(strings.Split(bare, ","), func(value string) bool {
-		return conditionSign.MatchString(value) && !nameWithColons.MatchString(value)
+// Names reports whether the selection names a device individually, so that it has to follow the device's replacement.
+func (s Selection) Names(d *Device) bool {
+	device := Predecessor{d.ID, d.Endpoint, d.Serial}
+	return slices.ContainsFunc(s.Search().Words, func(w Word) bool {
+		return slices.ContainsFunc(w.Values, func(v Value) bool { return v.names(w.Key, &device) })
 	})
+}
+
+// Selections holds the selections of one stored item, such as the filters of a campaign. The item keeps their texts in
+// its own fields, where earlier releases and the API have them.
+type Selections []Selection
+
+// Of returns the selection with the given text. If the text has no bindings, the result has none either.
+func (all Selections) Of(text string, mode Mode) Selection {
+	s := Selection{Text: text}
+	i := slices.IndexFunc(all, func(s Selection) bool { return s.Text == text })
+	if i >= 0 {
+		s = all[i]
+	}
+	s.Mode = mode
+	return s
+}
+
+// Bound returns the selections that have bindings, which are the only ones worth storing.
+func (all Selections) Bound() (bound Selections) {
+	for _, s := range all {
+		if len(s.Groups)+len(s.Devices) > 0 {
+			bound = append(bound, s)
+		}
+	}
+	return bound
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/node/service/dataout/mail"
+	"dormouse/internal/domain/search"
 	"dormouse/node/service/dataout/target"
 )
 
@@ -117,9 +117,8 @@ func reviewReports(s *session, changes []*change) error {
 			continue
 		}
 		for _, f := range c.wanted.refs.filters {
-			search, resolved, err := s.resolve(f.text)
-			groupErr := mail.CheckResolved(&search, resolved)
-			if err = cmp.Or(err, groupErr); err != nil {
+			_, _, err := s.resolve(f.text, search.Act)
+			if err != nil {
 				s.report(c.wanted, invalid(f.field, "%v", err))
 			}
 		}

@@ -105,7 +105,7 @@ func (s *session) findGroupUses() (map[string]string, error) {
 		for _, it := range s.remaining[name] {
 			named := slices.Clone(it.refs.groups)
 			for _, f := range it.refs.filters {
-				named = append(named, s.groups.tree.NamedBy(search.StoredFilter{Text: f.text})...)
+				named = append(named, s.groups.tree.NamedIn(search.Selection{Text: f.text})...)
 			}
 			for _, id := range named {
 				uses[id.String()] = "the " + it.String() + " names it"

@@ -128,7 +128,7 @@ func (s *session) checkReferences(it *item) error {
 			"group:/North/Harbour or deviceId eq 'name:meter-1'", id.text)
 	}
 	for _, f := range it.refs.filters {
-		search, resolved, err := s.resolve(f.text)
+		search, resolved, err := s.resolve(f.text, search.Watch)
 		if err != nil {
 			return invalid(f.field, "%v", err)
 		}
@@ -141,14 +141,13 @@ func (s *session) checkReferences(it *item) error {
 	return nil
 }
 
-// resolve finds the groups of a filter as the server will when it stores the filter.
-func (s *session) resolve(filter string) (parsed search.Search, resolved search.Groups, err error) {
-	parsed, err = search.ParseSelection(filter)
+// resolve finds the groups of a filter as the server will when it stores the filter for a use with the given mode.
+func (s *session) resolve(filter string, mode search.Mode) (parsed search.Search, resolved search.Groups, err error) {
+	parsed, err = search.ParseStrict(filter)
 	if err == nil {
-		parsed.Purpose = search.ToStore
-		resolved, err = s.groups.tree.Resolve(&parsed)
+		_, err = s.groups.tree.Bind(search.Selection{Text: filter, Mode: mode}, nil)
 	}
-	return parsed, resolved, err
+	return parsed, s.groups.tree.Selected(&parsed), err
 }
 
 func translateRule(body object, t *translator) {

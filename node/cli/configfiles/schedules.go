@@ -48,7 +48,7 @@ func reviewSchedules(s *session, changes []*change) error {
 			continue
 		}
 		for _, f := range c.wanted.refs.filters {
-			parsed, err := search.ParseSelection(f.text)
+			parsed, err := search.ParseStrict(f.text)
 			if err == nil {
 				_, err = s.groups.tree.Resolve(&parsed)
 			}

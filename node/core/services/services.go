@@ -6,7 +6,6 @@ package services
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -14,7 +13,6 @@ import (
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/search"
 	"dormouse/node/core/owner"
 )
 
@@ -40,12 +38,6 @@ type Service[R any] struct {
 
 	// ChangeOwner is called when a managed object is moved to another tenant, removed or cleaned up.
 	ChangeOwner Hook
-	// RewriteFilters must be set by every service that stores device filters, so that its filters are
-	// updated when a group is renamed.
-	RewriteFilters FilterRewriter
-	// Filters must be set by every service that applies stored device filters without a person's review. A group
-	// cannot be renamed or removed in a way that would silently change what these filters select.
-	Filters FilterLister
 	// RemoveTenant deletes the service's data of a tenant from all shards, once the tenant has no
 	// managed objects left. It must be idempotent. tenant is in its stored form (see access.Stored).
 	RemoveTenant func(ctx context.Context, tenant string) error
@@ -87,11 +79,6 @@ type Write func(now time.Time, r *history.Recorder, b *wire.Batch) error
 // if it has nothing to write. Afterwards it finishes any work that does not fit into one batch. Everything
 // that must survive a crash has to be written in the committed batch.
 type Hook func(ctx context.Context, at owner.Here, c Change, commit func(Write) error) error
-
-// FilterRewriter is a function that passes each device search filter that a service has stored for a tenant
-// to rewrite, and stores the filters that change. It must call rewrite from a single goroutine, and must be
-// safe to repeat. The tenant name is in its stored form (see access.Stored).
-type FilterRewriter func(ctx context.Context, tenant string, rewrite func(filter string) string) error
 
 // List holds all services of a node.
 type List[R any] []Service[R]
@@ -141,61 +128,6 @@ func both(first, second Write) Write {
 		}
 		return second(now, r, b)
 	}
-}
-
-// FilterLister is a function that returns the device search filters that a service has stored for a tenant. The
-// tenant name is in its stored form (see access.Stored).
-type FilterLister func(ctx context.Context, tenant string) ([]search.StoredFilter, error)
-
-// FiltersOf returns a FilterLister for the filters that a FilterRewriter visits. The argument kind describes them.
-func FiltersOf(visit FilterRewriter, kind search.StoredFilter) FilterLister {
-	return func(ctx context.Context, tenant string) (all []search.StoredFilter, err error) {
-		err = visit(ctx, tenant, func(filter string) string {
-			one := kind
-			one.Text = filter
-			all = append(all, one)
-			return filter
-		})
-		return all, err
-	}
-}
-
-// Filters returns a tenant's stored device filters in all services.
-func (l List[R]) Filters(ctx context.Context, tenant string) (all []search.StoredFilter, err error) {
-	for i := range l {
-		if l[i].Filters == nil {
-			continue
-		}
-		filters, err := l[i].Filters(ctx, tenant)
-		if err != nil {
-			return nil, fmt.Errorf("cannot read the filters of %s: %w", l[i].Name, err)
-		}
-		all = append(all, filters...)
-	}
-	return all, nil
-}
-
-// rewriteTries is the maximum number of attempts to rewrite a service's device filters. An attempt
-// fails if somebody changes one of the filters concurrently.
-const rewriteTries = 3
-
-// RewriteFilters rewrites a tenant's stored device filters in all services. If a service fails, it
-// continues with the other services and returns all errors together.
-func (l List[R]) RewriteFilters(ctx context.Context, tenant string, rewrite func(filter string) string) error {
-	var failures []error
-	for i := range l {
-		if l[i].RewriteFilters == nil {
-			continue
-		}
-		err := l[i].RewriteFilters(ctx, tenant, rewrite)
-		for try := 1; err != nil && try < rewriteTries; try++ {
-			err = l[i].RewriteFilters(ctx, tenant, rewrite)
-		}
-		if err != nil {
-			failures = append(failures, fmt.Errorf("cannot rewrite the filters of %s: %w", l[i].Name, err))
-		}
-	}
-	return errors.Join(failures...)
 }
 
 // RemoveTenant calls the RemoveTenant function of each service in list order, and stops at the first

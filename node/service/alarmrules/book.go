@@ -30,6 +30,8 @@ type ruleRecord struct {
 	Rule    alarmrule.Definition `json:"rule"`
 	Created time.Time            `json:"created"`
 	Groups  search.Groups        `json:"groups,omitempty"` // stored so that a node can evaluate the rule from its first message on
+
+	Selections search.Selections `json:"selections,omitempty"`
 }
 
 func (record *ruleRecord) prepare() *alarmrule.Rule {

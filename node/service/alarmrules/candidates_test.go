@@ -1,7 +1,6 @@
 package alarmrules
 
 import (
-	"context"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -10,7 +9,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/core/system"
 	"dormouse/node/service/groups"
@@ -22,9 +20,6 @@ func TestPreviewAndBlindListOfAGroupReadOnlyItsMembers(t *testing.T) {
 		w := newSweptShard(t)
 		s := w.service
 		s.Data = telemetry.New(telemetry.Options{Door: s.door, Env: s.env, Kept: func(string, time.Time) telemetry.Kept { return telemetry.Kept{} }})
-		s.ResolveGroups = func(context.Context, string, ...search.Search) ([]search.Groups, error) {
-			return []search.Groups{{"G": {2, 3}}}, nil
-		}
 		for i, id := range w.devices[9:30] { // the first one is still listed, but has left its group
 			w.Put(0, wire.ClassRelation, groups.Link{Object: ids.Object(2 + i/11), Relation: platform.ChildAssets, Other: id.Object()}.Key(), nil)
 		}

@@ -25,7 +25,7 @@ import (
 )
 
 // parse validates the JSON fields of an alarm rule in a request, and converts them to the record to store. It
-// resolves the group names in the rule's device filter to IDs. It ignores the "status" field that a GET adds.
+// binds the group names in the rule's device filter. It ignores the "status" field that a GET adds.
 // The argument name is used if the body has no name.
 func (s *Service) parse(ctx context.Context, members platform.Fragments, name string) (record ruleRecord, err error) {
 	if given, err := members.Text("name"); err == nil && given == "" {
@@ -39,21 +39,20 @@ func (s *Service) parse(ctx context.Context, members platform.Fragments, name st
 		return record, api.Refuse(api.ErrUnprocessable, "%v", err)
 	}
 	record.Created = time.Now().UTC().Truncate(time.Millisecond)
-	scope := record.prepare().Scope
-	// An unchanged filter is accepted, so that a rule can still be edited after one of its groups has been removed.
-	if _, stored, err := s.find(record.Rule.Name); err != nil || stored.Record.Rule.Filter != record.Rule.Filter {
-		if _, err := groups.ParseSelection("filter: ", record.Rule.Filter); err != nil {
-			return record, err
-		}
-		if err := search.CheckLevel(scope.String(), s.env.FormatLevel()); err != nil {
-			return record, err
-		}
-		scope.Purpose = search.ToStore
-	}
-	groups, err := s.ResolveGroups(ctx, s.tenant, scope)
+	var earlier search.Selections
+	_, stored, err := s.find(record.Rule.Name)
 	if err == nil {
-		record.Groups = groups[0]
+		earlier = append(earlier, stored.Record.selection())
 	}
+	if stored.Record.Rule.Filter != record.Rule.Filter { // an earlier release may have accepted what these checks reject
+		_, err = groups.ParseSelection("filter: ", record.Rule.Filter)
+		err = cmp.Or(err, search.CheckLevelForMessages(record.Rule.Filter, s.env.FormatLevel()))
+		if err != nil {
+			return record, err
+		}
+	}
+	binding, err := s.use.In(ctx, s.tenant).Bind(earlier, record.selection())
+	record.setBinding(binding)
 	return record, err
 }
 

@@ -83,6 +83,8 @@ func (d *device) UnderMaintenance() bool { return d.glimpse.Interval < 0 }
 
 func (d *device) ManagedObject() (name, fragments []byte) { return d.glimpse.Name, d.glimpse.Fragments }
 
+func (d *device) Predecessors() search.Predecessors { return d.glimpse.Predecessors() }
+
 func (d *device) Groups() []ids.Object {
 	if d.groups == nil {
 		groups, err := d.groupsOf(d.ID())

@@ -22,6 +22,7 @@ import (
 	"dormouse/node/core/system"
 	"dormouse/node/core/system/systemtest"
 	"dormouse/node/service/groups"
+	"dormouse/node/service/selections/selectionstest"
 )
 
 // sweptShard is the only shard of a node. It has warm devices, ten in each of the groups 1, 2 and so on.
@@ -69,7 +70,10 @@ func newSweptShard(t *testing.T) *sweptShard {
 	node.Env.ProtocolsChanged = func(time.Time) time.Time { return time.Time{} }
 	door := owner.NewDoor(owner.Options{Env: node.Env, Logger: slog.New(slog.DiscardHandler)})
 	group := system.New(system.Options{Store: systemtest.New(), Door: door})
-	w.service = New(Options{Group: group, Tenants: func() ([]string, error) { return []string{""}, nil }})
+	w.service = New(Options{
+		Group: group, Tenants: func() ([]string, error) { return []string{""}, nil },
+		Selections: selectionstest.WithGroups(groups.Tree{2: {Name: "G"}, 3: {Name: "Below", Parents: []ids.Object{2}}}),
+	})
 	door.Open(node, group, w.service)
 	now := time.Now()
 	for i := range sweptDevices {

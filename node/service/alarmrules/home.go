@@ -15,20 +15,19 @@ import (
 // A tenant's home shard is the shard of its connector device. The leader of that shard performs the
 // work that must be done only once per tenant.
 
-// groupsEvery is the interval at which the group names in the rules' filters are resolved to group IDs
-// again.
-const groupsEvery = 10 * time.Second
+// maxFloodRest is the longest time between two checks for mass outages.
+const maxFloodRest = 10 * time.Second
 
-// tenantTaskState holds the state of the alarm rule work that only one node does for a tenant: resolving group names and
+// tenantTaskState holds the state of the alarm rule work that only one node does for a tenant:
 // detecting mass outages. That node is the leader of the shard that stores the tenant's connector device (the
 // inventory entry that represents the server).
 type tenantTaskState struct {
-	nextGroups, nextFloods time.Time
-	complete               time.Time // when all shards last responded
-	isQuiet                bool      // the tenant has no rule that detects floods and no open flood alarm
+	nextFloods time.Time
+	complete   time.Time // when all shards last responded
+	isQuiet    bool      // the tenant has no rule that detects floods and no open flood alarm
 }
 
-// runTenantTasks periodically resolves the group names in tenants' alarm rules and checks for mass outages, until
+// runTenantTasks periodically checks for mass outages, until
 // ctx is done. So that only one node does this for each tenant, it handles only the tenants whose connector
 // device (the inventory entry that represents the server) is in a shard that this node leads.
 func (s *Service) runTenantTasks(ctx context.Context) {
@@ -44,7 +43,7 @@ func (s *Service) runTenantTasks(ctx context.Context) {
 			if at, isLed := s.door.Led(s.env.Shards.OfObject(s.env.Key.Connector(tenant))); isLed {
 				h := cmp.Or(homes[tenant], tenantTaskState{complete: time.Now()})
 				if err := s.In(tenant).runDueTenantTasks(ctx, at, l.of(tenant), &h); err != nil && ctx.Err() == nil {
-					s.door.Logger.Warn("cannot update the device groups and the flood alarms of alarm rules", "tenant", access.Named(tenant), "error", err)
+					s.door.Logger.Warn("cannot update the flood alarms of alarm rules", "tenant", access.Named(tenant), "error", err)
 				}
 				led[tenant] = h
 			}
@@ -53,22 +52,17 @@ func (s *Service) runTenantTasks(ctx context.Context) {
 	}
 }
 
-// runDueTenantTasks runs whichever of a tenant's two periodic tasks are due: resolving the group names in its alarm
-// rules, and checking for mass outages of its devices.
+// runDueTenantTasks checks for mass outages of a tenant's devices, if that is due.
 func (s *Service) runDueTenantTasks(ctx context.Context, at owner.Here, b *book, h *tenantTaskState) (err error) {
 	now := time.Now()
-	if b.set != nil && !now.Before(h.nextGroups) {
-		h.nextGroups, err = now.Add(groupsEvery), s.refreshRuleGroups(ctx, b)
-	}
 	rules := slices.DeleteFunc(slices.Clone(b.set.Rules()), func(r *alarmrule.Rule) bool { return !r.Floods() && len(r.Flooded) == 0 })
 	if len(rules) == 0 {
 		h.complete = now
 	}
 	if (len(rules) > 0 || !h.isQuiet) && !now.Before(h.nextFloods) {
-		failed := s.decideFloods(ctx, at, b, rules, h)
-		h.isQuiet = len(rules) == 0 && failed == nil
-		h.nextFloods = now.Add(min(wholeRest*time.Since(now), groupsEvery))
-		err = cmp.Or(err, failed)
+		err = s.decideFloods(ctx, at, b, rules, h)
+		h.isQuiet = len(rules) == 0 && err == nil
+		h.nextFloods = now.Add(min(wholeRest*time.Since(now), maxFloodRest))
 	}
 	return err
 }

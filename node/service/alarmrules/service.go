@@ -7,8 +7,7 @@
 //     tenant, called a book.
 //   - The leader of each shard periodically scans its devices, which is called a sweep. It counts the devices
 //     for each rule, and loads only those whose alarm state must change.
-//   - One node per tenant keeps the device groups of the rules up to date. That node also detects floods,
-//     before alarms are raised for the individual silent devices.
+//   - One node per tenant detects floods, before alarms are raised for the individual silent devices.
 package alarmrules
 
 import (
@@ -19,22 +18,22 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/domain/search"
 	"dormouse/internal/util/parallel"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/services"
 	"dormouse/node/core/system"
 	"dormouse/node/service/groups"
+	"dormouse/node/service/selections"
 	"dormouse/node/service/telemetry"
 )
 
 // Options holds the dependencies of a Service. Its function fields use tenant names in their stored form (see
 // access.Stored).
 type Options struct {
-	Group         *system.Group
-	Data          *telemetry.Service
-	Tenants       func() ([]string, error)
-	ResolveGroups func(ctx context.Context, tenant string, searches ...search.Search) ([]search.Groups, error)
+	Group      *system.Group
+	Data       *telemetry.Service
+	Tenants    func() ([]string, error)
+	Selections *selections.Registry
 	// FieldMeasurement returns the measurement that a decoder's field is stored as, or nil if there is
 	// none. Alarm texts take their names and units from it.
 	FieldMeasurement func(tenant, decoder, field string) *devicetype.Measurement
@@ -52,6 +51,7 @@ type shared struct {
 	door    *owner.Door
 	env     *endpoint.Env
 	sweeper *owner.Runner
+	use     *selections.Use
 	shards  []shardState
 
 	books   sync.Map   // maps a tenant to its *cachedBook
@@ -67,6 +67,7 @@ func New(o Options) *Service {
 	door, _ := o.Group.Door()
 	s := &Service{shared: &shared{Options: o, door: door, env: door.Env, shards: make([]shardState, door.Env.Shards)}}
 	s.sweeper = door.NewRunner("the background check of devices against alarm rules failed", s.sweep)
+	s.use = s.declareSelections()
 	s.env.AlarmRules = s.rulesInForce
 	s.env.Groups = func(id ids.Object) ([]ids.Object, error) {
 		return groups.Graph{State: s.env.State, Shards: s.env.Shards}.Related(id, platform.AssetParents)
@@ -86,7 +87,7 @@ func (s *Service) WithoutRecount() *Service {
 }
 
 // Run performs the background work for alarm rules until ctx is done. It periodically scans the devices,
-// resolves the group names in the rules' filters, and detects mass outages.
+// and detects mass outages.
 func (s *Service) Run(ctx context.Context) {
 	parallel.Run(ctx, s.sweeper.Run, s.runTenantTasks)
 }

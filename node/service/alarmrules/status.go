@@ -13,6 +13,7 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
+	"dormouse/node/service/selections"
 )
 
 const (
@@ -33,8 +34,9 @@ func (s *Service) List(ctx context.Context) (List, error) {
 		return list, err
 	}
 	parts := s.gatherCounts(ctx, countArgs{Version: b.version}, countWait)
+	names := s.use.In(ctx, s.tenant)
 	for _, name := range slices.Sorted(maps.Keys(b.rules)) {
-		list.Rules = append(list.Rules, s.describe(b, name, parts))
+		list.Rules = append(list.Rules, s.describe(b, name, parts, names))
 	}
 	return list, nil
 }
@@ -67,12 +69,12 @@ func (s *Service) show(ctx context.Context, name string, wait time.Duration) (Ru
 	if err != nil {
 		return Rule{}, err
 	}
-	return s.describe(b, name, s.gatherCounts(ctx, countArgs{Version: b.version}, wait)), nil
+	return s.describe(b, name, s.gatherCounts(ctx, countArgs{Version: b.version}, wait), s.use.In(ctx, s.tenant)), nil
 }
 
 // describe returns the named alarm rule with its status. The argument parts holds each shard's counts of
 // devices and alarms, which describe adds up.
-func (s *Service) describe(b *book, name string, parts []tallies) Rule {
+func (s *Service) describe(b *book, name string, parts []tallies, names *selections.Binder) Rule {
 	record := b.rules[name].Record
 	status := Status{
 		Sentence: s.sentence(&record.Rule), Created: record.Created, Warnings: s.warnings(&record),
@@ -84,6 +86,7 @@ func (s *Service) describe(b *book, name string, parts []tallies) Rule {
 		status.AsOf = total.AsOf.UTC().Truncate(time.Millisecond)
 		status.Counting = lacking
 	}
+	record.Rule.Filter = names.Show(record.selection())
 	return Rule{record.Rule, status}
 }
 

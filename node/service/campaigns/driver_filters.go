@@ -3,76 +3,63 @@ package campaigns
 import (
 	"context"
 	"fmt"
-	"reflect"
 	"slices"
 
 	"dormouse/internal/domain/search"
 	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/service/selections"
 )
 
-// RewriteFilters applies rewrite to the device filters of the tenant's draft campaigns, for example after a
-// group was renamed, and stores the plans that change. Started campaigns need no such update, because they
-// identify groups by the IDs that they stored when they started.
-func (c Campaigns) RewriteFilters(ctx context.Context, rewrite func(filter string) string) error {
-	all, err := c.s.ReadJobs(c.s.State)
-	if err != nil {
-		return err
-	}
-	for _, j := range all {
-		draft := j.Campaign
-		if draft == nil || draft.State != rollout.Draft {
-			continue
-		}
-		plan := draft.Plan.WithFilters(rewrite)
-		if reflect.DeepEqual(plan, draft.Plan) {
-			continue
-		}
-		change := courseChange{Address: AddressTo(c.s.Home(), j.ID), Action: setPlan, By: j.Creator, Plan: &plan, Prototype: j.Prototype, Revision: draft.Revision}
-		if _, err := changeCampaign.Call(ctx, c.s, change); err != nil {
-			return err
+// DeclareSelections adds the campaigns, and the bulk operations that have not begun, to the registry.
+func (s *Service) DeclareSelections(r *selections.Registry) {
+	list := func(itemOf func(*Job) selections.Item) func(context.Context, string) ([]selections.Item, error) {
+		return func(_ context.Context, tenant string) (items []selections.Item, err error) {
+			all, err := s.store.In(tenant).ReadJobs(s.store.State)
+			for _, j := range all {
+				it := itemOf(j)
+				it.Name = fmt.Sprint(j.ID)
+				if len(it.Selections) > 0 {
+					items = append(items, it)
+				}
+			}
+			return items, err
 		}
 	}
-	return nil
+	r.Declare(selections.Use{Kind: "campaigns", Noun: "campaign", IsJob: true, List: list(campaignItem)})
+	r.Declare(selections.Use{Kind: "bulk operations", Noun: "bulk operation", IsJob: true, IsPassive: true, List: list(waitingItem)})
 }
 
-// Filters returns the device filters that can still affect a device in one of the tenant's campaigns. A target group
-// is returned as a filter too.
-func (c Campaigns) Filters() (filters []search.StoredFilter, err error) {
-	all, err := c.s.ReadJobs(c.s.State)
-	for _, j := range all {
-		course := j.Campaign
-		if course == nil || course.IsOver() {
-			continue
-		}
-		texts := course.Filters()
-		if group := course.TargetGroup(); group != 0 {
-			inGroup := search.InGroup(group)
-			texts = append(texts, inGroup.String())
-		}
-		for _, text := range texts {
-			filters = append(filters, search.StoredFilter{
-				Owner: fmt.Sprint("campaign ", j.ID), Text: text, Pinned: course.Pins[text],
-				Excludes: slices.Contains(course.Exclusions, text), Stops: true,
-			})
-		}
+// campaignItem returns the selections that can still affect a device in a campaign.
+func campaignItem(j *Job) (it selections.Item) {
+	course := j.Campaign
+	if course == nil || course.IsOver() {
+		return it
 	}
-	return filters, err
+	for _, text := range course.Filters() {
+		s := course.Pins.Selection(text)
+		if slices.Contains(course.Exclusions, text) {
+			s.Mode = search.Spare
+		}
+		it.Selections = append(it.Selections, s)
+	}
+	if group := course.TargetGroup(); group != 0 {
+		it.Selections = append(it.Selections, search.Selection{Text: search.GroupText(group), Mode: search.Act, MayBeDynamic: true})
+	}
+	it.Store = func(context.Context, selections.Binding) error { return nil }
+	return it
 }
 
-// ScheduledTargets returns the filters and groups of the plain bulk operations that have not begun.
-func (c Campaigns) ScheduledTargets() (filters []search.StoredFilter, err error) {
-	all, err := c.s.ReadJobs(c.s.State)
-	for _, j := range all {
-		if j.Campaign != nil || j.Begun() || j.Stop != "" {
-			continue
-		}
-		text := j.Selection.Filter
-		if j.Selection.Group != 0 {
-			text += " groupid:" + j.Selection.Group.String()
-		}
-		filters = append(filters, search.StoredFilter{Owner: fmt.Sprint("bulk operation ", j.ID), Text: text})
+// waitingItem returns the selection of a plain bulk operation that has not begun.
+func waitingItem(j *Job) (it selections.Item) {
+	if j.Campaign != nil || j.Begun() || j.Stop != "" {
+		return it
 	}
-	return filters, err
+	s := search.Selection{Text: j.Selection.Filter, Mode: search.Act}
+	if j.Selection.Group != 0 {
+		s.Text = search.GroupText(j.Selection.Group)
+	}
+	it.Selections = search.Selections{s}
+	return it
 }
 
 // planWithCurrentNames returns a campaign's plan with the group names in its filters brought up to date.

@@ -32,7 +32,7 @@ var (
 func (c Campaigns) lookUp(ctx context.Context, what platform.BulkSelection, pins rollout.Pins, wanted func() error) (all []ids.Object, err error) {
 	s := c.s.NewSelector(platform.MaxPageSize, collectInto(&all, wanted))
 	if what.Filter != "" {
-		err = c.filterByShard(ctx, s, what.Filter, pins[what.Filter])
+		err = c.filterByShard(ctx, s, what.Filter, pins.Selection(what.Filter))
 	} else {
 		err = s.Run(ctx, &what)
 	}
@@ -50,12 +50,14 @@ func collectInto(all *[]ids.Object, wanted func() error) func([]ids.Object) erro
 // filterByShard passes all devices that match a search filter to the selector's callback. It searches
 // one shard at a time, which is cheaper for a large fleet, because each page of a search scans all
 // devices of the shards that it covers.
-func (c Campaigns) filterByShard(ctx context.Context, s Selector, text string, pinned search.Groups) error {
+func (c Campaigns) filterByShard(ctx context.Context, s Selector, text string, pinned search.Selection) error {
 	parsed, err := searchByID(text)
 	if err != nil {
 		return err
 	}
-	parsed.Pinned = pinned
+	parsed.Bound = pinned.Groups
+	parsed.Mode = pinned.Mode
+	parsed.IsStored = true
 	for shard := range ids.Shard(c.s.Env.Shards) {
 		err = s.Search(ctx, func(ctx context.Context, search search.Search, p api.Page) (api.Found, error) {
 			return c.s.campaignFleet().FindInShard(ctx, shard, search, p)

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/campaigns/rollout"
@@ -33,11 +34,13 @@ type Job struct {
 	Creator   string                 `json:"creator,omitempty"`
 	Key       api.IdempotencyKey     `json:"key,omitzero"`
 	Selection platform.BulkSelection `json:"selection"`
-	Start     time.Time              `json:"start"`
-	Ramp      float64                `json:"ramp,omitempty"`
-	Prototype json.RawMessage        `json:"prototype"`
-	Note      string                 `json:"note,omitempty"`
-	Secrets   model.Secrets          `json:"secrets,omitempty"` // the secret resources of uploaded definitions that the prototype writes
+	// Selections has the selection of the schedule that has started the job. Selection.Filter then only shows it.
+	Selections search.Selections `json:"selections,omitempty"`
+	Start      time.Time         `json:"start"`
+	Ramp       float64           `json:"ramp,omitempty"`
+	Prototype  json.RawMessage   `json:"prototype"`
+	Note       string            `json:"note,omitempty"`
+	Secrets    model.Secrets     `json:"secrets,omitempty"` // the secret resources of uploaded definitions that the prototype writes
 	// Sealed holds the originals of the fields that the stored record has in redacted form. It is nil in a job that the
 	// Store has read, unless the originals cannot be decrypted.
 	Sealed []byte `json:"sealed,omitempty"`

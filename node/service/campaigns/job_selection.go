@@ -57,6 +57,14 @@ func (s Selector) Run(ctx context.Context, what *platform.BulkSelection) error {
 	return nil
 }
 
+// runJob is Run for the selection of a job.
+func (s Selector) runJob(ctx context.Context, j *Job) error {
+	if len(j.Selections) == 0 {
+		return s.Run(ctx, &j.Selection)
+	}
+	return s.findAll(ctx, j.Selections.Of(j.Selections[0].Text, search.Act).Search())
+}
+
 // pageRetryDelay is the delay before a page is requested again because some shards did not contribute to it.
 const pageRetryDelay = 200 * time.Millisecond
 
@@ -65,27 +73,28 @@ func (s Selector) filter(ctx context.Context, text string) error {
 	if err != nil {
 		return err
 	}
-	parsed.Order = search.New // the only sort order in which devices do not move between pages
-	parsed.NamesOnly = true
-	parsed.Purpose = search.ToAct
-	if parsed.Pinned, err = s.pinGroups(ctx, &parsed); err != nil {
+	parsed.Mode = search.Act
+	parsed.Bound, err = s.bindGroups(ctx, text, &parsed)
+	if err != nil {
 		return err
 	}
+	return s.findAll(ctx, parsed)
+}
+
+func (s Selector) findAll(ctx context.Context, parsed search.Search) error {
+	parsed = parsed.Unsorted()
+	parsed.Order = search.New // the only sort order in which devices do not move between pages
+	parsed.NamesOnly = true
 	return s.Search(ctx, s.Fleet().Find, parsed)
 }
 
-// pinGroups resolves the group names in a search to IDs, so that renaming a group between two pages
-// does not change the result. It returns nil if the search names no group.
-func (s Selector) pinGroups(ctx context.Context, parsed *search.Search) (search.Groups, error) {
+// bindGroups binds the group names in a filter, so that renaming a group between two pages does not change the result.
+func (s Selector) bindGroups(ctx context.Context, text string, parsed *search.Search) (search.BoundGroups, error) {
 	if !parsed.Needs().Has(search.Group) {
 		return nil, nil
 	}
 	tree, err := s.Fleet().GroupTree(ctx)
-	pinned := search.Groups{}
-	for _, v := range parsed.GroupValues() {
-		pinned[v.Name()] = tree.Match(&v)
-	}
-	return pinned, err
+	return tree.Renew(search.Selection{Text: text, Mode: search.Act}, nil).Groups, err
 }
 
 // finder returns one page of search results. It is Fleet.Find, or a variant that searches a single

@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"dormouse/actors/operations"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/fleet/statusindex"
@@ -89,14 +91,17 @@ func (s *Store) WriteRuns(ctx context.Context, at owner.Here, change func(*RunWr
 	return nil
 }
 
-// Start creates a run, and supersedes the earlier runs of its schedule. It also returns the runs that it has retired,
+// Start creates a run for the devices of a stored selection, and supersedes the earlier runs of its schedule. It also returns the runs that it has retired,
 // because they are no longer among the last KeptRuns. If it fails, it has changed nothing.
-func (w *RunWriter) Start(run RunOf, r *platform.BulkRequest, by string, key api.IdempotencyKey) (started *Job, retired []*Job, err error) {
+func (w *RunWriter) Start(run RunOf, r *platform.BulkRequest, devices search.Selection, by string, key api.IdempotencyKey) (started *Job, retired []*Job, err error) {
 	all, err := w.store.ReadJobs(w.store.Env.State)
 	if err != nil {
 		return nil, nil, err
 	}
 	started = &Job{Created: w.now, Creator: by, Key: key, Selection: r.Selection, Start: w.now, Run: run}
+	if r.Selection.Filter != "" && w.store.Env.FormatLevel() >= format.Ninth {
+		started.Selections = search.Selections{devices}
+	}
 	started.Apply(r)
 	started.ID, err = w.store.NextID(all)
 	if err != nil {

@@ -82,7 +82,7 @@ func (w *worker) selectDevices(ctx context.Context, j *Job) error {
 		byShard := w.store.DevicesByShard(devices)
 		_, err := CallEach(ctx, w.Service, addTargets, slices.Collect(maps.Keys(byShard)), WithDevices(w.ID, byShard))
 		return err
-	}).Run(ctx, &j.Selection)
+	}).runJob(ctx, j)
 	if sentence, refused := IsRefusal(err); refused {
 		_, err = w.store.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *Job) {
 			if j.Step() == Selecting {

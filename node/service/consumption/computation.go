@@ -69,6 +69,9 @@ func (s *Service) prepare(ctx context.Context, q Query, l *limits) (*computation
 	}
 	// In the order search.New, no device moves between the pages of the search.
 	parsed := search.Search{Words: q.Search.Words, Order: search.New, NamesOnly: true, WithAttributes: q.Search.WithAttributes}
+	parsed.Mode = q.Search.Mode
+	parsed.Bound = q.Search.Bound
+	parsed.Evaluation = q.Search.Evaluation
 	if q.ByGroup {
 		if err := c.selectGroups(ctx); err != nil {
 			return nil, err
@@ -77,10 +80,13 @@ func (s *Service) prepare(ctx context.Context, q Query, l *limits) (*computation
 	if q.Parent != 0 {
 		parsed.Words = append(slices.Clone(parsed.Words), search.InGroup(q.Parent).Words...)
 	}
-	if q.Source != 0 {
+	if q.Source != 0 && !q.selectsLineOfSource() {
 		err = s.selectDevice(ctx, parsed, q.Source, &c.selection)
 	} else {
 		err = c.selectDevices(ctx, parsed)
+	}
+	if err == nil && q.Source != 0 && c.selection.count == 0 {
+		err = api.Refuse(api.ErrNotFound, "There is no device with ID %s among the selected devices.", q.Source)
 	}
 	if err != nil {
 		c.selection.close()

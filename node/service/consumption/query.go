@@ -2,6 +2,7 @@ package consumption
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,13 @@ import (
 type Devices struct {
 	Search search.Search
 	Source ids.Object // the only device to select among those that match Search, or 0 for all of them
+}
+
+// selectsLineOfSource reports whether the search itself is limited to the source and to the devices that have replaced it.
+func (d *Devices) selectsLineOfSource() bool {
+	return slices.ContainsFunc(d.Search.Words, func(w search.Word) bool {
+		return d.Search.IsStored && (&search.Search{Words: []search.Word{w}}).String() == search.LineText(d.Source)
+	})
 }
 
 // Query specifies the devices, the series and the periods for which the consumption is computed.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"dormouse/internal/domain/metering"
+	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 )
 
@@ -62,16 +63,18 @@ func CheckReportQuery(query, every string) error {
 // ErrAwaited says that a meter has yet to upload its readings up to the end of a report's range.
 var ErrAwaited = errors.New("consumption: the readings of a meter do not reach the end of the range yet")
 
-// WriteReport is like Export for the query of a scheduled report. The times from and to are starts of days in the zone.
+// WriteReport is like Export for the query of a scheduled report, whose filter the argument devices replaces.
+// The times from and to are starts of days in the zone.
 // If the query names no period, the period is a month if the range consists of whole months, and otherwise a day.
 // The summary consists of lines for the text of the email. If mayWait is true, the error can be ErrAwaited.
 func (s *Service) WriteReport(
-	ctx context.Context, w io.Writer, query string, from, to time.Time, zone *time.Location, format string, mayWait bool,
+	ctx context.Context, w io.Writer, query string, devices search.Search, from, to time.Time, zone *time.Location, format string, mayWait bool,
 ) (summary string, err error) {
 	q, err := parseReportQuery(query)
 	if err != nil {
 		return "", err
 	}
+	q.Search = devices
 	q.From, q.To = from.In(zone), to.In(zone)
 	q.choosePeriod()
 	q.mayWait = mayWait

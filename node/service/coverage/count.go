@@ -50,6 +50,8 @@ func (c *counter) count(all ...selection) (int64, error) {
 			return c.countListed(all)
 		}
 		parsed.Words = append(parsed.Words, s.terms...)
+		parsed.IsStored = parsed.IsStored || s.IsStored
+		parsed.Exact = append(parsed.Exact, s.Exact...)
 		maps.Copy(groups, s.groups)
 	}
 	if _, err := search.Parse(parsed.String()); err != nil { // together, the filters exceed the limits of a search

@@ -3,8 +3,8 @@
 //
 // # Effects of a change
 //
-// [Service] works out what a change does to the devices that a tenant's alarm rules, reports, subscriptions and
-// retention rules select. `dormouse diff`, `dormouse apply`, changes of groups, the replacement of a device and the
+// [Service] works out what a change does to the devices that a tenant's stored items select. It takes
+// these items from the registry in package selections, and adds the retention rules. `dormouse diff`, `dormouse apply`, changes of groups, the replacement of a device and the
 // web interface all show its results.
 //
 // # Filters that select too much

@@ -65,7 +65,7 @@ func hasFreeValues(w search.Word) bool {
 
 // validTerms returns the terms of a filter, or nil if the filter is invalid.
 func validTerms(filter string) []search.Word {
-	s, err := search.ParseSelection(filter)
+	s, err := search.ParseStrict(filter)
 	if err != nil {
 		return nil
 	}
@@ -154,7 +154,7 @@ var errMissingShards = errors.New("some shards did not respond")
 
 // search returns the first devices that match all terms. Unless the page is full, it covers all shards.
 func (c *checker) search(size int, terms ...search.Word) (api.Found, error) {
-	s := search.Search{Words: terms, Order: search.New, Purpose: search.ToAct, NamesOnly: true, Current: c.isCurrent}
+	s := search.Search{Words: terms, Order: search.New, Mode: search.Act, NamesOnly: true, Current: c.isCurrent}
 	for c.ctx.Err() == nil {
 		found, err := c.find(c.ctx, s, api.Page{Size: size})
 		switch {

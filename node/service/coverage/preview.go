@@ -12,25 +12,22 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/groups"
+	"dormouse/node/service/selections"
 )
 
-// maxChanges limits each list of a plan, and maxReplaced the replaced devices that are examined for an item.
-const (
-	maxChanges  = 20_000
-	maxReplaced = 200
-)
+// maxChanges limits each list of a plan.
+const maxChanges = 20_000
 
 // preview holds the state of one call of Preview.
 type preview struct {
 	counter
 	plan  api.ConfigPlan
 	after groups.Tree
-	moved []ids.Object // the groups that get other parents, or are removed
 }
 
 // Preview returns what a plan would do. It changes nothing.
 func (s *Service) Preview(ctx context.Context, by *access.Principal, plan api.ConfigPlan) (api.ConfigEffects, error) {
-	if err := checkPlan(by, plan); err != nil {
+	if err := s.checkPlan(by, plan); err != nil {
 		return api.ConfigEffects{}, err
 	}
 	r, err := s.newReview(ctx, by)
@@ -49,7 +46,7 @@ func (s *Service) Preview(ctx context.Context, by *access.Principal, plan api.Co
 }
 
 // checkPlan validates a plan, and demands the permissions for its changes.
-func checkPlan(by *access.Principal, plan api.ConfigPlan) error {
+func (s *Service) checkPlan(by *access.Principal, plan api.ConfigPlan) error {
 	if max(len(plan.Items), len(plan.Groups), len(plan.Links)) > maxChanges {
 		return api.Refuse(api.ErrTooLarge, "A plan can have at most %d changes of each kind.", maxChanges)
 	}
@@ -58,13 +55,12 @@ func checkPlan(by *access.Principal, plan api.ConfigPlan) error {
 		needs |= access.InventoryWrite
 	}
 	for _, it := range plan.Items {
-		kind, isKnown := kinds[it.Kind]
-		if !isKnown || (it.Kind == api.ConfigRetention) != (it.Rule != nil) {
-			return api.RefuseField(api.ErrUnprocessable, "items", "the kind must be rules, reports, subscriptions or retention, and only the last has a rule.")
+		use := s.useOf(it.Kind)
+		if use == nil || (use == retentionRules) != (it.Rule != nil) {
+			return api.RefuseField(api.ErrUnprocessable, "items", "the kind must be rules, mappings, schedules, reports, subscriptions "+
+				"or retention, and only the last has a rule.")
 		}
-		if it.Kind != api.ConfigRules && it.Kind != api.ConfigRetention { // everybody can read those two
-			needs |= kind.needs
-		}
+		needs |= use.Needs
 	}
 	return by.Must(needs)
 }
@@ -75,7 +71,6 @@ func (p *preview) planGroups() {
 	for _, g := range p.plan.Groups {
 		if g.Removed {
 			delete(p.after, g.ID)
-			p.moved = append(p.moved, g.ID)
 		} else if !p.after.Has(g.ID) {
 			p.after[g.ID] = groups.Group{Name: g.Name}
 		}
@@ -85,9 +80,6 @@ func (p *preview) planGroups() {
 		if isGroup {
 			g.Parents = relink(g.Parents, l)
 			p.after[l.Member] = g
-		}
-		if p.tree.Has(l.Member) {
-			p.moved = append(p.moved, l.Member)
 		}
 	}
 }
@@ -100,48 +92,128 @@ func relink(parents []ids.Object, l api.ConfigLink) []ids.Object {
 	return append(parents, l.Group)
 }
 
-// planned returns a stored item as it will be after the plan.
-func (p *preview) planned(stored api.ConfigItem) api.ConfigItem {
-	for _, it := range p.plan.Items {
-		if it.Kind == stored.Kind && it.Name == stored.Name {
-			return it
+// useOf returns the use that a plan calls by the given kind, or nil.
+func (s *Service) useOf(kind string) *selections.Use {
+	if kind == retentionRules.Kind {
+		return retentionRules
+	}
+	for _, u := range s.Selections.Uses() {
+		if u.Kind == kind && u.Plan != nil {
+			return u
 		}
 	}
-	if len(p.moved) == 0 {
-		return stored
-	}
-	return withSearchFilter(stored, func(text string) string { return p.tree.KeepPaths(text, p.moved[0], p.after) })
+	return nil
 }
 
-// reviewStored finds the items that stay, but lose devices.
+// saved returns an item of the plan as it will be stored, and the stored item that it replaces, if there is one.
+func (p *preview) saved(planned api.ConfigItem) (next, stored item) {
+	use := p.useOf(planned.Kind)
+	i := slices.IndexFunc(p.stored, func(it item) bool { return it.Use == use && it.Name == planned.Name })
+	if i >= 0 {
+		stored = p.stored[i]
+	}
+	next.rule = planned.Rule
+	if planned.Rule == nil {
+		next.Item = use.Plan(planned)
+	}
+	next.Use = use
+	next.Name = planned.Name
+	for i, s := range next.Selections {
+		next.Selections[i], _ = p.after.Bind(s, stored.Selections) // the item's own service rejects a missing group
+		next.Selections[i].Devices = stored.Selections.Of(s.Text, s.Mode).Devices
+	}
+	return next, stored
+}
+
+// planned returns a stored item as it will be after the plan. The result stays is false if the plan removes it.
+func (p *preview) planned(stored item) (next item, stays bool) {
+	for _, it := range p.plan.Items {
+		if it.Kind == stored.Use.Kind && it.Name == stored.Name {
+			next, _ = p.saved(it)
+			return next, !it.Removed
+		}
+	}
+	next = stored
+	next.Selections = nil
+	for _, s := range stored.Selections {
+		next.Selections = append(next.Selections, p.tree.Keep(s, p.after))
+	}
+	return next, true
+}
+
+// reviewStored finds the items that stay, but lose devices or one of their groups.
 func (p *preview) reviewStored() error {
 	for _, stored := range p.stored {
-		next := p.planned(stored)
-		before := selectionOf(stored, p.tree)
-		after := selectionOf(next, p.after)
-		if next.Removed || before.equals(after) || after.isEverything() {
+		next, stays := p.planned(stored)
+		if !stays || p.reviewStop(next) {
 			continue
 		}
-		had, lost, err := p.compare(before, after)
-		switch {
-		case errors.Is(err, errUncounted):
-			p.warn(stored, 0, " may lose devices, but they could not be counted.")
-		case err != nil:
-			return err
-		case lost > 0 && stored.Kind == api.ConfigRules:
-			p.warn(stored, lost, " loses %d of its %s, and their open alarms of this rule are cleared.", lost, human.Count(had, "device"))
-		case lost > 0:
-			p.warn(stored, lost, " loses %d of its %s.", lost, human.Count(had, "device"))
+		warnings := len(p.effects)
+		before := stored.meanings(p.tree)
+		after := next.meanings(p.after)
+		for i := range min(len(before), len(after)) {
+			err := p.reviewLoss(stored, before[i], after[i])
+			if err != nil {
+				return err
+			}
 		}
+		removed := p.removedGroups(next)
+		if len(p.effects) == warnings && len(removed) > 0 {
+			p.warn(stored, 0, " names the group %q, which will no longer exist.", p.tree[removed[0]].Name)
+		}
+	}
+	return nil
+}
+
+// removedGroups returns the groups that an item names, and that the plan removes.
+func (p *preview) removedGroups(it item) (removed []ids.Object) {
+	for _, s := range it.Selections {
+		for _, refs := range s.Groups {
+			for _, ref := range refs {
+				if p.tree.Exists(ref) && !p.after.Has(ref.ID) {
+					removed = append(removed, ref.ID)
+				}
+			}
+		}
+	}
+	slices.Sort(removed)
+	return removed
+}
+
+// reviewStop warns about an item that the removal of a group stops, and reports whether it has done so.
+func (p *preview) reviewStop(it item) bool {
+	removed := p.removedGroups(it)
+	acts := slices.ContainsFunc(it.Selections, func(s search.Selection) bool { return s.Mode != search.Watch })
+	if acts && len(removed) > 0 {
+		p.warn(it, 1, " names the group %q, so it stops until somebody has checked its devices.", p.tree[removed[0]].Name)
+	}
+	return acts && len(removed) > 0
+}
+
+func (p *preview) reviewLoss(it item, before, after selection) error {
+	if before.equals(after) || after.isEverything() {
+		return nil
+	}
+	had, lost, err := p.compare(before, after)
+	switch {
+	case errors.Is(err, errUncounted):
+		p.warn(it, 0, " may lose devices, but they could not be counted.")
+	case err != nil:
+		return err
+	case lost > 0 && it.Use.Kind == api.ConfigRules:
+		p.warn(it, lost, " loses %d of its %s, and their open alarms of this rule are cleared.", lost, human.Count(had, "device"))
+	case lost > 0:
+		p.warn(it, lost, " loses %d of its %s.", lost, human.Count(had, "device"))
 	}
 	return nil
 }
 
 // reviewSaved finds the items with a new selector that select less, or exclude less, than they seem to.
 func (p *preview) reviewSaved() error {
-	for _, it := range p.plan.Items {
-		s := selectionOf(it, p.after)
-		if it.Removed || s.isEverything() || slices.Contains(p.stored, it) {
+	for _, planned := range p.plan.Items {
+		it, stored := p.saved(planned)
+		s := it.meanings(p.after)[0]
+		if planned.Removed || s.isEverything() || it.rule == nil && slices.ContainsFunc(stored.meanings(p.after), s.equals) {
 			continue
 		}
 		total, err := p.count()
@@ -157,11 +229,11 @@ func (p *preview) reviewSaved() error {
 	return nil
 }
 
-func (p *preview) reviewSelector(it api.ConfigItem, s selection) error {
+func (p *preview) reviewSelector(it item, s selection) error {
 	ctx, cancel := context.WithTimeout(p.ctx, countTries*countPause)
 	defer cancel()
-	if !p.plan.SkipsExclusions {
-		for _, warning := range CheckFilter(ctx, p.fleet.Find, searchFilter(it)).Warnings {
+	if !p.plan.SkipsExclusions && it.rule == nil {
+		for _, warning := range CheckFilter(ctx, p.fleet.Find, it.Selections[0].Text).Warnings {
 			p.warn(it, 0, ": %s", warning)
 		}
 	}
@@ -173,15 +245,11 @@ func (p *preview) reviewSelector(it api.ConfigItem, s selection) error {
 		p.warn(it, 0, " selects no device.")
 		return nil
 	}
-	err = p.reviewNames(it, s)
-	if err != nil {
-		return err
-	}
-	return p.reviewSuccessors(it, s)
+	return p.reviewNames(it, s)
 }
 
 // reviewNames warns about each entry in a list of names that matches no device.
-func (p *preview) reviewNames(it api.ConfigItem, s selection) error {
+func (p *preview) reviewNames(it item, s selection) error {
 	for _, term := range s.terms {
 		if !isNameTerm(term) || len(term.Values) == 1 {
 			continue
@@ -189,7 +257,7 @@ func (p *preview) reviewNames(it api.ConfigItem, s selection) error {
 		for _, name := range term.Values {
 			single := term
 			single.Values = []search.Value{name}
-			n, err := p.count(selection{terms: []search.Word{single}})
+			n, err := p.count(selection{terms: []search.Word{single}, Evaluation: s.Evaluation})
 			if err != nil {
 				return err
 			}
@@ -199,55 +267,6 @@ func (p *preview) reviewNames(it api.ConfigItem, s selection) error {
 		}
 	}
 	return nil
-}
-
-// reviewSuccessors warns if an item names a replaced device, but does not cover the device that has taken its place.
-func (p *preview) reviewSuccessors(it api.ConfigItem, s selection) error {
-	candidates, err := p.mayName(s)
-	if err != nil {
-		return err
-	}
-	for _, id := range candidates {
-		old, err := p.fleet.DescribeDevice(id, false)
-		if errors.Is(err, api.ErrNotFound) || err == nil && (old.Successor == 0 || !names(it, &old) || !s.covers(&old)) {
-			continue
-		}
-		if err != nil {
-			return err
-		}
-		successor, err := p.fleet.DescribeDevice(old.Successor, false)
-		if err != nil {
-			return err
-		}
-		if !s.treatsAlike(&old, &successor) && !hasRuleFor(slices.Concat(p.plan.Items, p.stored), it, successor.ID) {
-			p.warn(it, 0, " names %s, but not %s, which has replaced it.", old.Endpoint, successor.Endpoint)
-		}
-	}
-	return nil
-}
-
-func (p *preview) mayName(s selection) (list []ids.Object, err error) {
-	if s.source != 0 {
-		return []ids.Object{s.source}, nil
-	}
-	if s.condition != "" {
-		for _, d := range p.listed {
-			if mentions(s.condition, d.id, d.endpoint) && len(list) < maxReplaced {
-				list = append(list, d.id)
-			}
-		}
-		return list, nil
-	}
-	i := slices.IndexFunc(s.terms, isNameTerm)
-	if i < 0 {
-		return nil, nil
-	}
-	found, err := p.fleet.Find(p.ctx, search.Search{Words: s.terms[i : i+1], NamesOnly: true}, api.Page{Size: maxReplaced})
-	for _, d := range found.Devices {
-		id, _ := ids.ParseObject(d.ID)
-		list = append(list, id)
-	}
-	return list, err
 }
 
 func (p *preview) reviewData() error {
@@ -283,10 +302,12 @@ func (p *preview) reviewMembers() error {
 		return nil
 	}
 	for _, it := range p.stored {
-		s := selectionOf(p.planned(it), p.after)
+		next, _ := p.planned(it)
+		meanings := next.meanings(p.after)
 		var lost int64
 		for id, d := range before {
-			if len(s.groups) > 0 && s.covers(&d) && !s.covers(new(after[id])) {
+			loses := func(s selection) bool { return len(s.groups) > 0 && s.covers(&d) && !s.covers(new(after[id])) }
+			if slices.ContainsFunc(meanings, loses) {
 				lost++
 			}
 		}

@@ -9,27 +9,49 @@ import (
 	"time"
 
 	"dormouse/actors/alarmrule"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/retention"
+	"dormouse/node/service/selections"
 )
 
 // succession holds the state of one call of Follow.
 type succession struct {
-	counter
+	*review
 	old, successor Device
 	followed       []string
 }
 
-// Follow is called after a replacement. It adds the new device to the items that name the old one, as far as the caller
-// may change them, and warns about each item that still treats the two differently. Repeating it changes nothing more.
+// CheckReplacement is called before a replacement. Until the upgrade is finalized, the new device gets no line, so it returns a
+// format.ErrUpgrade if a stored selection names the old device.
+func (s *Service) CheckReplacement(ctx context.Context, by *access.Principal, old ids.Object) error {
+	if s.Selections.StoresBindings() {
+		return nil
+	}
+	device, err := s.Fleet(by.Tenant).DescribeDevice(old, false)
+	if err != nil {
+		return err
+	}
+	stored, err := s.storedItems(ctx, by, selections.AnyUse)
+	for _, it := range stored {
+		if it.rule == nil && it.names(&device) {
+			return format.Require(format.Eighth, format.Ninth, "follow this replacement in the filter of "+it.Title())
+		}
+	}
+	return err
+}
+
+// Follow is called after a replacement. It names the items that follow it, and warns about each item that still treats the two
+// devices differently. It also copies the retention rules of the old device. Repeating it changes nothing more.
 func (s *Service) Follow(ctx context.Context, by *access.Principal, old, successor ids.Object) (followed, warnings []string, err error) {
 	r, err := s.newReview(ctx, by)
 	if err != nil {
 		return nil, nil, err
 	}
-	x := &succession{counter: counter{review: r}}
+	x := &succession{review: r}
 	x.old, err = r.fleet.DescribeDevice(old, false)
 	if err != nil {
 		return nil, nil, err
@@ -40,18 +62,16 @@ func (s *Service) Follow(ctx context.Context, by *access.Principal, old, success
 	}
 	x.successor = installed
 	for _, it := range r.stored {
-		if it.Rule != nil {
+		if it.rule != nil {
 			x.followRetention(it)
-		} else {
-			x.follow(it, &spare)
+			continue
+		}
+		for _, s := range it.meanings(x.tree) {
+			x.compare(it, s, &spare)
 		}
 	}
 	x.compareThresholds()
-	warnings = api.ConfigEffects{Effects: r.effects}.Warnings()
-	if installed.Successor != 0 && len(x.followed) > 0 {
-		warnings = append(warnings, installed.Endpoint+" has itself been replaced. Repeat that replacement too.")
-	}
-	return x.followed, warnings, ctx.Err()
+	return slices.Compact(x.followed), api.ConfigEffects{Effects: r.effects}.Warnings(), ctx.Err()
 }
 
 // describeSuccessor describes a new device without and with what it has inherited.
@@ -63,123 +83,91 @@ func (r *review) describeSuccessor(id ids.Object) (spare, installed Device, err 
 	return spare, installed, err
 }
 
-func (x *succession) follow(it api.ConfigItem, spare *Device) {
-	s := selectionOf(it, x.tree)
+// compare says how one selection of an item treats the two devices. The argument spare is the new device as it was before.
+func (x *succession) compare(it item, s selection, spare *Device) {
+	old := x.old.Endpoint
+	successor := x.successor.Endpoint
 	coversOld := s.covers(&x.old)
+	coversNew := s.covers(&x.successor)
 	if coversOld && s.skipsReplaced {
-		x.warn(it, 1, " selects devices by their state, so it now leaves out %s, also for the time before the exchange.", x.old.Endpoint)
+		x.warn(it, 1, " selects devices by their state, so it now leaves out %s, also for the time before the exchange.", old)
 	}
-	if s.treatsAlike(&x.old, &x.successor) {
-		if it.Kind == api.ConfigSubscriptions && mentions(it.Selector, x.old.ID, x.old.Endpoint) && !mentions(it.Selector, x.successor.ID, x.successor.Endpoint) {
-			x.warn(it, 0, " mentions %s in its filter, but not %s.", x.old.Endpoint, x.successor.Endpoint)
-		}
-		if !coversOld && s.covers(spare) {
-			x.warn(it, 1, " no longer covers %s.", x.successor.Endpoint)
-		}
-		return
-	}
-	obstacle := x.extend(it, s)
-	coversBoth := coversOld && s.covers(&x.successor)
+	const advice = " Compare the two devices with its filter."
+	isAlike := s.treatsAlike(&x.old, &x.successor)
+	withoutLine := x.successor
+	withoutLine.Predecessors = nil
+	follows := !s.treatsAlike(&withoutLine, &x.successor) || s.condition != "" && it.names(&x.old)
 	switch {
-	case obstacle == "" && coversBoth:
-		x.followed = append(x.followed, subject(it)+" now treats "+x.successor.Endpoint+" like "+x.old.Endpoint+".")
-	case coversBoth:
-		x.warn(it, 0, " passes other messages of %s than of %s. %s", x.successor.Endpoint, x.old.Endpoint, obstacle)
-	case obstacle == "" && coversOld:
-		x.followed = append(x.followed, subject(it)+" now also covers "+x.successor.Endpoint+".")
-	case obstacle == "":
-		x.followed = append(x.followed, subject(it)+" now also excludes "+x.successor.Endpoint+".")
+	case isAlike && follows && coversOld:
+		x.followed = append(x.followed, it.subject()+" now also covers "+successor+".")
+	case isAlike && follows:
+		x.followed = append(x.followed, it.subject()+" now also excludes "+successor+".")
+	case isAlike && !coversOld && s.covers(spare):
+		x.warn(it, 1, " no longer covers %s.", successor)
+	case isAlike:
+	case coversOld && coversNew:
+		x.warn(it, 0, " passes other messages of %s than of %s."+advice, successor, old)
 	case coversOld:
-		x.warn(it, 1, " covers %s, but not %s. %s", x.old.Endpoint, x.successor.Endpoint, obstacle)
-	case names(it, &x.old) || !s.covers(spare):
-		x.warn(it, 0, " leaves out %s, but covers %s. %s", x.old.Endpoint, x.successor.Endpoint, obstacle)
+		x.warn(it, 1, " covers %s, but not %s."+advice, old, successor)
+	case it.names(&x.old) || !s.covers(spare):
+		x.warn(it, 0, " leaves out %s, but covers %s."+advice, old, successor)
 	}
 }
 
-// extend adds the new device to an item. If that is not possible, it returns a sentence with the reason.
-func (x *succession) extend(it api.ConfigItem, s selection) (obstacle string) {
-	next := withSuccessor(it, &x.old, &x.successor)
-	extended := selectionOf(next, x.tree)
-	switch {
-	case s.source != 0:
-		return "Its parameter source can name only one device, so select both by a group or an attribute."
-	case !extended.treatsAlike(&x.old, &x.successor):
-		return "Compare the two devices with its filter."
-	}
-	if s.condition == "" { // a name in a search filter also matches longer names
-		before, beforeErr := x.count(s)
-		after, afterErr := x.count(extended)
-		if beforeErr != nil || afterErr != nil || max(after-before, before-after) > 1 {
-			return "The new name was not added to its filter, because it may also match other devices."
-		}
-	}
-	return x.change(it, func() error {
-		return x.Stores[it.Kind].ReplaceSelector(x.ctx, x.by, it.Name, it.Selector, next.Selector)
-	})
-}
-
-func (x *succession) change(it api.ConfigItem, save func() error) (obstacle string) {
-	if !x.by.Permissions.Has(kinds[it.Kind].needs) {
-		return "You may not change it. An administrator can do so by repeating the replacement."
-	}
-	err := save()
-	if err != nil {
-		_, reason := api.Describe(err)
-		return "It could not be changed: " + reason
-	}
-	return ""
-}
-
-// hasRuleFor reports whether one of the items keeps the same data as a retention rule for at least as long, but for
-// another source.
-func hasRuleFor(items []api.ConfigItem, it api.ConfigItem, source ids.Object) bool {
-	if it.Rule == nil {
-		return false
-	}
-	wanted := *it.Rule
-	wanted.Source = source.String()
-	i := slices.IndexFunc(items, func(other api.ConfigItem) bool {
-		return other.Rule != nil && retention.SelectSameData(other.Rule, &wanted)
-	})
-	return i >= 0 && !items[i].Removed && items[i].Rule.MaximumAge >= wanted.MaximumAge
-}
-
-func (x *succession) followRetention(it api.ConfigItem) {
-	if selectionOf(it, nil).source != x.old.ID || hasRuleFor(x.stored, it, x.successor.ID) {
-		return
-	}
-	rule := *it.Rule
+// followRetention copies a rule of the old device for the new one. A rule does not follow the line, because that could silently
+// shorten retention, and because a device's history outlives its registration.
+func (x *succession) followRetention(it item) {
+	rule := *it.rule
 	rule.ID = ""
 	rule.Source = x.successor.ID.String()
-	obstacle := x.change(it, func() error {
-		mayShorten, err := x.Retention.MayShorten(x.by, rule)
-		if err != nil {
-			return err
-		}
-		if mayShorten {
-			return api.Refuse(api.ErrConflict, "A replacement never shortens retention, and with a copy of the rule, some data would be kept for a shorter time.")
-		}
-		rule, err = x.Retention.PutRule(x.ctx, x.by, rule)
-		return err
-	})
+	keepsAsLong := func(other item) bool {
+		return other.rule != nil && retention.SelectSameData(other.rule, &rule) && other.rule.MaximumAge >= rule.MaximumAge
+	}
+	if !it.names(&x.old) || slices.ContainsFunc(x.stored, keepsAsLong) {
+		return
+	}
+	rule, obstacle := x.copyRule(rule)
 	if obstacle != "" {
 		x.warn(it, 1, " covers %s, but not %s. %s", x.old.Endpoint, x.successor.Endpoint, obstacle)
 		return
 	}
-	x.followed = append(x.followed, fmt.Sprintf("%s was copied for %s.", subject(it), x.successor.Endpoint))
+	x.followed = append(x.followed, fmt.Sprintf("%s was copied for %s.", it.subject(), x.successor.Endpoint))
 	if rule.Warning != "" {
-		x.warn(api.ConfigItem{Kind: it.Kind, Name: rule.ID}, 0, ": %s", rule.Warning)
+		x.warn(retentionItem(&rule), 0, ": %s", rule.Warning)
 	}
+}
+
+// copyRule stores a retention rule for the new device. If that is not possible, it returns a sentence with the reason.
+func (x *succession) copyRule(rule platform.RetentionRule) (stored platform.RetentionRule, obstacle string) {
+	if !x.by.Permissions.Has(access.TenantAdmin) {
+		return rule, "You may not change it. An administrator can do so by repeating the replacement."
+	}
+	mayShorten, err := x.Retention.MayShorten(x.by, rule)
+	if err == nil && mayShorten {
+		err = api.Refuse(api.ErrConflict, "A replacement never shortens retention, and with a copy of the rule, some data would be kept for a shorter time.")
+	}
+	if err == nil {
+		stored, err = x.Retention.PutRule(x.ctx, x.by, rule)
+	}
+	if err != nil {
+		_, reason := api.Describe(err)
+		return rule, "It could not be changed: " + reason
+	}
+	return stored, ""
 }
 
 // compareThresholds warns about the thresholds that the two devices set differently for an alarm rule.
 func (x *succession) compareThresholds() {
 	for _, rule := range x.AlarmRules(x.by.Tenant).Rules() {
-		it := api.ConfigItem{Kind: api.ConfigRules, Name: rule.Name, Selector: rule.Filter}
+		i := slices.IndexFunc(x.stored, func(it item) bool { return it.Use.Kind == api.ConfigRules && it.Name == rule.Name })
+		if i < 0 {
+			continue
+		}
+		it := x.stored[i]
 		for _, field := range rule.ThresholdFields() {
 			was := cmp.Or(string(alarmrule.FieldAt(x.old.Fragments, field)), "not set")
 			is := cmp.Or(string(alarmrule.FieldAt(x.successor.Fragments, field)), "not set")
-			if was != is && selectionOf(it, x.tree).covers(&x.old) {
+			if was != is && it.meanings(x.tree)[0].covers(&x.old) {
 				x.warn(it, 0, " takes its threshold from %s, which is %.40s for %s, but %.40s for %s.", field, was, x.old.Endpoint, is, x.successor.Endpoint)
 			}
 		}
@@ -196,10 +184,10 @@ func (p *preview) reviewUndo() error {
 		return err
 	}
 	for _, it := range p.stored {
-		s := selectionOf(it, p.tree)
-		if s.covers(&installed) && !s.covers(&spare) {
+		loses := func(s selection) bool { return s.covers(&installed) && !s.covers(&spare) }
+		if slices.ContainsFunc(it.meanings(p.tree), loses) {
 			p.warn(it, 1, " loses %s.", spare.Endpoint)
-		} else if names(it, &spare) {
+		} else if it.names(&spare) {
 			p.warn(it, 0, " continues to name %s, because an undo does not edit it.", spare.Endpoint)
 		}
 	}

@@ -1,10 +1,8 @@
 package coverage
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"net/url"
 	"reflect"
 	"regexp"
 	"slices"
@@ -12,21 +10,20 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/codec/platform"
 	"dormouse/internal/domain/checkin"
 	"dormouse/internal/domain/search"
-	"dormouse/node/api"
 	"dormouse/node/service/dataout/feed"
-	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/groups"
 )
 
-// selection is the meaning of an item's selector in one tree of groups. A device must meet all of its parts.
+// selection is the meaning of one of an item's filters in one tree of groups. A device must meet all of its parts.
 type selection struct {
 	// terms omits the terms about a device's status. Each group term has one value, which is a key of groups.
 	terms  []search.Word
 	groups search.Groups
-	source ids.Object // 0 for any device
+	search.Evaluation
+	source  ids.Object // 0 for any device
+	follows bool       // the devices that have replaced the source count too
 	// condition is the filter of a subscription, if that tests the device.
 	condition string
 	filter    feed.Filter // the parsed condition
@@ -34,76 +31,46 @@ type selection struct {
 	skipsReplaced bool // an omitted term leaves out replaced devices
 }
 
-var statusKeys = []search.Key{
-	search.State, search.Node, search.Battery, search.Seen, search.Waiting, search.Alarm, search.Refused, search.Desired, search.LastValue,
-	search.PreSharedKey,
-}
-
-// searchFilter returns the part of an item's selector that is a search filter.
-func searchFilter(it api.ConfigItem) string {
-	switch it.Kind {
-	case api.ConfigRules:
-		return it.Selector
-	case api.ConfigReports:
-		return mail.FilterOf(it.Selector)
+// meanings returns a selection for each of the filters by which an item selects devices. It ignores the invalid parts of a
+// filter, which the item's own service rejects.
+func (it item) meanings(tree groups.Tree) (all []selection) {
+	if it.rule != nil {
+		source, _ := ids.ParseObject(it.rule.Source)
+		return []selection{{source: source}}
 	}
-	return ""
-}
-
-// withSearchFilter returns the item after rewriting its search filter.
-func withSearchFilter(it api.ConfigItem, rewrite func(string) string) api.ConfigItem {
-	switch it.Kind {
-	case api.ConfigRules:
-		it.Selector = rewrite(it.Selector)
-	case api.ConfigReports:
-		it.Selector = mail.RewriteQuery(it.Selector, rewrite)
-	}
-	return it
-}
-
-// selectionOf ignores the invalid parts of a selector, which the item's own service rejects.
-func selectionOf(it api.ConfigItem, tree groups.Tree) selection {
-	s := selection{groups: search.Groups{}}
-	var parsed search.Search
-	if text := searchFilter(it); text != platform.AllDevices {
-		parsed, _ = search.Parse(text)
-	}
-	switch it.Kind {
-	case api.ConfigRetention:
-		s.source, _ = ids.ParseObject(it.Rule.Source)
-	case api.ConfigSubscriptions:
-		if deviceField.MatchString(it.Selector) {
-			s.condition = it.Selector
-			s.filter, _ = feed.ParseFilter(it.Selector)
+	for _, stored := range it.Selections {
+		if stored.Mode == search.Spare {
+			continue
 		}
-	case api.ConfigReports:
-		query, _ := url.ParseQuery(it.Selector)
-		s.source, _ = ids.ParseObject(strings.TrimSpace(query.Get("source")))
-		group, err := ids.ParseObject(strings.TrimSpace(cmp.Or(query.Get("group"), query.Get("parent"))))
-		if err == nil {
-			parsed.Words = append(parsed.Words, search.Word{Key: search.Group, Values: []search.Value{search.GroupByID(group)}})
+		parsed := stored.Search()
+		s := selection{groups: search.Groups{}, Evaluation: parsed.Evaluation}
+		for _, w := range parsed.Words {
+			s.add(&parsed, w, tree)
 		}
+		if deviceField.MatchString(it.Condition) {
+			s.condition = it.Condition
+			s.filter, _ = feed.ParseFilter(it.Condition)
+		}
+		all = append(all, s)
 	}
-	for _, w := range parsed.Words {
-		s.add(w, tree)
-	}
-	return s
+	return all
 }
 
-func (s *selection) add(w search.Word, tree groups.Tree) {
+func (s *selection) add(parsed *search.Search, w search.Word, tree groups.Tree) {
 	if w.Key == search.State {
 		replaced := search.Device{State: slices.Index(checkin.States, checkin.Suspended), Replaced: true}
-		s.skipsReplaced = s.skipsReplaced || !matches(&replaced, nil, w)
+		s.skipsReplaced = s.skipsReplaced || !s.matches(&replaced, w)
 	}
-	if slices.Contains(statusKeys, w.Key) {
+	if !w.Key.IsStable() {
+		return
+	}
+	if w.Key == search.Line && !w.Not && len(w.Values) == 1 && w.Values[0].Count != 0 { // the source of a report
+		s.source = ids.Object(w.Values[0].Count)
+		s.follows = true
 		return
 	}
 	if w.Key == search.Group {
-		var named []ids.Object
-		for _, v := range w.Values {
-			named = append(named, tree.Match(&v)...)
-		}
-		all := tree.WithSubgroups(named)
+		all := tree.WithSubgroups(tree.NamedBy(parsed, &w))
 		// The value is named after its groups, so that terms from two trees can be compared and combined.
 		v := search.Value{Text: fmt.Sprintf("g%.12x", sha256.Sum256(fmt.Append(nil, all)))}
 		w.Values = []search.Value{v}
@@ -112,22 +79,19 @@ func (s *selection) add(w search.Word, tree groups.Tree) {
 	s.terms = append(s.terms, w)
 }
 
-func matches(d *search.Device, groups search.Groups, terms ...search.Word) bool {
-	return (&search.Search{Words: terms}).Match(d, groups, time.Time{})
+func (s selection) matches(d *search.Device, terms ...search.Word) bool {
+	return (&search.Search{Words: terms, Evaluation: s.Evaluation}).Match(d, s.groups, time.Time{})
 }
 
 func (s selection) covers(d *Device) bool {
-	return (s.source == 0 || s.source == d.ID) && matches(&d.Device, s.groups, s.terms...) && s.filter.Covers(d.ID, d.Endpoint, d.Name)
+	isSource := func(p search.Predecessor) bool { return p.ID == s.source }
+	hasSource := s.source == 0 || s.source == d.ID || s.follows && slices.ContainsFunc(d.Predecessors, isSource)
+	return hasSource && s.matches(&d.Device, s.terms...) && s.filter.Covers(d.ID, d.Endpoint, d.Name)
 }
 
 // treatsAlike reports whether the selection covers both devices or neither, and passes the same messages of both.
 func (s selection) treatsAlike(a, b *Device) bool {
 	return s.covers(a) == s.covers(b) && s.filter.Remainder(a.ID, a.Endpoint, a.Name) == s.filter.Remainder(b.ID, b.Endpoint, b.Name)
-}
-
-// mentions reports whether the ID or the endpoint name of a device occurs in a selector.
-func mentions(selector string, id ids.Object, endpoint string) bool {
-	return strings.Contains(selector, id.String()) || strings.Contains(selector, "'"+endpoint+"'")
 }
 
 func (s selection) isEverything() bool {
@@ -140,57 +104,11 @@ func (s selection) equals(other selection) bool {
 
 var deviceField = regexp.MustCompile(`\b(deviceId|endpoint|source)\b`)
 
-// comparison matches a subscription's comparison of the device with one value. It also matches all other texts, so that
-// their contents are skipped.
-var comparison = regexp.MustCompile(`(^|[\s\pZ(=])(deviceId|source\.id|source\.name|endpoint)[\s\pZ]+((?i)eq|ne)[\s\pZ]*` +
-	`(\d+[lL]?\b|'(?:[^']|'')*')|'(?:[^'\\]|\\.)*'`)
-
-// withSuccessor returns an item that names the new device wherever it names the old one.
-func withSuccessor(it api.ConfigItem, old, successor *Device) api.ConfigItem {
-	if it.Kind == api.ConfigSubscriptions {
-		it.Selector = comparison.ReplaceAllStringFunc(it.Selector, func(match string) string { return extendComparison(match, old, successor) })
-	}
-	return withSearchFilter(it, func(text string) string {
-		return withSuccessorInTerms(withSuccessorInTerms(text, search.Free, old, successor), search.Endpoint, old, successor)
-	})
-}
-
-// withSuccessorInTerms adds the new device to each term with the given key that names the old one.
-func withSuccessorInTerms(filter string, key search.Key, old, successor *Device) string {
-	namesOld := func(v search.Value) bool {
-		isName := strings.EqualFold(v.Text, old.Endpoint) || strings.EqualFold(v.Text, old.Serial)
-		return isName && matches(&old.Device, nil, search.Word{Key: key, Values: []search.Value{v}})
-	}
-	return search.EditTerms(filter, key, func(values []search.Value) []search.Value {
-		if slices.ContainsFunc(values, namesOld) && !matches(&successor.Device, nil, search.Word{Key: key, Values: values}) {
-			values = append(values, search.Value{Text: successor.Endpoint})
-		}
-		return values
-	})
-}
-
-func extendComparison(match string, old, successor *Device) string {
-	parts := comparison.FindStringSubmatch(match)
-	start := parts[1]
-	field := parts[2]
-	operator := strings.ToLower(parts[3])
-	value := parts[4]
-	if field == "" || strings.Contains(value, "*") {
-		return match
-	}
-	equal := selectionOf(api.ConfigItem{Kind: api.ConfigSubscriptions, Selector: field + " eq " + value}, nil)
-	if !equal.covers(old) || equal.covers(successor) {
-		return match
-	}
-	junction := " or "
-	if operator == "ne" {
-		junction = " and "
-	}
-	return fmt.Sprintf("%s(%s%sdeviceId %s '%s')", start, match[len(start):], junction, operator, successor.ID)
-}
-
 // names reports whether an item names the device individually.
-func names(it api.ConfigItem, d *Device) bool {
-	stranger := &Device{ID: d.ID + 1, Device: search.Device{Endpoint: "?"}}
-	return selectionOf(it, nil).source == d.ID || withSuccessor(it, d, stranger).Selector != it.Selector
+func (it item) names(d *Device) bool {
+	if it.rule != nil {
+		return it.rule.Source == d.ID.String()
+	}
+	isInCondition := strings.Contains(it.Condition, d.ID.String()) || strings.Contains(it.Condition, "'"+d.Endpoint+"'")
+	return isInCondition || slices.ContainsFunc(it.Selections, func(s search.Selection) bool { return s.Names(&d.Device) })
 }

@@ -3,8 +3,6 @@ package coverage
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 
 	"dormouse/actors/alarmrule"
 	"dormouse/actors/replacement"
@@ -14,13 +12,12 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/groups"
+	"dormouse/node/service/selections"
 )
 
 // Device is what an item can select a device by, apart from the device's changing status.
 type Device struct {
 	search.Device
-	ID        ids.Object
-	Successor ids.Object // 0 unless a device of the tenant has replaced it
 	Replaces  replacement.Link
 	Fragments []byte
 }
@@ -35,14 +32,6 @@ type Fleet interface {
 	CountUndecoded(devices []ids.Object) (int, error)
 	EndDeviceIDs(gateway ids.Object) ([]ids.Object, error)
 	TenantOfDevice(id ids.Object) (string, error)
-}
-
-// Store holds the items of one kind that have a selector.
-type Store interface {
-	// Selectors returns the selectors of the caller's tenant, by the names of their items.
-	Selectors(by *access.Principal) (map[string]string, error)
-	// ReplaceSelector changes an item with the caller's permissions, unless its selector is no longer old.
-	ReplaceSelector(ctx context.Context, by *access.Principal, name, old, selector string) error
 }
 
 // Retention holds the retention rules. Package node/service/retention documents the methods.
@@ -64,7 +53,7 @@ type Service struct {
 	Fleet      func(tenant string) Fleet
 	Data       func(tenant string) api.Telemetry
 	AlarmRules func(tenant string) *alarmrule.Set
-	Stores     map[string]Store // by kind
+	Selections *selections.Registry
 	Retention  Retention
 	Erasures   Erasures
 }
@@ -72,21 +61,11 @@ type Service struct {
 // API is what the HTTP API needs of a Service.
 type API interface {
 	Preview(context.Context, *access.Principal, api.ConfigPlan) (api.ConfigEffects, error)
+	CheckReplacement(ctx context.Context, by *access.Principal, old ids.Object) error
 	Follow(ctx context.Context, by *access.Principal, old, successor ids.Object) (followed, warnings []string, err error)
 	Watch(*access.Principal) *Watch
 	Move(ctx context.Context, id ids.Object, to string, move func([]api.ErasureEntry) error) (warnings []string, err error)
 	Confirm(context.Context, *access.Principal, api.ConfigPlan) error
-}
-
-// kinds has the noun for each kind of item, and the permission that changing such an item needs.
-var kinds = map[string]struct {
-	noun  string
-	needs access.Permissions
-}{
-	api.ConfigRules:         {"alarm rule", access.ProtocolWrite},
-	api.ConfigReports:       {"report", access.TenantAdmin},
-	api.ConfigSubscriptions: {"subscription", access.TenantAdmin},
-	api.ConfigRetention:     {"retention rule", access.TenantAdmin},
 }
 
 // review holds the state of one request.
@@ -96,12 +75,12 @@ type review struct {
 	by      *access.Principal
 	fleet   Fleet
 	tree    groups.Tree
-	stored  []api.ConfigItem
+	stored  []item
 	effects []api.ConfigEffect
 }
 
 func (s *Service) newReview(ctx context.Context, by *access.Principal) (*review, error) {
-	stored, err := s.storedItems(by)
+	stored, err := s.storedItems(ctx, by, isReviewed)
 	if err != nil {
 		return nil, err
 	}
@@ -110,26 +89,39 @@ func (s *Service) newReview(ctx context.Context, by *access.Principal) (*review,
 	return r, err
 }
 
-func (s *Service) storedItems(by *access.Principal) (stored []api.ConfigItem, err error) {
-	for _, kind := range slices.Sorted(maps.Keys(s.Stores)) {
-		selectors, err := s.Stores[kind].Selectors(by)
-		if err != nil {
-			return nil, err
-		}
-		for _, name := range slices.Sorted(maps.Keys(selectors)) {
-			stored = append(stored, api.ConfigItem{Kind: kind, Name: name, Selector: selectors[name]})
-		}
+// item is a stored or planned item of a use, or a retention rule.
+type item struct {
+	selections.Item
+	rule *platform.RetentionRule
+}
+
+// retentionRules stands for the retention rules, whose changes this package also examines for the data that expires.
+var retentionRules = &selections.Use{Kind: api.ConfigRetention, Noun: "retention rule"}
+
+func retentionItem(rule *platform.RetentionRule) item {
+	return item{selections.Item{Name: rule.ID, Use: retentionRules}, rule}
+}
+
+func isReviewed(u *selections.Use) bool { return !u.IsPassive }
+
+func (s *Service) storedItems(ctx context.Context, by *access.Principal, isWanted func(*selections.Use) bool) (stored []item, err error) {
+	items, err := s.Selections.Items(ctx, access.Stored(by.Tenant), isWanted)
+	if err != nil {
+		return nil, err
+	}
+	for _, it := range items {
+		stored = append(stored, item{Item: it})
 	}
 	rules, err := s.Retention.Rules(by)
 	for i := range rules {
-		stored = append(stored, api.ConfigItem{Kind: api.ConfigRetention, Name: rules[i].ID, Rule: &rules[i]})
+		stored = append(stored, retentionItem(&rules[i]))
 	}
 	return stored, err
 }
 
-func subject(it api.ConfigItem) string { return "The " + kinds[it.Kind].noun + " " + it.Name }
+func (it item) subject() string { return "The " + it.Use.Noun + " " + it.Name }
 
 // warn records an effect. The format continues a sentence whose subject is the item.
-func (r *review) warn(it api.ConfigItem, lost int64, format string, args ...any) {
-	r.effects = append(r.effects, api.ConfigEffect{Kind: it.Kind, Name: it.Name, Lost: lost, Warning: subject(it) + fmt.Sprintf(format, args...)})
+func (r *review) warn(it item, lost int64, format string, args ...any) {
+	r.effects = append(r.effects, api.ConfigEffect{Kind: it.Use.Kind, Name: it.Name, Lost: lost, Warning: it.subject() + fmt.Sprintf(format, args...)})
 }

@@ -14,6 +14,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/groups"
+	"dormouse/node/service/selections"
 )
 
 const (
@@ -61,7 +62,7 @@ func (w *Watch) Edit(ctx context.Context, id ids.Object, change func() error) er
 	if err != nil && !isGone {
 		w.hasGaps = true
 	} else if !reflect.DeepEqual(before.Device, after.Device) {
-		w.pending = append(w.pending, edit{Device{Device: before.Device, ID: id}, Device{Device: after.Device, ID: id}, isGone})
+		w.pending = append(w.pending, edit{Device{Device: before.Device}, Device{Device: after.Device}, isGone})
 	}
 	if len(w.pending) == maxPendingEdits {
 		w.flush(ctx)
@@ -84,15 +85,15 @@ func (w *Watch) Remove(ctx context.Context, id ids.Object, change func() error) 
 
 // MayLoseBy reports whether a plan for groups can take devices away from a stored item. Unlike a preview, it does not read
 // the groups.
-func (w *Watch) MayLoseBy(plan api.ConfigPlan) bool {
+func (w *Watch) MayLoseBy(ctx context.Context, plan api.ConfigPlan) bool {
 	if w == nil || len(plan.Links)+len(plan.Groups) == 0 {
 		return false
 	}
 	removes := len(plan.Groups) > 0 || slices.ContainsFunc(plan.Links, func(l api.ConfigLink) bool { return l.Removed })
-	mayLose := func(term search.Word) bool { return term.Key == search.Group && (removes || term.Not) }
-	stored, err := w.service.storedItems(w.by)
-	return err != nil || slices.ContainsFunc(stored, func(it api.ConfigItem) bool {
-		return slices.ContainsFunc(selectionOf(it, nil).terms, mayLose)
+	mayLose := func(term search.Word) bool { return removes || term.Not }
+	stored, err := w.service.storedItems(ctx, w.by, func(u *selections.Use) bool { return isWatched(u) || isReviewed(u) && len(plan.Groups) > 0 })
+	return err != nil || slices.ContainsFunc(stored, func(it item) bool {
+		return slices.ContainsFunc(it.Selections, func(s search.Selection) bool { return slices.ContainsFunc(s.GroupTerms(), mayLose) })
 	})
 }
 
@@ -150,19 +151,19 @@ func (w *Watch) flush(ctx context.Context) {
 }
 
 func (w *Watch) countPending(ctx context.Context) error {
-	stored, err := w.service.storedItems(w.by)
+	stored, err := w.service.storedItems(ctx, w.by, isWatched)
 	if err != nil {
 		return err
 	}
 	// Reading all groups takes long, and most edits do not need them.
 	loadTree := sync.OnceValues(func() (groups.Tree, error) { return w.service.Fleet(w.by.Tenant).GroupTree(ctx) })
 	for _, it := range stored {
-		withoutTree := selectionOf(it, nil)
+		withoutTree := it.meanings(nil)
 		concerns := func(e edit) bool {
 			if e.isGone { // it goes without saying that the device also leaves the other items
-				return slices.ContainsFunc(withoutTree.terms, isNameTerm) || names(it, &e.before)
+				return slices.ContainsFunc(withoutTree, selection.includesNames) || it.names(&e.before)
 			}
-			return withoutTree.mayLose(e)
+			return slices.ContainsFunc(withoutTree, func(s selection) bool { return s.mayLose(e) })
 		}
 		if !slices.ContainsFunc(w.pending, concerns) {
 			continue
@@ -171,16 +172,21 @@ func (w *Watch) countPending(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		s := selectionOf(it, tree)
+		meanings := it.meanings(tree)
 		for i := range w.pending {
 			e := &w.pending[i]
-			if s.covers(&e.before) && (e.isGone || !s.covers(&e.after)) {
-				w.lost[subject(it)]++
+			loses := func(s selection) bool { return s.covers(&e.before) && (e.isGone || !s.covers(&e.after)) }
+			if slices.ContainsFunc(meanings, loses) {
+				w.lost[it.subject()]++
 			}
 		}
 	}
 	return nil
 }
+
+func isWatched(u *selections.Use) bool { return isReviewed(u) && !u.IsJob }
+
+func (s selection) includesNames() bool { return slices.ContainsFunc(s.terms, isNameTerm) }
 
 func isNameTerm(w search.Word) bool { return w.Key.IsName() && !w.Not }
 
@@ -193,6 +199,6 @@ func (s selection) mayLose(e edit) bool {
 		if term.Key == search.Group {
 			return !slices.Equal(e.before.Groups, e.after.Groups)
 		}
-		return matches(&e.before.Device, nil, term) && !matches(&e.after.Device, nil, term)
+		return s.matches(&e.before.Device, term) && !s.matches(&e.after.Device, term)
 	})
 }

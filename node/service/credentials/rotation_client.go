@@ -97,7 +97,7 @@ var stableTerms = []search.Key{search.Free, search.Endpoint, search.Group, searc
 
 // isStable reports whether the selections name the same devices before and after a rotation.
 func (c RotationClient) isStable() bool {
-	parsed, _ := search.ParseSelection(c.Selections[0].Filter) // the server rejects an invalid filter
+	parsed, _ := search.ParseStrict(c.Selections[0].Filter) // the server rejects an invalid filter
 	return !slices.ContainsFunc(parsed.Words, func(w search.Word) bool { return !slices.Contains(stableTerms, w.Key) })
 }
 
@@ -177,7 +177,7 @@ func (c RotationClient) Deliver(ctx context.Context, plan rollout.Plan, rotated 
 func (c RotationClient) targets(rotated RotationOutcome) (list []rollout.Targets) {
 	filter := c.Selections[0].Filter
 	if len(rotated.Deliverable) > platform.MaxBulkDevices && filter != "" && c.isStable() {
-		search, _ := search.ParseSelection(filter) // the server has accepted it
+		search, _ := search.ParseStrict(filter) // the server has accepted it
 		search = search.Unsorted()
 		return []rollout.Targets{{Filter: "key:old -key:noBootstrap " + search.String()}}
 	}

@@ -55,8 +55,8 @@ func (s *Service) Reach(ctx context.Context, tenant string, object uint16, m *de
 	if len(all) == 0 {
 		return nil, nil
 	}
-	if terms := m.GroupTerms(); a.Groups == nil && len(terms.Words) > 0 && s.o.ResolveGroups != nil {
-		if a.Groups, err = s.o.ResolveGroups(ctx, s.tenant, terms); err != nil {
+	if a.Groups == nil && s.o.ResolveGroups != nil {
+		if a.Groups, err = s.o.ResolveGroups(ctx, s.tenant, m); err != nil {
 			return nil, err
 		}
 	}
@@ -98,14 +98,13 @@ func keepCommonModels(models map[string]int) {
 func (s *Service) countReach(_ context.Context, at owner.Here, a *reachArgs) (counts []api.DecoderReach, err error) {
 	searches := make([]search.Search, len(a.Filters))
 	for i, filter := range a.Filters {
-		if searches[i], err = search.Parse(filter); err != nil {
-			return nil, err
-		}
+		searches[i] = search.Selection{Text: filter}.Search()
 		counts = append(counts, api.DecoderReach{Models: map[string]int{}})
 	}
 	// visit calls selected for each filter that matches the device of a registration record.
 	visit := func(id ids.Object, record []byte, selected func(*api.DecoderReach, *search.Device)) {
 		d, found := s.describeDeviceWithObject(a.Object, record)
+		d.ID = id
 		if found && len(a.Groups) > 0 && err == nil {
 			d.Groups, err = s.o.Env.Groups(id)
 		}
@@ -151,5 +150,7 @@ func (s *Service) describeDeviceWithObject(object uint16, record []byte) (d sear
 	if err != nil || r.Released || !slices.ContainsFunc(r.Objects.Objects, func(o link.Object) bool { return o.Path.Object() == object }) {
 		return d, false
 	}
-	return search.DescribeDevice(g.Name, g.Fragments), true
+	d = search.DescribeDevice(g.Name, g.Fragments)
+	d.Predecessors = r.Replacement().Previous.Line
+	return d, true
 }

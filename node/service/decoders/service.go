@@ -9,6 +9,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
@@ -38,9 +39,9 @@ type Options struct {
 	// Tenants returns the stored names of all tenants. If it is nil, the service assumes that no other
 	// tenant uses the management tenant's decoders.
 	Tenants func() ([]string, error)
-	// ResolveGroups resolves the group names in a search filter to group IDs. tenant is the name under
+	// ResolveGroups returns the groups that the device filters of a mapping select. tenant is the name under
 	// which the tenant is stored.
-	ResolveGroups func(ctx context.Context, tenant string, s search.Search) (search.Groups, error)
+	ResolveGroups func(ctx context.Context, tenant string, m *devicetype.Mapping) (search.Groups, error)
 }
 
 // Service manages and calls decoders on behalf of one tenant. Its methods are safe for concurrent use.

@@ -14,6 +14,7 @@ import (
 	"dormouse/node/core/system/systemtest"
 	"dormouse/node/service/devicetypes"
 	"dormouse/node/service/devicetypes/devicetypestest"
+	"dormouse/node/service/selections/selectionstest"
 )
 
 func TestAChangeThroughAnotherNodeHoldsOnceItIsStored(t *testing.T) {
@@ -21,8 +22,8 @@ func TestAChangeThroughAnotherNodeHoldsOnceItIsStored(t *testing.T) {
 	group := system.New(system.Options{Store: systemtest.New(), Door: door})
 	door.Open(nil, group)
 	ann := &access.Principal{Tenant: "acme", Home: "acme", User: "ann", Permissions: access.ProtocolWrite}
-	here := client{t, devicetypes.New(group, slog.New(slog.DiscardHandler)), ann}
-	there := client{t, devicetypes.New(group, slog.New(slog.DiscardHandler)), ann}
+	here := client{t, devicetypes.New(group, selectionstest.WithGroups(nil), slog.New(slog.DiscardHandler)), ann}
+	there := client{t, devicetypes.New(group, selectionstest.WithGroups(nil), slog.New(slog.DiscardHandler)), ann}
 
 	there.put(devicetypestest.Pump)
 	for _, name := range []string{"first", "second"} {

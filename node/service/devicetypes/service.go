@@ -16,6 +16,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
+	"dormouse/node/service/selections"
 )
 
 // Service stores and caches the device types of all tenants on one node. It is safe for concurrent use.
@@ -25,7 +26,7 @@ type Service struct {
 
 	decoders      func(tenant string) ([]string, error)
 	tenantNames   func() ([]string, error)
-	resolveGroups ResolveGroups
+	use           *selections.Use
 	reportStopped ReportStopped
 	putDecoder    PutDecoder
 
@@ -47,8 +48,10 @@ type Service struct {
 }
 
 // New creates the device type service. The store behind g must be open before any method of the service is called.
-func New(g *system.Group, log *slog.Logger) *Service {
-	return &Service{group: g, log: log, tenants: map[string]*uploads{}}
+func New(g *system.Group, registry *selections.Registry, log *slog.Logger) *Service {
+	s := &Service{group: g, log: log, tenants: map[string]*uploads{}}
+	s.use = s.declareSelections(registry)
+	return s
 }
 
 // Decode sets the function that lists the decoders to which a tenant's mappings may refer. That

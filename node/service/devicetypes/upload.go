@@ -222,11 +222,11 @@ func (s *Service) planMapping(ctx context.Context, tenant string, object uint16,
 		if _, err := groups.ParseSelection("filter: ", a.Filter); err != nil {
 			return m, e, err
 		}
-		if err := search.CheckLevel(a.Filter, s.group.FormatLevel()); err != nil {
+		if err := search.CheckLevelForMessages(a.Filter, s.group.FormatLevel()); err != nil {
 			return m, e, err
 		}
 	}
-	if err := s.resolveGroupsOf(ctx, tenant, &m, search.ToStore); err != nil {
+	if err := s.bind(ctx, tenant, name, &m); err != nil {
 		return m, e, err
 	}
 	e, err = s.withInheritors(mappings.Storing(name, mapping{m}, 0), tenant, object, int(resource))

@@ -7,7 +7,6 @@ import (
 	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/attributes"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -33,19 +32,18 @@ func (f *Fleet) DescribeDevice(id ids.Object, withoutInherited bool) (coverage.D
 		return coverage.Device{}, err
 	}
 	fragments, _ := platform.ParseFragments([]byte(device.Record.Settings.Fragments)) // an empty string yields no fragments
-	if t := device.Record.Replacement().Previous; withoutInherited {
+	t := device.Record.Replacement().Previous
+	if withoutInherited {
+		t.Line = nil
 		fragments = fragments.Merge(t.Revert(replacement.DetailsOf(fragments, t.Given)))
 		groups = slices.DeleteFunc(groups, func(group ids.Object) bool { return slices.Contains(t.Groups, group) })
 	}
-	d := coverage.Device{ID: id, Replaces: device.Record.Replacement().Previous.Link, Fragments: fragments.Append(nil)}
+	d := coverage.Device{Replaces: t.Link, Fragments: fragments.Append(nil)}
 	d.Device = search.DescribeDevice([]byte(device.Record.Name), d.Fragments)
 	d.Groups = groups
-	d.Attributes = attributes.Read(fragments.Get(attributes.Fragment))
-	p, err := v.pairOf(&device, false)
-	if p.successor != nil {
-		d.Successor = p.successor.ID.Object()
-	}
-	return d, err
+	d.ID = id
+	d.Predecessors = t.Line
+	return d, nil
 }
 
 // EndDeviceIDs returns the devices behind a gateway. Any other object has none.

@@ -24,7 +24,7 @@ const maxDepth = 64
 // DeleteObject removes an object, first what goes with it: a call that ends in between
 // leaves the top, and can be made again.
 func (f *Fleet) DeleteObject(ctx context.Context, id ids.Object, c api.Cascade) error {
-	if err := f.checkGroupRemoval(ctx, id, c.Children); err != nil {
+	if err := f.prepareGroupRemoval(ctx, id, c.Children); err != nil {
 		return err
 	}
 	return f.deleteTree(ctx, id, c, maxDepth)

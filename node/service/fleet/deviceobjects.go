@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/core/present"
 )
@@ -64,7 +65,7 @@ func (v view) explainAutoObserved(r *records) (shown []api.AutoObserved, marked 
 		if err != nil {
 			return nil, 0, err
 		}
-		marks = v.env.AlarmRules(time.Now(), r.Record.Tenant).Mark(marks, ruleSubject{r.Record, groups})
+		marks = v.env.AlarmRules(time.Now(), r.Record.Tenant).Mark(marks, ruleSubject{r.ID.Object(), r.Record, groups})
 	}
 	all := r.Record.ExplainCurrent(marks, entered, v.quietObservations(r, time.Now()))
 	if len(all) == 0 {
@@ -95,12 +96,15 @@ func (v view) resourcesWithValues(e ids.Endpoint) (map[lwm2m.Path]bool, error) {
 
 // ruleSubject adapts a device's registration and groups to the alarmrule.Subject interface.
 type ruleSubject struct {
+	id     ids.Object
 	r      *endpoint.Registration
 	groups []ids.Object
 }
 
-func (s ruleSubject) Objects() []link.Object { return s.r.Objects.Objects }
-func (s ruleSubject) Groups() []ids.Object   { return s.groups }
+func (s ruleSubject) ID() ids.Object                    { return s.id }
+func (s ruleSubject) Predecessors() search.Predecessors { return s.r.Replacement().Previous.Line }
+func (s ruleSubject) Objects() []link.Object            { return s.r.Objects.Objects }
+func (s ruleSubject) Groups() []ids.Object              { return s.groups }
 
 func (s ruleSubject) ManagedObject() (name, fragments []byte) {
 	return []byte(s.r.Name), []byte(s.r.Settings.Fragments)

@@ -16,6 +16,7 @@ import (
 	"dormouse/node/service/binaries"
 	"dormouse/node/service/credentials"
 	"dormouse/node/service/groups"
+	"dormouse/node/service/selections"
 )
 
 // Finder is a State that looks for a key in many shards at once.
@@ -48,8 +49,6 @@ type common struct {
 	links owner.KeyLocks[groups.Link]
 	// cascades holds a child while a deletion of one of its parents decides whether the child is deleted too.
 	cascades owner.KeyLocks[ids.Object]
-	// movingGroups holds a tenant's name while stored filters are being adapted to the move of a group.
-	movingGroups owner.KeyLocks[string]
 	// keys holds a client's Idempotency-Key while its first use is under way.
 	keys owner.KeyLocks[[16]byte]
 	// replacing holds a tenant's name while one of its devices is being replaced.
@@ -57,16 +56,12 @@ type common struct {
 
 	tenants   Tenants
 	ownerHook services.Hook
-	// rewriteFilters is nil unless OnGroupRename has set it.
-	rewriteFilters services.FilterRewriter
-	// listFilters is nil unless ProtectFilters has set it.
-	listFilters services.FilterLister
 	// retention is nil unless ProtectData has set it.
 	retention Retention
 	// notifyWake is nil unless OnWakeRequest has set it.
 	notifyWake func(ids.Shard)
 
-	limitedViews LimitedViews // may be nil
+	selections *selections.Registry // may be nil
 
 	hasServerCertificate func(name string) bool // may be nil
 
@@ -92,16 +87,15 @@ type common struct {
 var _ api.Backend = (*Fleet)(nil)
 
 // Options are the optional dependencies of a Fleet. The services that are themselves built on the Fleet cannot be
-// passed here. They are connected afterwards, by OnOwnerChange, OnGroupRename, ProtectFilters, ProtectData and
-// SetFirmwareImages.
+// passed here. They are connected afterwards, by OnOwnerChange, ProtectData and SetFirmwareImages.
 type Options struct {
 	Tenants Tenants
 	// Limits are the size limits of binaries. If it is nil, there are none.
 	Limits *BinaryLimits
 	// Connector runs the operations of connector devices. If it is nil, those operations are rejected.
 	Connector Connector
-	// LimitedViews are the saved views that follow a renamed group only if their owner can see that group.
-	LimitedViews LimitedViews
+	// Selections has the stored selections of devices that must survive the change of a group.
+	Selections *selections.Registry
 	// HasServerCertificate reports whether the LwM2M server has a certificate with the given name. It must
 	// create the initial server certificates if they do not exist yet.
 	HasServerCertificate func(name string) bool
@@ -114,7 +108,7 @@ func New(env *endpoint.Env, state endpoint.State, door *owner.Door, c *credentia
 		door: door, credentials: c, logger: logger, ownerHook: dropHistory,
 		sorting:   admission.New(admission.Limits{Noun: "requests for sorted lists", Share: maxOrdered}),
 		limits:    BinaryLimits{File: math.MaxInt64},
-		connector: o.Connector, limitedViews: o.LimitedViews, hasServerCertificate: o.HasServerCertificate,
+		connector: o.Connector, selections: o.Selections, hasServerCertificate: o.HasServerCertificate,
 	}}
 	if o.Limits != nil {
 		f.limits = *o.Limits

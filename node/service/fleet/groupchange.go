@@ -3,30 +3,14 @@ package fleet
 import (
 	"cmp"
 	"context"
-	"maps"
-	"slices"
-	"strings"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/search"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/services"
 	"dormouse/node/service/groups"
 )
 
-// This file applies the limits of groups, and protects stored filters, when an existing group changes.
-
-// ProtectFilters sets the function that lists the stored filters whose selection must survive the renaming or
-// removal of a group. Call it before the node starts serving requests.
-func (f *Fleet) ProtectFilters(list services.FilterLister) { f.listFilters = list }
-
-func (f *Fleet) protectedFilters(ctx context.Context) ([]search.StoredFilter, error) {
-	if f.listFilters == nil {
-		return nil, nil
-	}
-	return f.listFilters(ctx, f.whose.tenant)
-}
+// This file applies the limits of groups, and protects stored selections, when an existing group changes.
 
 // changesGroup reports whether a change renames a group, or adds or removes the fragment that makes a group.
 func (f *Fleet) changesGroup(id ids.Object, c platform.ObjectChange) (bool, error) {
@@ -50,10 +34,7 @@ func (f *Fleet) changeGroup(ctx context.Context, a *groupArgs) (platform.Managed
 	}
 	switch name := *cmp.Or(a.Change.Name, &m.Name); {
 	case !isGroupAfter(m.Fragments, a.Change):
-		err = f.checkGroupRemoval(ctx, a.ID, false)
-		if err == nil {
-			_, err = f.keepPaths(ctx, a.ID, func(t groups.Tree) { delete(t, a.ID) })
-		}
+		err = f.prepareGroupRemoval(ctx, a.ID, false)
 	case !m.Has(isGroup):
 		var x *groupIndex
 		x, err = f.loadGroupIndex(ctx)
@@ -68,8 +49,8 @@ func (f *Fleet) changeGroup(ctx context.Context, a *groupArgs) (platform.Managed
 		}
 	case name != m.Name:
 		err = checkGroupName(name)
-		if err == nil && f.rewriteFilters != nil {
-			return f.renameGroup(ctx, a.ID, m.Name, a.Change)
+		if err == nil {
+			err = f.prepareSelections(ctx, groups.Change{Kind: groups.Rename, Group: a.ID, Name: name})
 		}
 	}
 	if err != nil {
@@ -78,40 +59,31 @@ func (f *Fleet) changeGroup(ctx context.Context, a *groupArgs) (platform.Managed
 	return updateObject.Call(ctx, f, objectArgs{ID: a.ID, Change: a.Change})
 }
 
-// checkGroupRemoval returns api.ErrConflict if the object is a group whose members a stored filter would
-// silently stop excluding once the group is gone. If cascades is true, the subgroups are removed too.
-func (f *Fleet) checkGroupRemoval(ctx context.Context, id ids.Object, cascades bool) error {
+// prepareSelections lets the stored selections follow the change of a group, or reject it.
+func (f *Fleet) prepareSelections(ctx context.Context, c groups.Change) error {
+	if f.selections == nil {
+		return nil
+	}
+	return f.selections.Prepare(ctx, f.whose.tenant, c)
+}
+
+// prepareGroupRemoval calls prepareSelections if the object is a group. If cascades is true, its subgroups are removed too.
+func (f *Fleet) prepareGroupRemoval(ctx context.Context, id ids.Object, cascades bool) error {
 	v := f.request()
-	if _, found, err := v.groupName(id); err != nil || !found {
+	_, isGroup, err := v.groupName(id)
+	if err != nil || !isGroup {
 		return err
 	}
-	if references, err := v.graph().References(id); err != nil || len(references[platform.ChildAssets]) == 0 {
-		return err
-	}
-	filters, err := f.protectedFilters(ctx)
-	filters = slices.DeleteFunc(filters, func(s search.StoredFilter) bool { return !s.ExcludesGroups() })
-	if err != nil || len(filters) == 0 {
-		return err
-	}
-	tree, err := f.GroupTree(ctx)
-	removed := []ids.Object{id}
-	if cascades {
-		removed = tree.WithSubgroups(removed)
-	}
+	references, err := v.graph().References(id)
 	if err != nil {
 		return err
 	}
-	for i := range filters {
-		err = tree.CheckRemoval(removed, filters[i])
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	hasMembers := len(references[platform.ChildAssets]) > 0
+	return f.prepareSelections(ctx, groups.Change{Kind: groups.Removal, Group: id, Cascades: cascades, HasMembers: hasMembers})
 }
 
 // changeParent calls commit, which adds a child to a parent if joins is true, and otherwise takes the child out of
-// that parent. If the child is a group, changeParent first checks its depth and updates the stored filters, and
+// that parent. If the child is a group, changeParent first checks its depth and prepares the stored selections, and
 // updates the index afterwards.
 func (f *Fleet) changeParent(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object, joins bool, commit func() error) error {
 	if r != platform.ChildAssets {
@@ -129,24 +101,13 @@ func (f *Fleet) changeParent(ctx context.Context, parent ids.Object, r platform.
 			return cmp.Or(cycleErr, err)
 		}
 	}
-	_, unlock, err := f.movingGroups.Lock(ctx, f.whose.tenant)
+	move := groups.Change{Kind: groups.Leaving, Group: child, Parent: parent}
+	if joins {
+		move.Kind = groups.Joining
+	}
+	err := f.prepareSelections(ctx, move)
 	if err != nil {
 		return err
-	}
-	defer unlock()
-	hasPaths, err := f.keepPaths(ctx, child, func(t groups.Tree) {
-		g := t[child]
-		g.Parents = slices.DeleteFunc(slices.Clone(g.Parents), func(id ids.Object) bool { return id == parent })
-		if joins {
-			g.Parents = append(g.Parents, parent)
-		}
-		t[child] = g
-	})
-	if err != nil {
-		return err
-	}
-	if !hasPaths { // otherwise the next move must adapt the filters to a tree that has this move
-		unlock()
 	}
 	defer f.reportGroup(ctx, child)
 	return commit()
@@ -175,31 +136,4 @@ func (f *Fleet) checkDepthAsGroup(x *groupIndex, id ids.Object) error {
 		return err
 	}
 	return groups.Tree(x.groups).CheckDepth(id, parents, MaxGroupDepth)
-}
-
-// keepPaths replaces the paths in stored filters that a change of one group's position would break. The function
-// change applies that change to a copy of the tree. The groups are read only if a filter has a path, which the
-// result reports.
-func (f *Fleet) keepPaths(ctx context.Context, group ids.Object, change func(groups.Tree)) (hasPaths bool, err error) {
-	if f.rewriteFilters == nil {
-		return false, nil
-	}
-	var before, after groups.Tree
-	var loadErr error
-	err = f.rewriteFilters(ctx, f.whose.tenant, func(filter string) string {
-		s, _ := search.Parse(filter) // an invalid filter has no group values
-		if loadErr != nil || !slices.ContainsFunc(s.GroupValues(), func(v search.Value) bool { return strings.Contains(v.Text, "/") }) {
-			return filter
-		}
-		if before == nil {
-			before, loadErr = f.GroupTree(ctx)
-			if loadErr != nil {
-				return filter
-			}
-			after = maps.Clone(before)
-			change(after)
-		}
-		return before.KeepPaths(filter, group, after)
-	})
-	return before != nil, cmp.Or(loadErr, err)
 }

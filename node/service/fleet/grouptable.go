@@ -128,14 +128,8 @@ func (f *Fleet) EnsureGroupBelow(ctx context.Context, parent ids.Object, path st
 	return made, nil
 }
 
-// arranged returns the groups in the form that package groups uses.
-func (t groupTree) arranged() *groups.TableTree {
-	rows := make(map[ids.Object]groups.TableGroup, len(t))
-	for id, g := range t {
-		rows[id] = groups.TableGroup(g)
-	}
-	return groups.NewTableTree(rows)
-}
+// arranged returns the groups in the form of a table.
+func (t groupTree) arranged() *groups.TableTree { return groups.NewTableTree(t) }
 
 // countInGroups adds a device to the counts of its groups. The searcher's fields must describe that device.
 func (l *searcher) countInGroups(e *searchindex.Entry) {

@@ -76,7 +76,7 @@ func (f *Fleet) replaceDevice(ctx context.Context, _ owner.Here, a *replaceArgs)
 	if p.state() != replacement.Completed {
 		warnings, err = f.exchange(ctx, p)
 	} else {
-		warnings, err = f.request().checkInheritedGroups(p.successor)
+		warnings, err = f.repeatExchange(ctx, p)
 	}
 	if err != nil {
 		return shown, err
@@ -84,6 +84,19 @@ func (f *Fleet) replaceDevice(ctx context.Context, _ owner.Here, a *replaceArgs)
 	shown, err = f.Replacement(ctx, a.Old)
 	shown.Warnings = warnings
 	return shown, err
+}
+
+// repeatExchange writes the line of a completed replacement, which an earlier release has left out.
+func (f *Fleet) repeatExchange(ctx context.Context, p devicePair) (warnings []string, err error) {
+	line, err := f.request().lineAfter(p.old)
+	if err == nil && len(line) > len(p.successor.Record.Replacement().Previous.Line) {
+		step := replacement.Step{Action: replacement.TakeOver, Other: p.linkTo(p.old), Line: line}
+		err = replacementStep.Do(ctx, f, replacementStepArgs{p.successor.ID.Object(), step})
+	}
+	if err != nil {
+		return nil, err
+	}
+	return f.request().checkInheritedGroups(p.successor)
 }
 
 // checkInheritedGroups warns if a new device has left a group that its replacement gave it. It does not add the device
@@ -138,6 +151,10 @@ func (v view) takeoverStep(p devicePair) (step replacement.Step, ownGroups int, 
 	step = replacement.Step{
 		Action: replacement.Check, Other: p.linkTo(p.old), Details: replacement.DetailsOf(stored, nil),
 		Profile: old.Replacement().Next.Profile,
+	}
+	step.Line, err = v.lineAfter(p.old)
+	if err != nil {
+		return step, 0, err
 	}
 	own, _ := platform.ParseFragments([]byte(p.successor.Record.Settings.Fragments))
 	step.Details.AddUnset(stored, own, v.inheritedFields())

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/errortext"
@@ -63,7 +64,7 @@ func (f *Fleet) find(ctx context.Context, shards []ids.Shard, s search.Search, p
 	if err != nil {
 		return found, err
 	}
-	if s.Purpose == search.ToAct {
+	if s.Mode == search.Act {
 		found.NamedGroups = part.tree.namedBy(&s)
 	}
 	found.Gaps = gaps
@@ -147,8 +148,15 @@ func (f *Fleet) searchOnce(ctx context.Context, s search.Search, request searchR
 	if err := f.checkValueWords(&s); err != nil {
 		return all, gaps, err
 	}
+	if f.scope != nil && slices.ContainsFunc(s.Words, func(w search.Word) bool { return w.Key == search.Line }) {
+		return all, gaps, api.Refuse(api.ErrForbidden, "A user who is limited to device groups cannot use the filter key line, "+
+			"because it can name devices outside those groups. Use endpoint instead.")
+	}
 	request.Tenant, request.Words, request.Wait = f.whose.tenant, s.String(), tableWait
 	request.Scope = f.scope.Groups()
+	if f.env.FormatLevel() >= format.Ninth {
+		request.Evaluation = s.Evaluation
+	}
 	if !isBasicOrder(s.Order) || request.After != nil || request.Traffic != nil || request.Keys != nil || s.Loose || s.Needs().Has(search.LastValue) {
 		request.Wait = sortedWait
 	}

@@ -54,6 +54,8 @@ type searchRequest struct {
 
 	Loose bool `json:"loose,omitempty"` // see search.Search.Loose
 
+	Evaluation search.Evaluation `json:"evaluation,omitzero"`
+
 	Traffic *traffic.Query `json:"traffic,omitempty"` // rank the devices by their traffic
 	Keys    *keyQuery      `json:"keys,omitempty"`    // examine the keys of the devices
 }
@@ -99,6 +101,7 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 	if err != nil {
 		return result, err
 	}
+	s.Evaluation = a.Evaluation
 	v := f.In(a.Tenant).view
 	v.state, v.scope = f.env.State, scopeOfRequest(a.Scope)
 	l := &searcher{view: v, args: a, search: s, needs: s.Needs(), now: time.Now(), result: &result, tables: map[ids.Shard]*searchindex.Table{}}

@@ -43,7 +43,7 @@ type tableScan struct {
 
 // matchesOnlyTexts reports whether a table's texts alone decide which of its devices match.
 func (l *searcher) matchesOnlyTexts() bool {
-	return l.search.Needs()&^(1<<search.Free) == 0 && l.scope == nil && l.loose == nil && l.args.View == nil
+	return l.search.Needs()&^(1<<search.Free) == 0 && l.scope == nil && l.loose == nil && !l.search.IsStored && l.args.View == nil
 }
 
 // keptQuery returns the key under which the scans of the search are kept, or nil if they cannot be kept.

@@ -17,11 +17,10 @@
 //
 // # Groups in search filters
 //
-// [Tree.Match] decides which groups a search filter refers to. Searches, bulk operations, campaigns, alarm rules,
-// decoders and reports all resolve their groups with it. [Rename] keeps the selections of stored filters intact
-// when groups change; each service stores its own filters.
-//
-// [References] holds the things of one tenant that may refer to its groups.
+// [Tree.Match] decides which groups a name, a path or a pattern refers to. [Tree.Bind] records them when a filter is stored,
+// and [Tree.Resolve] finds the groups of a search, whether it is bound or not. [Tree.Show] gives a stored filter the current
+// names. [Tree.Keep] and [Tree.CheckChange] keep a selection intact when a group changes. These functions are pure, and
+// package selections applies them to everything that is stored.
 //
 // # The table of groups
 //

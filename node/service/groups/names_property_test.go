@@ -12,7 +12,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/testkit/seedtest"
-	"dormouse/internal/testkit/suite"
 )
 
 // confusableNames has few names, so that they often collide with each other, with paths and with patterns.
@@ -44,12 +43,10 @@ func randomFilter(r *rand.Rand, t Tree) string {
 }
 
 // selectedDevices evaluates a filter for one device in each group and one in each pair of groups.
-func selectedDevices(t *testing.T, tree Tree, filter string) string {
-	s, all := parse(t, filter), slices.Sorted(maps.Keys(tree))
-	groups, err := tree.Resolve(s)
-	if err != nil {
-		t.Fatal(err)
-	}
+func selectedDevices(tree Tree, selection search.Selection) string {
+	s := selection.Search()
+	all := slices.Sorted(maps.Keys(tree))
+	groups := tree.Selected(&s)
 	var selected [][]ids.Object
 	for i, first := range all {
 		for _, second := range all[i:] {
@@ -61,14 +58,18 @@ func selectedDevices(t *testing.T, tree Tree, filter string) string {
 	return fmt.Sprint(selected)
 }
 
-// Groups are created, moved, deleted and renamed at random. A rename may be interrupted, and its steps repeated.
-func TestNoRenameChangesWhatAFilterSelects(t *testing.T) {
-	suite.Integration(t)
-	r, accepted, refused := seedtest.Rand(t), 0, 0
-	for range 30 {
-		tree, filters := Tree{1: below("North"), 2: below("Harbour", 1)}, []string{"group:Harbour", "-group:North/Harbour"}
+// Groups are created, moved, deleted and renamed at random.
+func TestNoRenameChangesWhatASelectionSelects(t *testing.T) {
+	r := seedtest.Rand(t)
+	accepted := 0
+	refused := 0
+	for range 10 {
+		tree := Tree{1: below("North"), 2: below("Harbour", 1)}
+		s := bound(t, tree, "group:Harbour", search.Watch)
 		for next := ids.Object(3); next < 50; next++ {
-			id, other, name := randomGroup(r, tree), randomGroup(r, tree), pick(r, confusableNames)
+			id := randomGroup(r, tree)
+			other := randomGroup(r, tree)
+			name := pick(r, confusableNames)
 			switch action := r.IntN(10); {
 			case action < 2:
 				tree[next] = below(name, []ids.Object{id, other}[:r.IntN(3)]...)
@@ -77,28 +78,25 @@ func TestNoRenameChangesWhatAFilterSelects(t *testing.T) {
 			case action == 3 && len(tree) > 2:
 				delete(tree, id)
 			case action == 4:
-				filters[r.IntN(len(filters))] = randomFilter(r, tree)
+				s = tree.Renew(search.Selection{Text: randomFilter(r, tree)}, nil)
 			default:
-				rename := NewRename(tree, id, tree[id].Name, name)
-				if slices.ContainsFunc(filters, func(f string) bool { return rename.Check(search.StoredFilter{Text: f}) != nil }) {
+				rename := Change{Kind: Rename, Group: id, Name: name}
+				after := tree.After(rename)
+				kept := tree.Keep(s, after)
+				if tree.CheckChange(rename, after, kept, "a test") != nil {
 					refused++
 					continue
 				}
-				after := tree.With(id, below(name, tree[id].Parents...))
-				for i, original := range filters {
-					want := selectedDevices(t, tree, original)
-					expect := func(groups Tree, filter string) string {
-						if got := selectedDevices(t, groups, filter); got != want {
-							t.Fatalf("renaming %d to %q in %v: %s selected %s, but %s selects %s", id, name, tree, original, want, filter, got)
-						}
-						return filter
+				want := selectedDevices(tree, s)
+				shown := search.Selection{Text: after.Show(kept)}
+				for _, got := range []string{selectedDevices(tree, kept), selectedDevices(after, kept), selectedDevices(after, shown)} {
+					if got != want {
+						t.Fatalf("renaming %d to %q in %v: %+v selected %s, but %+v, shown as %s, selects %s", id, name, tree, s, want, kept, shown.Text, got)
 					}
-					prepared := expect(after, expect(tree, rename.Prepare(original)))
-					expect(after, expect(tree, rename.Prepare(prepared)))
-					finished := expect(after, rename.Finish(prepared))
-					filters[i] = pick(r, []string{prepared, finished, expect(after, rename.Finish(finished))})
 				}
-				tree, accepted = after, accepted+1
+				tree = after
+				s = kept
+				accepted++
 			}
 		}
 	}

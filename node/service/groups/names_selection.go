@@ -8,9 +8,9 @@ import (
 	"dormouse/node/api"
 )
 
-// ParseSelection is search.ParseSelection with an error for the API, which begins with the given prefix.
+// ParseSelection is search.ParseStrict with an error for the API, which begins with the given prefix.
 func ParseSelection(prefix, typed string) (search.Search, error) {
-	s, err := search.ParseSelection(typed)
+	s, err := search.ParseStrict(typed)
 	if err != nil && !errors.Is(err, search.ErrBounds) {
 		err = api.Refuse(api.ErrUnprocessable, "%s%s", prefix, asSentence(err.Error()))
 	}

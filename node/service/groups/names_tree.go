@@ -16,10 +16,27 @@ import (
 type Group struct {
 	Name    string       `json:"name"`
 	Parents []ids.Object `json:"parents,omitempty"` // may include objects that are not groups
+	Created int64        `json:"-"`                 // Unix milliseconds
 }
 
 // Tree holds the device groups that a user can see, by ID.
 type Tree map[ids.Object]Group
+
+// Path returns the path of a group through its first parents.
+func (t Tree) Path(id ids.Object) string {
+	var names []string
+	for range t { // no path is longer, unless it is a cycle
+		g := t[id]
+		names = append(names, g.Name)
+		parent := slices.IndexFunc(g.Parents, t.Has)
+		if parent < 0 {
+			break
+		}
+		id = g.Parents[parent]
+	}
+	slices.Reverse(names)
+	return strings.Join(names, "/")
+}
 
 // Has reports whether the tree has a group with the given ID.
 func (t Tree) Has(id ids.Object) bool {
@@ -29,7 +46,8 @@ func (t Tree) Has(id ids.Object) bool {
 
 // With returns a copy of the tree in which one group is replaced.
 func (t Tree) With(id ids.Object, g Group) Tree {
-	changed := maps.Clone(t)
+	changed := Tree{}
+	maps.Copy(changed, t)
 	changed[id] = g
 	return changed
 }
@@ -129,36 +147,6 @@ func (t Tree) WithSubgroups(groups []ids.Object) []ids.Object {
 	return slices.Sorted(maps.Keys(seen))
 }
 
-// matchPinned is like Match for a value that may have been resolved earlier. The groups in pinned then replace a
-// name or a path, and are added to the current matches of a pattern.
-func (t Tree) matchPinned(v *search.Value, pinned search.Groups) []ids.Object {
-	earlier := pinned[v.Name()]
-	if len(earlier) > 0 && !v.Open {
-		return earlier
-	}
-	return append(t.Match(v), earlier...)
-}
-
-// Resolve returns the groups, including subgroups, that each group value of a search selects. It returns
-// api.ErrUnprocessable if a pinned group has been deleted, or if a group is missing that the search's purpose
-// requires.
-func (t Tree) Resolve(s *search.Search) (search.Groups, error) {
-	groups := search.Groups{}
-	for _, w := range search.GroupTerms(s) {
-		for _, v := range w.Values {
-			found := t.matchPinned(&v, s.Pinned)
-			if slices.ContainsFunc(found, func(id ids.Object) bool { return !t.Has(id) }) {
-				return nil, api.Refuse(api.ErrUnprocessable, "The group %.100q no longer exists.", v.Text)
-			}
-			if len(found) == 0 && (s.Purpose == search.ToAct || s.Purpose == search.ToStore && w.Not && !v.Open) {
-				return nil, Missing(&v)
-			}
-			groups[v.Name()] = t.WithSubgroups(found)
-		}
-	}
-	return groups, nil
-}
-
 // Missing returns the error for a group value that matches no group.
 func Missing(v *search.Value) error {
 	if v.Open {
@@ -174,11 +162,4 @@ func without(groups, others []ids.Object) []ids.Object {
 		_, found := slices.BinarySearch(others, id)
 		return found
 	})
-}
-
-func byID(groups []ids.Object) (values []search.Value) {
-	for _, id := range groups {
-		values = append(values, search.GroupByID(id))
-	}
-	return values
 }

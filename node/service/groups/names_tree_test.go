@@ -1,16 +1,16 @@
 package groups
 
 import (
-	"errors"
 	"fmt"
 	"testing"
 
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
-	"dormouse/node/api"
 )
 
-func below(name string, parents ...ids.Object) Group { return Group{name, parents} }
+func below(name string, parents ...ids.Object) Group {
+	return Group{Name: name, Parents: parents, Created: 1}
+}
 
 var city = Tree{
 	1: below("North"), 2: below("Hospital", 1), 3: below("Ward", 2), 4: below("South"), 5: below("Hospital", 4),
@@ -36,55 +36,5 @@ func TestMatch(t *testing.T) {
 		if got := fmt.Sprint(city.Match(&parse(t, "group:"+value).GroupValues()[0])); got != want {
 			t.Errorf("%s matches %s, want %s", value, got, want)
 		}
-	}
-}
-
-func TestResolveDependsOnThePurpose(t *testing.T) {
-	missing := api.ErrUnprocessable
-	for filter, want := range map[string][3]error{ // to show, to store and to act
-		"group:North -group:South/Hospital": {},
-		"-group:Hospital,Hospitl":           {nil, missing, missing},
-		"-groupid:99":                       {nil, missing, missing},
-		"group:Future":                      {nil, nil, missing},
-		"-group:Test*":                      {nil, nil, missing},
-		"-group:North/Hospital":             {},
-		`-group:"Old Town"`:                 {},
-	} {
-		s := parse(t, filter)
-		for s.Purpose = range search.ToAct + 1 {
-			if _, err := city.Resolve(s); !errors.Is(err, want[s.Purpose]) {
-				t.Errorf("%s with the purpose %d: %v", filter, s.Purpose, err)
-			}
-		}
-	}
-}
-
-func TestCheckRemoval(t *testing.T) {
-	for _, c := range []struct {
-		filter    search.StoredFilter
-		removed   ids.Object
-		isRefused bool
-	}{
-		{search.StoredFilter{Text: "group:Ward"}, 3, false},
-		{search.StoredFilter{Text: "-group:Ward"}, 3, true},
-		{search.StoredFilter{Text: "-group:Ward"}, 2, false},
-		{search.StoredFilter{Text: "-group:Ward", Stops: true}, 3, false},
-		{search.StoredFilter{Text: "-group:Hospital", Stops: true}, 2, true}, // a namesake remains
-		{search.StoredFilter{Text: "-group:North", Stops: true}, 3, true},
-		{search.StoredFilter{Text: "-group:W*", Stops: true}, 3, true},
-		{search.StoredFilter{Text: "-group:North/*"}, 1, true},
-		{search.StoredFilter{Text: "group:X", Pinned: search.Groups{"X": {2}}, Excludes: true, Stops: true}, 2, false},
-		{search.StoredFilter{Text: "group:X", Pinned: search.Groups{"X": {2}}, Excludes: true, Stops: true}, 3, true},
-	} {
-		if err := city.CheckRemoval([]ids.Object{c.removed}, c.filter); errors.Is(err, api.ErrConflict) != c.isRefused {
-			t.Errorf("removing %d with %+v: %v", c.removed, c.filter, err)
-		}
-	}
-}
-
-func TestKeepPaths(t *testing.T) {
-	const filter = "group:North,North/* -group:North/Hospital/Ward"
-	if got := city.KeepPaths(filter, 2, city.With(2, below("Hospital", 6))); got != "group:North,North/* -groupid:3" {
-		t.Errorf("got %s", got)
 	}
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // sample has the group Pier below two parents, two groups named Harbour, and a parent that is not a group.
-var sample = NewTableTree(map[ids.Object]TableGroup{
+var sample = NewTableTree(map[ids.Object]Group{
 	1: {Name: "North"},
 	2: {Name: "Harbour", Parents: []ids.Object{1}},
 	3: {Name: "Pier", Parents: []ids.Object{2, 5}},
@@ -70,13 +70,13 @@ func TestParentAndAncestors(t *testing.T) {
 }
 
 func TestCyclesAndLongChainsEnd(t *testing.T) {
-	cycle := NewTableTree(map[ids.Object]TableGroup{1: {"a", []ids.Object{2}}, 2: {"b", []ids.Object{1}}})
+	cycle := NewTableTree(map[ids.Object]Group{1: below("a", 2), 2: below("b", 1)})
 	if table := cycle.Table(TableQuery{Parent: 1, Depth: AllLevels, Size: 9}, nil); len(table.Groups) != 2 {
 		t.Errorf("a cycle gives %+v", table)
 	}
-	chain := map[ids.Object]TableGroup{}
+	chain := map[ids.Object]Group{}
 	for id := ids.Object(1); id <= 20; id++ {
-		chain[id] = TableGroup{id.String(), []ids.Object{id - 1}}
+		chain[id] = below(id.String(), id-1)
 	}
 	path := NewTableTree(chain).Table(TableQuery{Parent: 20, Depth: 1, Size: 1}, nil).Parent.Path
 	if path != "…/5/6/7/8/9/10/11/12/13/14/15/16/17/18/19/20" {

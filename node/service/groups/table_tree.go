@@ -15,21 +15,15 @@ import (
 // begins with an ellipsis.
 const MaxPathNames = 16
 
-// TableGroup is a device group as it is stored.
-type TableGroup struct {
-	Name    string
-	Parents []ids.Object // may include objects that are not groups
-}
-
 // TableTree holds the device groups of a tenant with their relations. It is immutable.
 type TableTree struct {
-	groups   map[ids.Object]TableGroup
+	groups   map[ids.Object]Group
 	children map[ids.Object][]ids.Object // sorted by name; the key 0 has the topmost groups
 }
 
 // NewTableTree arranges groups as a tree. A group is topmost if none of its parents is among the groups.
-func NewTableTree(groups map[ids.Object]TableGroup) *TableTree {
-	t := &TableTree{groups: make(map[ids.Object]TableGroup, len(groups)), children: map[ids.Object][]ids.Object{}}
+func NewTableTree(groups map[ids.Object]Group) *TableTree {
+	t := &TableTree{groups: make(map[ids.Object]Group, len(groups)), children: map[ids.Object][]ids.Object{}}
 	isUnknown := func(id ids.Object) bool { _, known := groups[id]; return !known }
 	for id, g := range groups {
 		g.Parents = slices.DeleteFunc(slices.Clone(g.Parents), isUnknown)

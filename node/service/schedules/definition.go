@@ -30,9 +30,10 @@ var kind = system.NewKind[record]("schedule", ChangePermissions, maxSchedules, n
 type record struct {
 	ID int64 `json:"id,string"` // random, so that a new schedule does not inherit the runs of a removed one
 	Definition
-	Groups      []savedGroup `json:"groups,omitempty"`
-	Editor      editor       `json:"editor"`
-	PauseReason string       `json:"pauseReason,omitempty"`
+	Selections  search.Selections `json:"selections,omitempty"`
+	Groups      []savedGroup      `json:"groups,omitempty"` // only until the schedule has Selections
+	Editor      editor            `json:"editor"`
+	PauseReason string            `json:"pauseReason,omitempty"`
 	// Since is when the schedule was created, resumed, or given other times. No run that was due earlier starts.
 	Since   time.Time   `json:"since"`
 	Restore restoreMark `json:"restore,omitzero"`

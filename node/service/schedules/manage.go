@@ -6,12 +6,9 @@ import (
 	"encoding/json"
 	"math"
 	mathrand "math/rand/v2"
-	"slices"
 
 	"dormouse/actors/changelog"
 	"dormouse/actors/command"
-	"dormouse/codec/platform"
-	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
@@ -74,9 +71,9 @@ func (s *Service) Update(ctx context.Context, by *access.Principal, name string,
 // devices only if one of the two changes. The times of a schedule can be changed although its group is gone.
 func (s *Service) edit(ctx context.Context, by *access.Principal, d *definition, c *Change, review Review) (warnings []string, err error) {
 	r := &d.Record
-	before := r.Definition
+	before := *r
 	r.apply(c, by.Actor(), s.now())
-	p, err := s.validate(by, &r.Definition, &before)
+	p, err := s.validate(by, &r.Definition, &before.Definition)
 	if err != nil {
 		return nil, err
 	}
@@ -85,23 +82,28 @@ func (s *Service) edit(ctx context.Context, by *access.Principal, d *definition,
 		return nil, err
 	}
 	r.Editor = editor{by.Home, by.User, user.Created}
-	isUnchanged := r.Command == before.Command && r.Group == before.Group && r.Filter == before.Filter
-	named, err := s.newGroupChecker(ctx, d.tenant).identify(&p)
+	names := s.binder(ctx, d.tenant)
+	isSame, err := r.bind(names, &before)
 	obstacle, err := asObstacle(err)
 	switch {
 	case err != nil:
 		return nil, err
-	case obstacle != "" && isUnchanged:
-		return nil, nil
 	case obstacle != "" && r.Group != "":
-		return nil, invalid("group", "%s", obstacle)
+		return nil, invalid("group", "The group %s does not exist.", r.Group)
 	case obstacle != "":
 		return nil, invalid("filter", "%s", obstacle)
 	}
-	isUnchanged = isUnchanged && slices.EqualFunc(r.Groups, named, savedGroup.isSameAs)
-	r.Groups = named
+	obstacle, err = groupObstacle(names, r)
+	switch {
+	case err != nil, obstacle != "" && r.Command == before.Command:
+		return nil, err
+	case obstacle != "":
+		return nil, invalid("command", "cannot be changed while the schedule is blocked. %s", obstacle)
+	}
+	shown := r.shown(names)
+	p.selection.Filter = shown.Filter
 	err = s.checkSpacing(ctx, d.tenant, &p)
-	if err != nil || isUnchanged {
+	if err != nil || isSame && r.Command == before.Command {
 		return nil, err
 	}
 	prototype := p.request(d.Name, s.now()).Prototype
@@ -109,7 +111,7 @@ func (s *Service) edit(ctx context.Context, by *access.Principal, d *definition,
 	if err != nil {
 		return nil, err
 	}
-	return review(&r.Definition)
+	return review(&shown)
 }
 
 // validate checks everything about a definition that does not depend on the tenant's devices and groups. The
@@ -213,30 +215,3 @@ func (s *Service) RunNow(ctx context.Context, by *access.Principal, name string,
 	}
 	return run, nil
 }
-
-// RewriteFilters applies rewrite to the filter of each of a tenant's schedules, so that they follow a renamed group. The
-// schedules keep their editors. The method is a services.FilterRewriter.
-func (s *Service) RewriteFilters(ctx context.Context, tenant string, rewrite func(filter string) string) error {
-	list, err := s.definitions(access.Named(tenant))
-	if err != nil {
-		return err
-	}
-	for _, d := range list {
-		old := d.Record.Filter
-		if old == "" || old == platform.AllDevices {
-			continue
-		}
-		d.Record.Filter = rewrite(old)
-		if d.Record.Filter == old {
-			continue
-		}
-		_, err = kind.Put(ctx, s.o.Group, system.NodeIn(tenant), d.Name, d.Record, d.Revision)
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// StoredFilter describes the filters that RewriteFilters visits.
-var StoredFilter = search.StoredFilter{Owner: "a schedule", Stops: true}

@@ -8,6 +8,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/campaigns"
+	"dormouse/node/service/selections"
 )
 
 // An obstacle is a sentence that says why a schedule cannot start its runs. It is empty if there is none.
@@ -61,12 +62,12 @@ func asObstacle(err error) (string, error) {
 }
 
 // obstacleOf returns what would keep a run from starting now, as far as this node knows.
-func (s *Service) obstacleOf(d *definition, p *plan, groups groupChecker) (string, error) {
+func (s *Service) obstacleOf(d *definition, names *selections.Binder) (string, error) {
 	obstacle, err := s.editorObstacle(d)
 	if obstacle != "" || err != nil {
 		return obstacle, err
 	}
-	return groups.obstacle(&d.Record, p)
+	return groupObstacle(names, &d.Record)
 }
 
 // Blocked returns the schedules of a tenant that cannot start their runs, that a restore has paused, or whose runs do not
@@ -76,9 +77,9 @@ func (s *Service) Blocked(ctx context.Context, tenant string) (blocked []api.Blo
 	list, err := s.definitions(tenant)
 	ctx, cancel := context.WithTimeout(ctx, showTimeout)
 	defer cancel()
-	groups := s.newGroupChecker(ctx, tenant)
+	names := s.binder(ctx, tenant)
 	for _, d := range list {
-		p, parseErr := d.Record.parse()
+		_, parseErr := d.Record.parse()
 		if d.Record.PauseReason == pausedByRestore {
 			blocked = append(blocked, api.BlockedSchedule{Name: d.Name, Reason: "The restore from a backup has paused it. Resume it when it should run again."})
 		}
@@ -86,7 +87,7 @@ func (s *Service) Blocked(ctx context.Context, tenant string) (blocked []api.Blo
 			continue
 		}
 		one := api.BlockedSchedule{Name: d.Name}
-		one.Reason, _ = s.obstacleOf(&d, &p, groups)
+		one.Reason, _ = s.obstacleOf(&d, names)
 		if one.Reason == "" && ctx.Err() == nil {
 			one.Partly = true
 			one.Reason, _ = s.historyOf(&d).shortfall()

@@ -10,6 +10,7 @@ import (
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
 	"dormouse/node/service/campaigns"
+	"dormouse/node/service/selections"
 )
 
 // Users reads users and tenants from this node's replica of the system group. Package node/service/login implements it.
@@ -22,11 +23,12 @@ type Users interface {
 // Options holds the dependencies of a Service. All fields are required. The functions name tenants in their stored form
 // (see access.Stored).
 type Options struct {
-	Group     *system.Group
-	Bulk      *campaigns.Service
-	Users     Users
-	Tenants   func() ([]string, error)
-	Suspended func() map[string]bool
+	Group      *system.Group
+	Bulk       *campaigns.Service
+	Users      Users
+	Selections *selections.Registry
+	Tenants    func() ([]string, error)
+	Suspended  func() map[string]bool
 }
 
 // Service manages and runs the schedules of all tenants. Its methods are safe for concurrent use.
@@ -34,6 +36,7 @@ type Service struct {
 	o      Options
 	door   *owner.Door
 	runner *owner.Runner
+	use    *selections.Use
 	// byHome holds the schedules of all tenants by their home shards, as they were at most watchEvery ago.
 	byHome atomic.Pointer[map[ids.Shard][]definition]
 }
@@ -48,6 +51,7 @@ type definition struct {
 func New(o Options) *Service {
 	s := &Service{o: o}
 	s.door, _ = o.Bulk.Door()
+	s.use = s.declareSelections()
 	s.runner = s.door.NewRunner("cannot yet start or record the runs of schedules that are due", s.runDue)
 	return s
 }

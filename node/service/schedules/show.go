@@ -14,6 +14,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/campaigns"
+	"dormouse/node/service/selections"
 )
 
 const (
@@ -53,7 +54,7 @@ func (s *Service) showSaved(ctx context.Context, d *definition, warnings []strin
 func (s *Service) show(ctx context.Context, tenant string, defined ...definition) ([]Schedule, error) {
 	ctx, cancel := context.WithTimeout(ctx, showTimeout)
 	defer cancel()
-	groups := s.newGroupChecker(ctx, tenant)
+	names := s.binder(ctx, tenant)
 	list := make([]Schedule, len(defined))
 	for i, d := range defined {
 		when, err := d.Record.parse()
@@ -61,16 +62,16 @@ func (s *Service) show(ctx context.Context, tenant string, defined ...definition
 			return nil, err
 		}
 		one := &list[i]
-		*one = Schedule{Name: d.Name, Definition: d.Record.Definition, Paused: d.Record.isPaused()}
+		*one = Schedule{Name: d.Name, Definition: d.Record.shown(names), Paused: d.Record.isPaused()}
 		one.Command = command.Blank(one.Command, s.door.Env.ModelOf(access.Stored(tenant))) // a resource may have become secret
 		one.Editor = d.Record.Editor.String()
-		if d.Record.Group != "" && len(d.Record.Groups) > 0 {
-			one.GroupPath = groups.path(d.Record.Groups[0])
+		if d.Record.Group != "" {
+			one.GroupPath = groupPath(names, &d.Record)
 		}
 		if advice := cronPitfall(d.Record.Cron); advice != "" {
 			one.Warnings = append(one.Warnings, advice)
 		}
-		stateErr := s.addState(one, &d, &when, groups)
+		stateErr := s.addState(one, &d, names)
 		runsErr := s.addRuns(ctx, one, &d, &when)
 		if err := cmp.Or(stateErr, runsErr); err != nil {
 			_, sentence := api.Judge(err)
@@ -80,7 +81,7 @@ func (s *Service) show(ctx context.Context, tenant string, defined ...definition
 	return list, nil
 }
 
-func (s *Service) addState(one *Schedule, d *definition, when *plan, groups groupChecker) (err error) {
+func (s *Service) addState(one *Schedule, d *definition, names *selections.Binder) (err error) {
 	if one.Paused {
 		one.State = Paused
 		one.Reason = d.Record.PauseReason
@@ -90,7 +91,7 @@ func (s *Service) addState(one *Schedule, d *definition, when *plan, groups grou
 		one.Warnings = append(one.Warnings, endpoint.WaitsForClock)
 	}
 	one.State = Active
-	one.Reason, err = s.obstacleOf(d, when, groups)
+	one.Reason, err = s.obstacleOf(d, names)
 	if one.Reason != "" {
 		one.State = Blocked
 	}

@@ -82,11 +82,14 @@ func (s *Service) readCurrent(ctx context.Context, tenant, name string) (*curren
 	return c, err
 }
 
-// checkGroups sets the obstacle of a schedule that has lost a group, unless it has another obstacle.
+// checkGroups sets the obstacle of a schedule that has lost a group, unless it has another obstacle. It also gives the filter of
+// the next run the current names of its groups.
 func (s *Service) checkGroups(ctx context.Context, c *current) (err error) {
+	names := s.binder(ctx, c.tenant)
 	if c.obstacle == "" {
-		c.obstacle, err = s.newGroupChecker(ctx, c.tenant).obstacle(&c.Record, &c.plan)
+		c.obstacle, err = groupObstacle(names, &c.Record)
 	}
+	c.plan.selection.Filter = c.Record.shown(names).Filter
 	return err
 }
 
@@ -94,7 +97,7 @@ func (s *Service) checkGroups(ctx context.Context, c *current) (err error) {
 func (s *Service) start(w *campaigns.RunWriter, h history, c *current, p *progress, run *Run, key api.IdempotencyKey) error {
 	run.Started = s.now()
 	request := c.plan.request(c.Name, run.Started)
-	started, retired, err := w.Start(campaigns.RunOf{Schedule: h.id, Number: p.Runs + 1}, &request, c.Record.Editor.String(), key)
+	started, retired, err := w.Start(campaigns.RunOf{Schedule: h.id, Number: p.Runs + 1}, &request, c.Record.selection(), c.Record.Editor.String(), key)
 	if err != nil {
 		*run = Run{Outcome: run.Outcome, Due: run.Due}
 		return err

@@ -21,6 +21,7 @@ import (
 	"dormouse/node/service/campaigns"
 	"dormouse/node/service/fleet/fleettest"
 	"dormouse/node/service/schedules"
+	"dormouse/node/service/selections/selectionstest"
 )
 
 const tenant = access.Management
@@ -98,7 +99,7 @@ func (w *world) start() {
 		Door: n.Door, State: n.Store, Logger: n.Door.Logger, Fleet: func(tenant string) campaigns.Fleet { return n.Fleet.In(tenant) },
 	})
 	w.schedules = schedules.New(schedules.Options{
-		Group: w.group, Bulk: w.bulk, Users: w,
+		Group: w.group, Bulk: w.bulk, Users: w, Selections: selectionstest.On(n.Fleet.In("")),
 		Tenants: func() ([]string, error) { return []string{""}, nil }, Suspended: func() map[string]bool { return nil },
 	})
 	ctx, cancel := context.WithCancel(context.Background())

@@ -24,11 +24,17 @@ func (e *Entry) Attributes() attributes.Set {
 	if !e.row.hasAttributes {
 		return ""
 	}
+	card := e.afterOwnTexts()
+	return attributes.Set(card[2:][:int(card[0])<<8|int(card[1])])
+}
+
+// afterOwnTexts returns the table's cards from the end of the device's own texts on.
+func (e *Entry) afterOwnTexts() string {
 	card := e.table.cards[e.row.own:]
 	for range ownSerial + 1 {
 		card = card[1+int(card[0]):]
 	}
-	return attributes.Set(card[2:][:int(card[0])<<8|int(card[1])])
+	return card
 }
 
 // HasAttributes reports whether any device in the table has attributes.

@@ -182,13 +182,15 @@ func (s *Stream) Take() ids.Object {
 
 // Device fills d with the device's attributes for evaluating a search filter. The argument needs selects the
 // fields to set (see search.Search.Needs). The device's node and its resource values are never set. Device
-// reuses the memory of d.Groups.
+// reuses the memory of d.Groups and d.Predecessors.
 func (e *Entry) Device(needs search.Needs, d *search.Device) {
 	if needs.Has(search.Free) {
 		d.Name = e.own(ownName)
 		d.Endpoint = e.own(ownEndpoint)
 		d.Serial = e.own(ownSerial)
 		d.Attributes = e.Attributes()
+		d.ID = e.ID()
+		d.Predecessors = e.appendPredecessors(d.Predecessors[:0])
 	}
 	if needs.Has(search.Type) {
 		d.Type = e.kind()

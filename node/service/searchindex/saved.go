@@ -18,7 +18,7 @@ const (
 	// flags(1).
 	savedRowLen = 29
 	// The bits in the flags of a saved row.
-	savedCut, savedHasAttributes, savedIsReplaced = 1, 2, 4
+	savedCut, savedHasAttributes, savedIsReplaced, savedHasLine = 1, 2, 4, 8
 	// maxUnwritten is the size in bytes up to which a saved table is kept in memory instead of in a
 	// file.
 	maxUnwritten = 32 << 10
@@ -53,6 +53,9 @@ func save(t *Table, dir string) (*savedTable, error) {
 		}
 		if r.isReplaced {
 			b[len(b)-1] |= savedIsReplaced
+		}
+		if r.hasLine {
+			b[len(b)-1] |= savedHasLine
 		}
 	}
 	b = append(b, t.cards...)
@@ -90,6 +93,7 @@ func (s *savedTable) load() *Table {
 			id: ids.Endpoint(order.Uint64(b)), created: order.Uint32(b[8:]), own: order.Uint32(b[12:]), shared: order.Uint32(b[16:]),
 			position: geo.Point{Lat: int32(order.Uint32(b[20:])), Lng: int32(order.Uint32(b[24:]))},
 			cut:      b[28]&savedCut != 0, hasAttributes: b[28]&savedHasAttributes != 0, isReplaced: b[28]&savedIsReplaced != 0,
+			hasLine: b[28]&savedHasLine != 0,
 		}
 		b = b[savedRowLen:]
 	}

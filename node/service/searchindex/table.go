@@ -41,7 +41,8 @@ type row struct {
 	cut      bool // some texts were truncated
 
 	isReplaced    bool // another device has taken this device's place
-	hasAttributes bool // the own card ends with the device's attributes
+	hasAttributes bool // the own card has the device's attributes
+	hasLine       bool // the own card ends with the device's predecessors
 }
 
 // Len returns the number of devices in the table.
@@ -76,12 +77,14 @@ func (m *maker) add(id ids.Endpoint, record []byte) error {
 	}
 	m.facts.read(&g)
 	r := row{id: id, created: seconds(g.Created), own: m.place(), cut: m.facts.cut, position: m.facts.position}
+	var links replacement.Record
 	if g.Replacement != nil {
-		links, _ := replacement.Parse(g.Replacement) // a malformed section is reported when the device is read
-		r.isReplaced = links.IsReplaced()
+		links, _ = replacement.Parse(g.Replacement) // a malformed section is reported when the device is read
 	}
+	r.isReplaced = links.IsReplaced()
+	r.hasLine = len(links.Previous.Line) > 0
 	r.hasAttributes = len(m.facts.attributes) > 0
-	m.cards = m.facts.appendOwn(m.cards)
+	m.cards = appendLine(m.facts.appendOwn(m.cards), links.Previous.Line)
 	m.card = m.facts.appendShared(m.card[:0])
 	at, found := m.shared[string(m.card)]
 	if !found {

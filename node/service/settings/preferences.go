@@ -6,9 +6,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
-	"net/url"
 	"slices"
-	"strings"
 
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/search"
@@ -17,16 +15,20 @@ import (
 	"dormouse/node/api/preferences"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
+	"dormouse/node/service/selections"
 )
 
 // Preferences reads and changes the preferences of the calling user. It is safe for concurrent use.
 type Preferences struct {
 	group *system.Group
+	use   *selections.Use
 }
 
 // NewPreferences returns a store that keeps preferences in the system group g.
-func NewPreferences(g *system.Group) *Preferences {
-	return &Preferences{g}
+func NewPreferences(g *system.Group, registry *selections.Registry) *Preferences {
+	s := &Preferences{group: g}
+	s.use = s.declareSelections(registry)
+	return s
 }
 
 // Door returns the router for calls to the node that applies changes. It implements owner.Service.
@@ -41,18 +43,27 @@ func (s *Preferences) System() *system.Group { return s.group }
 
 const recordVersion = 1
 
+// maxRecordBytes limits a user's record together with the bindings of its views.
+const maxRecordBytes = 8 * preferences.MaxBytes
+
+// userRecord is the stored form of a user's preferences.
+type userRecord struct {
+	preferences.Preferences
+	Selections map[uint64]search.Selections `json:"selections,omitempty"` // by the ID of the view
+}
+
 // recordKey returns the key of a user's preferences record. The key has the same prefix as the tenant's other
 // configuration records, so that deleting those records also deletes the preferences.
 func recordKey(tenant, user string) []byte { return []byte(tenant + "\x00preferences\x00" + user) }
 
 // read returns a user's preferences from this node's replica of the system group, or the defaults if
 // there is no record. revision is the number of times that the record has been changed.
-func (s *Preferences) read(by *access.Principal) (p preferences.Preferences, revision uint64, err error) {
+func (s *Preferences) read(by *access.Principal) (p userRecord, revision uint64, err error) {
 	value, found, err := s.group.Get(wire.ClassDefinition, recordKey(by.Home, by.User))
 	if err != nil {
 		return p, 0, err
 	}
-	p = preferences.Preferences{DeviceColumns: []string{}, Views: []preferences.View{}}
+	p.Preferences = preferences.Preferences{DeviceColumns: []string{}, Views: []preferences.View{}}
 	if !found {
 		return p, 0, nil
 	}
@@ -66,34 +77,43 @@ func (s *Preferences) read(by *access.Principal) (p preferences.Preferences, rev
 }
 
 // Get returns the user's preferences, or the defaults if the user has chosen nothing.
-func (s *Preferences) Get(by *access.Principal) (preferences.Preferences, error) {
-	p, _, err := s.read(by)
-	return p, err
+func (s *Preferences) Get(ctx context.Context, by *access.Principal) (preferences.Preferences, error) {
+	r, _, err := s.read(by)
+	return r.shown(s.binder(ctx, by)), err
+}
+
+// Stored is like Get, but reads nothing besides the user's record. The filters of its views may have outdated names.
+func (s *Preferences) Stored(by *access.Principal) (preferences.Preferences, error) {
+	r, _, err := s.read(by)
+	return r.Preferences, err
 }
 
 // Change applies a partial update to the calling user's preferences, and returns the updated
 // preferences.
 func (s *Preferences) Change(ctx context.Context, by *access.Principal, c preferences.Change) (preferences.Preferences, error) {
 	got, err := s.call(ctx, by, edit{Change: &c})
-	return got.Preferences, err
+	return got.Preferences.shown(s.binder(ctx, by)), err
 }
 
 // SaveView stores a view for the calling user, replacing any view with the same page and name, and
 // returns the stored view.
 func (s *Preferences) SaveView(ctx context.Context, by *access.Principal, n preferences.NewView) (preferences.View, error) {
-	query, _ := url.ParseQuery(strings.TrimPrefix(n.Query, "?")) // SaveView rejects a malformed query
-	if err := search.CheckLevel(query.Get(preferences.FilterParameter), s.group.FormatLevel()); err != nil {
+	if err := search.CheckLevel(filterOf(n.Query), s.group.FormatLevel()); err != nil {
 		return preferences.View{}, err
 	}
-	got, err := s.call(ctx, by, edit{Save: &n})
-	return got.View, err
+	bound, err := s.bind(ctx, by, &n)
+	if err != nil {
+		return preferences.View{}, err
+	}
+	got, err := s.call(ctx, by, edit{Save: &n, Selections: bound})
+	return got.Preferences.show(s.binder(ctx, by), got.View), err
 }
 
 // PinView sets whether one of the calling user's saved views is shown on the overview page, and returns
 // the updated view.
 func (s *Preferences) PinView(ctx context.Context, by *access.Principal, id uint64, pinned bool) (preferences.View, error) {
 	got, err := s.call(ctx, by, edit{View: id, Pinned: &pinned})
-	return got.View, err
+	return got.Preferences.show(s.binder(ctx, by), got.View), err
 }
 
 // DeleteView deletes one of the calling user's saved views. It returns api.ErrNotFound if the user
@@ -116,14 +136,18 @@ type edit struct {
 	Save   *preferences.NewView `json:"save,omitempty"`
 	View   uint64               `json:"view,omitempty"`
 	Pinned *bool                `json:"pinned,omitempty"`
+
+	// Selections has the bindings for the view of Save or Rebind. Both fields are sent from format level 9 on.
+	Selections search.Selections `json:"selections,omitempty"`
+	Rebind     *preferences.View `json:"rebind,omitempty"` // as it must still be stored
 }
 
 // editResult holds a user's preferences and their revision after an edit, and the view that was saved
 // or pinned.
 type editResult struct {
-	Preferences preferences.Preferences `json:"preferences"`
-	Revision    uint64                  `json:"revision"`
-	View        preferences.View        `json:"view,omitzero"`
+	Preferences userRecord       `json:"preferences"`
+	Revision    uint64           `json:"revision"`
+	View        preferences.View `json:"view,omitzero"`
 }
 
 var editMethod = system.NewMethod("editPreferences", owner.Once, (*Preferences).applyEdit)
@@ -158,7 +182,9 @@ func (s *Preferences) applyEdit(ctx context.Context, at owner.Here, by *access.P
 			return err
 		}
 		after, _ := json.Marshal(got.Preferences)
-		if len(after) > preferences.MaxBytes && len(after) > len(before)+len("false") { // always allow unpinning, which adds a byte
+		typed, _ := json.Marshal(got.Preferences.Preferences)
+		isTooLarge := len(typed) > preferences.MaxBytes || len(after) > maxRecordBytes
+		if isTooLarge && e.Rebind == nil && len(after) > len(before)+len("false") { // always allow unpinning, which adds a byte
 			return api.Refuse(api.ErrLimit, "Your preferences and saved views would exceed the limit of %d bytes. Delete a view first.", preferences.MaxBytes)
 		}
 		if !bytes.Equal(before, after) {
@@ -172,12 +198,21 @@ func (s *Preferences) applyEdit(ctx context.Context, at owner.Here, by *access.P
 
 // apply applies the edit to p, and returns the view that was saved or pinned, if any. A newly created
 // view gets the ID newID.
-func (e *edit) apply(p *preferences.Preferences, newID uint64) (preferences.View, error) {
+func (e *edit) apply(p *userRecord, newID uint64) (preferences.View, error) {
 	if e.Change != nil {
 		return preferences.View{}, p.Apply(e.Change)
 	}
 	if e.Save != nil {
-		return p.SaveView(e.Save, newID)
+		view, err := p.SaveView(e.Save, newID)
+		p.setSelections(view.ID, e.Selections)
+		return view, err
+	}
+	if e.Rebind != nil {
+		if !slices.Contains(p.Views, *e.Rebind) {
+			return preferences.View{}, api.Refuse(api.ErrConflict, "The view has been changed.")
+		}
+		p.setSelections(e.Rebind.ID, e.Selections)
+		return *e.Rebind, nil
 	}
 	i, err := p.FindView(e.View)
 	if err != nil {
@@ -185,6 +220,7 @@ func (e *edit) apply(p *preferences.Preferences, newID uint64) (preferences.View
 	}
 	if e.Pinned == nil {
 		p.Views = slices.Delete(p.Views, i, i+1)
+		p.setSelections(e.View, nil)
 		return preferences.View{}, nil
 	}
 	p.Views[i].Pinned = *e.Pinned

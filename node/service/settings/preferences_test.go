@@ -13,12 +13,13 @@ import (
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
 	"dormouse/node/core/system/systemtest"
+	"dormouse/node/service/selections/selectionstest"
 )
 
 func TestRecordLivesUntilItsTenantGoes(t *testing.T) {
 	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{}})
 	g := system.New(system.Options{Store: systemtest.New(), Door: door})
-	s := NewPreferences(g)
+	s := NewPreferences(g, selectionstest.WithGroups(nil))
 	door.Open(nil, s)
 	turn := func(f func(*system.Change) error) {
 		at, _ := door.Led(ids.System)
@@ -46,13 +47,16 @@ func TestRecordLivesUntilItsTenantGoes(t *testing.T) {
 		t.Errorf("stored %q", got)
 	}
 	turn(func(c *system.Change) error { return c.DropDefinitions("acme") })
-	if p, err := s.Get(ann); err != nil || len(p.Views) != 0 {
+	if p, err := s.Get(t.Context(), ann); err != nil || len(p.Views) != 0 {
 		t.Errorf("after the tenant was removed: %+v, %v", p, err)
 	}
 }
 
 func TestEditIsGolden(t *testing.T) {
-	got, err := owner.Encode(nil, edit{&preferences.Change{Theme: new("dark")}, &preferences.NewView{Name: "A", Page: preferences.PageMap, Query: "q=a"}, 3, new(true)})
+	got, err := owner.Encode(nil, edit{
+		Change: &preferences.Change{Theme: new("dark")}, Save: &preferences.NewView{Name: "A", Page: preferences.PageMap, Query: "q=a"},
+		View: 3, Pinned: new(true),
+	})
 	if want := `{"change":{"theme":"dark"},"save":{"name":"A","page":"map","query":"q=a"},"view":3,"pinned":true}` + "\n"; err != nil || string(got) != want {
 		t.Errorf("%s, %v", got, err)
 	}

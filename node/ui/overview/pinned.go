@@ -22,7 +22,7 @@ type pinnedView struct {
 }
 
 func newPinnedList(v *web.Visit) (list pinnedList) {
-	for _, saved := range v.Preferences.Views {
+	for _, saved := range v.SavedViews() {
 		if !saved.Pinned {
 			continue
 		}

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"net/http"
 	"net/url"
 
 	"dormouse/node/api/preferences"
@@ -49,11 +50,21 @@ func ViewQuery(page, raw string) string {
 	return query.Encode()
 }
 
+// SavedViews returns the user's views with the current names of their groups. Each page has the user's other preferences, but
+// looking up these names is too slow for pages that show no view.
+func (v *Visit) SavedViews() []preferences.View {
+	var shown preferences.Preferences
+	if len(v.Preferences.Views) == 0 || v.Do(http.MethodGet, preferences.Path, nil, &shown) != nil {
+		return v.Preferences.Views
+	}
+	return shown.Views
+}
+
 // ListViews returns the user's views of one page, or of all pages for "".
 func (v *Visit) ListViews(page string) viewList {
 	list := viewList{Page: page, Query: ViewQuery(page, v.Query)}
 	list.Back = (&url.URL{Path: v.URL.Path, RawQuery: v.Query}).RequestURI()
-	for _, saved := range v.Preferences.Views {
+	for _, saved := range v.SavedViews() {
 		if page == "" || saved.Page == page {
 			list.Rows = append(list.Rows, viewRow{
 				saved, ViewPageNames[saved.Page], saved.Page == page && ViewQuery(page, saved.Query) == list.Query,

@@ -11,7 +11,7 @@ import (
 )
 
 // sample has the group Pier below two parents, and three groups named Harbour.
-var sample = Tree(groups.NewTableTree(map[ids.Object]groups.TableGroup{
+var sample = Tree(groups.NewTableTree(map[ids.Object]groups.Group{
 	1: {Name: "North"},
 	2: {Name: "Harbour", Parents: []ids.Object{1}},
 	3: {Name: "Pier", Parents: []ids.Object{2, 5}},

@@ -40,7 +40,7 @@ func checkFilter(member, text string) error {
 		}
 		return api.RefuseField(api.ErrUnprocessable, member, "%s", sentence)
 	}
-	_, err = search.ParseSelection(text)
+	_, err = search.ParseStrict(text)
 	if err != nil {
 		return invalid(member, "%v", err)
 	}

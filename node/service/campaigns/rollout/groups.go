@@ -36,8 +36,21 @@ func (p Pins) Search(filter string) (search search.Search, err error) {
 	if filter != "" {
 		search, err = ParseFilter(filter)
 	}
-	search.Pinned = p[filter]
+	search.Bound = p.Selection(filter).Groups
+	search.Mode = p.Selection(filter).Mode
+	search.IsStored = true
 	return search, err
+}
+
+// Selection returns a filter with the groups that p records for it.
+func (p Pins) Selection(filter string) search.Selection {
+	s := search.Selection{Text: filter, Mode: search.Act, Groups: search.BoundGroups{}}
+	for name, pinned := range p[filter] {
+		for _, id := range pinned {
+			s.Groups[name] = append(s.Groups[name], search.GroupRef{ID: id, Name: name})
+		}
+	}
+	return s
 }
 
 // Searches calls Search for each filter and returns the searches in the same order. It stops at the
@@ -57,7 +70,7 @@ func (p Pins) Searches(filters []string) (searches []search.Search, err error) {
 // identifies the groups by the IDs that p records for the filter, and takes their current names from the
 // argument all.
 func (p Pins) CurrentFilter(filter string, all groups.Tree) string {
-	return all.Unpin(filter, p[filter])
+	return all.Show(p.Selection(filter))
 }
 
 // WithFilters returns a copy of the plan in which each search filter is replaced by the result of
@@ -174,7 +187,7 @@ func (c *Course) pin(all groups.Tree, filters []string, target ids.Object, how p
 		}
 		groups := search.Groups{}
 		for _, v := range parsed.GroupValues() {
-			old := parsed.Pinned[v.Name()]
+			old := c.Pins[filter][v.Name()]
 			pinned, lost := c.existingPinnedGroups(all, old, how.replace)
 			if len(old) == 0 || v.Open || how.byName {
 				pinned = append(pinned, all.Match(&v)...)

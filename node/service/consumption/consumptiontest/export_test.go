@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"dormouse/internal/domain/search"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
@@ -180,7 +181,7 @@ func TestQueriesOfScheduledReports(t *testing.T) {
 		",n1,2026-10,520,": {date(10, 1), date(11, 1)}, ",n1,2026-10-25,500,": {date(10, 25), date(10, 26)},
 	} {
 		var file strings.Builder
-		if _, err := f.WriteReport(t.Context(), &file, valid, days[0], days[1], berlin, "csv", false); err != nil || !strings.Contains(file.String(), want) {
+		if _, err := f.WriteReport(t.Context(), &file, valid, search.Selection{Text: "group:North"}.Search(), days[0], days[1], berlin, "csv", false); err != nil || !strings.Contains(file.String(), want) {
 			t.Errorf("the report lacks %s: %v\n%s", want, err, &file)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/internal/domain/metering"
+	"dormouse/internal/domain/search"
 	"dormouse/node/service/consumption"
 )
 
@@ -39,7 +40,7 @@ func TestReadingsForBilling(t *testing.T) {
 
 	var file strings.Builder
 	const report = query + "&series=W.use&unit=l"
-	summary, err := f.WriteReport(t.Context(), &file, report, day(1), day(32), berlin, "csv", false)
+	summary, err := f.WriteReport(t.Context(), &file, report, search.Search{}, day(1), day(32), berlin, "csv", false)
 	if err != nil || summary != "Total:     3115.5 l\nMeters:    2\nDoubtful:  1 (0 incomplete, 1 missing)\n" ||
 		!strings.Contains(file.String(), ",5100.5,2026-10-01T00:00:00+02:00,8216,2026-11-01T00:00:00+01:00,004711\r\n") {
 		t.Errorf("%v\n%s%s", err, summary, &file)
@@ -63,7 +64,7 @@ func TestExcludedConsumptionMakesAMeterDoubtfulOnce(t *testing.T) {
 	f.addMeters()
 	f.Reader = excludingReader{f.Reader}
 	day := time.Date(2026, 10, 25, 0, 0, 0, 0, berlin)
-	summary, err := f.WriteReport(t.Context(), io.Discard, "series=W.use&unit=l&kind=interval&interval=30m", day, day.AddDate(0, 0, 1), berlin, "csv", false)
+	summary, err := f.WriteReport(t.Context(), io.Discard, "series=W.use&unit=l&kind=interval&interval=30m", search.Search{}, day, day.AddDate(0, 0, 1), berlin, "csv", false)
 	if err != nil || !strings.Contains(summary, "Doubtful:  3 (2 incomplete, 1 missing)") {
 		t.Errorf("%v\n%s", err, summary)
 	}

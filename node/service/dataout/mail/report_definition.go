@@ -1,12 +1,14 @@
 package mail
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
 	"strings"
 	"time"
 
+	"dormouse/internal/domain/search"
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -25,6 +27,8 @@ type record struct {
 	ID uint64 `json:"id,string"` // random, so a report that reuses a name gets a different ID
 	ReportDefinition
 	PauseReason string `json:"paused,omitempty"` // empty unless the report is paused
+
+	Selections search.Selections `json:"selections,omitempty"`
 }
 
 var kind = system.NewKind("report", access.TenantAdmin, maxReports, (*record).check).Showing((*record).auditView)
@@ -92,6 +96,11 @@ func normalizeDurations(query string) string {
 		}
 	}
 	return strings.Join(pairs, "&")
+}
+
+// onlyPauses reports whether the request pauses or resumes a report, and has no field of its definition.
+func (c *ReportChange) onlyPauses() bool {
+	return c.Paused != nil && c.To == nil && cmp.Or(c.Type, c.Query, c.Every, c.After, c.TimeZone, c.Format) == nil
 }
 
 // apply copies the fields that a request sets into the record. An empty text selects the field's default.

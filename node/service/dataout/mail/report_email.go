@@ -69,14 +69,21 @@ func (b *limitedBuffer) Write(data []byte) (int, error) {
 // prepare exports one period of a report. It stops exporting as soon as the file is too large to be attached, except
 // for consumption, whose summary needs all devices. If that export fails later, the email has only the link.
 func (s *Reports) prepare(ctx context.Context, d *definition, when schedule, p period, mayWait bool) (*email, error) {
-	if err := s.checkGroups(ctx, d); err != nil {
+	names := s.binder(ctx, d.tenant)
+	if err := checkGroups(names, &d.Record); err != nil {
 		return nil, err
 	}
 	r := &d.Record
 	exporter := s.o.Exporters[d.Record.Type]
 	export := ReportExport{Tenant: d.tenant, Query: r.Query, Every: r.Every, From: p.from, To: p.to, Zone: when.zone, Format: r.Format}
 	export.MayWait = mayWait
-	e := &email{report: d, period: p, link: strings.TrimSuffix(s.o.BaseURL, "/") + exporter.Link(export)}
+	export.Devices = r.selection().Search()
+	linked := export
+	linked.Query = r.linkedQuery(names)
+	if !s.o.Selections.StoresBindings() { // no device has a line, and other nodes may not know that key
+		export.Devices = r.selection().WithText(FilterOf(r.Query)).Search()
+	}
+	e := &email{report: d, period: p, link: strings.TrimSuffix(s.o.BaseURL, "/") + exporter.Link(linked)}
 	file := limitedBuffer{discards: r.Type == TypeConsumption}
 	var err error
 	e.summary, err = exporter.Write(ctx, &file, export)

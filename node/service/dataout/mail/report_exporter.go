@@ -9,12 +9,14 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/domain/search"
 )
 
 // ReportExport selects the content of one email.
 type ReportExport struct {
 	Tenant   string // as in the API
 	Query    string
+	Devices  search.Search // takes the place of the filter in Query, and may include its other parameters that select devices
 	Every    string
 	From, To time.Time // the start of the period and of the next period
 	Zone     *time.Location

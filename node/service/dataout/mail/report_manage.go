@@ -1,6 +1,7 @@
 package mail
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
 	"dormouse/node/service/groups"
+	"dormouse/node/service/selections"
 )
 
 // Create adds a report to the caller's tenant. The latest period that is due is sent soon afterwards.
@@ -30,7 +32,7 @@ func (s *Reports) Create(ctx context.Context, by *access.Principal, c ReportChan
 	if err != nil {
 		return Report{}, err
 	}
-	return s.present(&d)
+	return s.present(s.binder(ctx, d.tenant), &d)
 }
 
 // Update changes the named report. A period that has been sent is not sent again.
@@ -48,7 +50,7 @@ func (s *Reports) Update(ctx context.Context, by *access.Principal, name string,
 	if err != nil {
 		return Report{}, err
 	}
-	return s.present(&d)
+	return s.present(s.binder(ctx, d.tenant), &d)
 }
 
 // CheckSave validates the complete definition of a report, and stores nothing. The groups and the device that its
@@ -83,24 +85,38 @@ func (s *Reports) applyChange(ctx context.Context, by *access.Principal, d *defi
 			return invalidField("to", "%v", err)
 		}
 	}
-	if r.Type == before.Type && r.Query == before.Query && r.Every == before.Every {
+	if c.onlyPauses() {
 		return nil
 	}
-	err := s.o.Exporters[r.Type].Check(ctx, d.tenant, r.Query, r.Every)
-	if err == nil || !mustExist && errors.Is(err, api.ErrNotFound) {
-		_, err = groups.ParseSelection("", FilterOf(r.Query))
-	}
-	if err == nil {
-		err = search.CheckLevel(FilterOf(r.Query), s.o.Group.FormatLevel())
+	names := s.binder(ctx, d.tenant)
+	var err error
+	isSame := r.Query == before.Query || r.Query == before.shownQuery(names.Show)
+	if !isSame || r.Type != before.Type || r.Every != before.Every {
+		err = s.checkQuery(ctx, d, mustExist)
 	}
 	if err == nil && mustExist {
-		err = s.checkGroups(ctx, d)
+		err = r.bind(names, &before)
+	}
+	if err == nil && mustExist && !isSame {
+		err = names.Check(r.selection())
 	}
 	if isUserError(err) {
 		_, message := api.Judge(err)
 		return invalidField("query", "%s", message)
 	}
 	return err
+}
+
+func (s *Reports) checkQuery(ctx context.Context, d *definition, mustExist bool) error {
+	r := &d.Record
+	err := s.o.Exporters[r.Type].Check(ctx, d.tenant, r.Query, r.Every)
+	if err == nil || !mustExist && errors.Is(err, api.ErrNotFound) {
+		_, err = groups.ParseSelection("", FilterOf(r.Query))
+	}
+	if err == nil {
+		_, err = search.Parse(selectionText(r.Query))
+	}
+	return cmp.Or(err, search.CheckLevel(FilterOf(r.Query), s.o.Group.FormatLevel()))
 }
 
 // readsContent holds the permissions that a user needs besides access.TenantAdmin. Without them, a restricted token
@@ -126,23 +142,24 @@ func (s *Reports) Remove(ctx context.Context, by *access.Principal, name string)
 }
 
 // Get returns a tenant's report with the state of its delivery.
-func (s *Reports) Get(tenant, name string) (Report, error) {
+func (s *Reports) Get(ctx context.Context, tenant, name string) (Report, error) {
 	d, err := findDefinition(s.o.Group, tenant, name)
 	if err != nil {
 		return Report{}, err
 	}
-	return s.present(&d)
+	return s.present(s.binder(ctx, d.tenant), &d)
 }
 
 // List returns a tenant's reports, sorted by name.
-func (s *Reports) List(tenant string) ([]Report, error) {
+func (s *Reports) List(ctx context.Context, tenant string) ([]Report, error) {
 	defined, err := listDefinitions(s.o.Group, tenant)
 	list := make([]Report, len(defined))
 	if err != nil {
 		return list, err
 	}
+	names := s.binder(ctx, tenant)
 	for i := range list {
-		list[i], err = s.present(&defined[i])
+		list[i], err = s.present(names, &defined[i])
 		if err != nil {
 			return list, err
 		}
@@ -150,7 +167,7 @@ func (s *Reports) List(tenant string) ([]Report, error) {
 	return list, nil
 }
 
-func (s *Reports) present(d *definition) (Report, error) {
+func (s *Reports) present(names *selections.Binder, d *definition) (Report, error) {
 	p, err := loadProgress(s.o.Group, d)
 	if err != nil {
 		return Report{}, err
@@ -163,6 +180,7 @@ func (s *Reports) present(d *definition) (Report, error) {
 		Name: d.Name, ReportDefinition: d.Record.ReportDefinition, Paused: d.Record.PauseReason != "", PauseReason: d.Record.PauseReason,
 		State: ReportScheduled, LastPeriod: p.LastPeriod, LastSent: p.LastSent, LastError: p.LastError,
 	}
+	r.Query = d.Record.shownQuery(names.Show)
 	wall := time.Now()
 	now := s.door.Env.ScheduleTime(wall)
 	next := p.nextTask(d, when, now)
@@ -177,7 +195,11 @@ func (s *Reports) present(d *definition) (Report, error) {
 	default:
 		r.NextPeriod = next.period.label
 		r.NextTime = next.due.UTC()
-		if p.isFailing() {
+		if stop := checkGroups(names, &d.Record); isUserError(stop) {
+			_, sentence := api.Judge(stop)
+			r.State = ReportFailing
+			r.LastError = cmp.Or(r.LastError, newProblem(wall.UTC(), sentence))
+		} else if p.isFailing() {
 			r.State = ReportFailing
 		} else if p.Waits > 0 && p.Period == next.period.label && p.Period != p.LastPeriod {
 			r.State = ReportWaiting

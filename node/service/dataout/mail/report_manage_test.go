@@ -14,6 +14,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
+	"dormouse/node/service/groups"
 )
 
 func TestRejectionsNameTheCause(t *testing.T) {
@@ -66,7 +67,7 @@ func TestCreationIsGuarded(t *testing.T) {
 		}
 		expect(create(w.admin, "0"), api.ErrConflict)
 		expect(create(w.admin, "a"), api.ErrLimit)
-		if list, _ := w.List(access.Management); len(list) != 0 {
+		if list, _ := w.List(w.t.Context(), access.Management); len(list) != 0 {
 			t.Errorf("another tenant sees %d reports", len(list))
 		}
 	})
@@ -106,14 +107,30 @@ func TestReportFollowsARenamedGroup(t *testing.T) {
 	reportInWorld(t, func(w *reportWorld) {
 		w.add(ReportMonth)
 		w.wait(soon)
-		rename := strings.NewReplacer("group:North", `group:"R&D + 5%"`).Replace
-		w.check(w.RewriteFilters(w.t.Context(), "acme", rename))
+		w.set(func() { w.groups = groups.Tree{1: {Name: "R&D + 5%", Created: 1}} })
 		w.wait(soon)
-		r, _ := w.Get("acme", "north")
+		r, _ := w.Get(w.t.Context(), "acme", "north")
 		if r.Query != `q=group:"R%26D %2B 5%25"&series=W.use` || FilterOf(r.Query) != `group:"R&D + 5%"` {
 			t.Errorf("the query is %s", r.Query)
 		}
 		w.expectMails("1999-12")
+	})
+}
+
+func TestReportStopsUntilItIsSavedAgainIfItsGroupIsCreatedAgain(t *testing.T) {
+	reportInWorld(t, func(w *reportWorld) {
+		w.add(ReportMonth)
+		w.wait(soon)
+		w.set(func() { w.groups = groups.Tree{1: {Name: "North", Created: 2}} })
+		w.update(ReportChange{Paused: new(false)})
+		_, err := w.SendNow(w.t.Context(), w.admin, "north", "")
+		if !errors.Is(err, api.ErrUnprocessable) {
+			t.Errorf("the report was sent for another group: %v", err)
+		}
+		w.expectState(ReportFailing, "1999-12", `"North" has been removed`)
+		w.update(ReportChange{})
+		_, err = w.SendNow(w.t.Context(), w.admin, "north", "")
+		w.check(err)
 	})
 }
 

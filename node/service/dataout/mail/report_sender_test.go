@@ -181,7 +181,7 @@ func TestDeferredRecipientGetsTheEmailLater(t *testing.T) {
 			if deferrals > maxDeferredAttempts {
 				w.expectMails("1999-12")
 				w.expectState(ReportScheduled, "1999-12", "451")
-				if r, _ := w.Get("acme", "north"); attempts.Load() != maxDeferredAttempts || r.NextPeriod != "2000-01" {
+				if r, _ := w.Get(w.t.Context(), "acme", "north"); attempts.Load() != maxDeferredAttempts || r.NextPeriod != "2000-01" {
 					t.Errorf("after %d attempts, the report is %+v", attempts.Load(), r)
 				}
 				return
@@ -265,7 +265,7 @@ func TestRejectionStaysVisibleAfterARetry(t *testing.T) {
 		})
 		expectError := func(want string) {
 			t.Helper()
-			if r, _ := w.Get("acme", "north"); r.LastError == nil || r.LastError.Message != want {
+			if r, _ := w.Get(w.t.Context(), "acme", "north"); r.LastError == nil || r.LastError.Message != want {
 				t.Fatalf("the last error is %+v, want %s", r.LastError, want)
 			}
 		}

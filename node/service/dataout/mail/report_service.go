@@ -6,9 +6,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"dormouse/internal/domain/search"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
+	"dormouse/node/service/selections"
 )
 
 // ReportMailer submits emails. It is implemented by *Server, which may be nil.
@@ -25,10 +25,9 @@ type ReportOptions struct {
 	BaseURL   string                    // of the web interface, for links
 	Exporters map[string]ReportExporter // by the type of report
 
-	Tenants   func() ([]string, error)
-	Suspended func() map[string]bool
-	// ResolveGroups returns the groups that the terms of each search filter name.
-	ResolveGroups func(ctx context.Context, tenant string, searches ...search.Search) ([]search.Groups, error)
+	Tenants    func() ([]string, error)
+	Suspended  func() map[string]bool
+	Selections *selections.Registry
 }
 
 // Reports manages and sends the reports of all tenants. Its methods are safe for concurrent use.
@@ -37,6 +36,7 @@ type Reports struct {
 	door   *owner.Door
 	logger *slog.Logger
 	runner *owner.Runner
+	use    *selections.Use
 
 	running   context.Context              // ends when the node stops; set by Run
 	defined   atomic.Pointer[[]definition] // the reports of all tenants, at most watchEvery old
@@ -47,6 +47,7 @@ type Reports struct {
 func NewReports(o ReportOptions) *Reports {
 	s := &Reports{o: o}
 	s.door, _ = o.Group.Door()
+	s.use = s.declareSelections()
 	s.logger = s.door.Logger
 	if s.logger == nil {
 		s.logger = slog.New(slog.DiscardHandler)

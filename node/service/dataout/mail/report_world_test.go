@@ -14,15 +14,15 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/search"
 	"dormouse/internal/testkit/storetest"
 	"dormouse/node/api/access"
 	"dormouse/node/core/nodetest"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
 	"dormouse/node/core/system/systemtest"
+	"dormouse/node/service/groups"
+	"dormouse/node/service/selections/selectionstest"
 )
 
 // reportWorld runs services on one system group in memory, in simulated time that begins on 1 January 2000 at 12:00 UTC.
@@ -39,7 +39,7 @@ type reportWorld struct {
 	mails     []sentMail
 	suspended bool
 	awaited   bool // readings of every period have not arrived
-	groups    []string
+	groups    groups.Tree
 	respond   func(ctx context.Context, m sentMail) (Receipt, error) // nil accepts every email
 	export    func(ctx context.Context, w io.Writer) error           // nil writes a small file
 }
@@ -65,7 +65,8 @@ func (s *fullStore) Propose(term uint64, b *wire.Batch, done func(error)) {
 
 func reportInWorld(t *testing.T, scenario func(w *reportWorld)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &reportWorld{t: t, store: &fullStore{Store: systemtest.New()}, admin: system.NodeIn("acme"), groups: []string{"North"}}
+		w := &reportWorld{t: t, store: &fullStore{Store: systemtest.New()}, admin: system.NodeIn("acme")}
+		w.groups = groups.Tree{1: {Name: "North", Created: 1}}
 		w.wait(12 * time.Hour)
 		gate := nodetest.New(new(storetest.Store), nil)
 		door := owner.NewDoor(owner.Options{Env: gate.Env, Logger: slog.New(slog.DiscardHandler)})
@@ -80,7 +81,7 @@ func reportInWorld(t *testing.T, scenario func(w *reportWorld)) {
 func (w *reportWorld) startNode() (s *Reports, stop func()) {
 	s = NewReports(ReportOptions{
 		Group: w.group, Mail: w, BaseURL: "https://iot.example.com/",
-		Exporters: map[string]ReportExporter{TypeConsumption: w, TypeAlarms: w}, ResolveGroups: w.resolveGroups,
+		Exporters: map[string]ReportExporter{TypeConsumption: w, TypeAlarms: w}, Selections: selectionstest.On(selectionstest.Groups(w.currentGroups)),
 		Tenants: func() ([]string, error) { return []string{"", "acme"}, nil },
 		Suspended: func() map[string]bool {
 			w.mu.Lock()
@@ -154,7 +155,7 @@ func (w *reportWorld) expectMails(periods ...string) (mails []sentMail) {
 // expectState checks the report "north". The argument lastError is a part of the message, or "" for no error.
 func (w *reportWorld) expectState(state, lastPeriod, lastError string) {
 	w.t.Helper()
-	r, err := w.Get("acme", "north")
+	r, err := w.Get(w.t.Context(), "acme", "north")
 	w.check(err)
 	hasError := r.LastError != nil
 	if r.State != state || r.LastPeriod != lastPeriod || hasError != (lastError != "") ||
@@ -202,12 +203,7 @@ func (w *reportWorld) Write(ctx context.Context, to io.Writer, e ReportExport) (
 	return "", err
 }
 
-func (w *reportWorld) resolveGroups(context.Context, string, ...search.Search) ([]search.Groups, error) {
-	groups := search.Groups{}
-	w.set(func() {
-		for _, name := range w.groups {
-			groups[name] = []ids.Object{1}
-		}
-	})
-	return []search.Groups{groups}, nil
+func (w *reportWorld) currentGroups() (tree groups.Tree) {
+	w.set(func() { tree = w.groups })
+	return tree
 }

@@ -9,14 +9,19 @@ import (
 	"dormouse/node/core/system"
 	"dormouse/node/core/system/systemtest"
 	"dormouse/node/service/devicetypes"
+	"dormouse/node/service/selections"
+	"dormouse/node/service/selections/selectionstest"
 )
 
 // New returns a standalone device type service for tests.
-func New() *devicetypes.Service {
+func New() *devicetypes.Service { return In(selectionstest.WithGroups(nil)) }
+
+// In is like New for a service that declares its selections in the given registry.
+func In(registry *selections.Registry) *devicetypes.Service {
 	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{}})
 	group := system.New(system.Options{Store: systemtest.New(), Door: door})
 	door.Open(nil, group)
-	return devicetypes.New(group, slog.New(slog.DiscardHandler))
+	return devicetypes.New(group, registry, slog.New(slog.DiscardHandler))
 }
 
 // Pump is a sample object definition file for object 40000, version 1.0.

@@ -48,12 +48,12 @@ const MaxNamed = 8
 // an error if a part of the filter is not understood.
 func ParseFilter(v *web.Visit) (string, error) {
 	typed := v.URL.Query().Get("q")
-	parsed, err := search.ParseSelection(typed)
+	parsed, err := search.ParseStrict(typed)
 	if err != nil && !errors.Is(err, search.ErrBounds) {
 		err = web.InvalidInput("Correct the filter first. %s", err)
 	}
 	parsed = parsed.Unsorted()
-	if _, invalid := search.ParseSelection(parsed.String()); invalid != nil { // a text such as "or" needs its quotes
+	if _, invalid := search.ParseStrict(parsed.String()); invalid != nil { // a text such as "or" needs its quotes
 		return typed, err
 	}
 	return cmp.Or(parsed.String(), platform.AllDevices), err

@@ -1,0 +1,61 @@
+package search
+
+import (
+	"time"
+
+	"dormouse/codec/lwm2m"
+	"dormouse/internal/domain/filter"
+)
+
+// A device's model, firmware version, radio cell and values are unknown until it has reported them. A list treats an
+// unknown fact as one that has no value, so -hw:M200 lists such a device. An action must not, because it may be an M200.
+
+// Judge is like Match, but returns filter.Maybe if the result depends on a fact that is unknown.
+func (s *Search) Judge(d *Device, groups Groups, now time.Time) filter.Verdict {
+	verdict := filter.Yes
+	for i := range s.Words {
+		verdict = min(verdict, s.JudgeTerm(i, d, groups, now))
+	}
+	return verdict
+}
+
+// JudgeTerm is Judge for the term with the given index.
+func (s *Search) JudgeTerm(index int, d *Device, groups Groups, now time.Time) filter.Verdict {
+	w := &s.Words[index]
+	verdict := filter.No
+	for i := range w.Values {
+		v := &w.Values[i]
+		if s.holds(w, v, d, groups, now) {
+			verdict = filter.Yes
+		} else if v.testsUnknownFact(w, d) {
+			verdict = max(verdict, filter.Maybe)
+		}
+	}
+	if w.Not {
+		return filter.Yes - verdict
+	}
+	return verdict
+}
+
+// testsUnknownFact reports whether v, a value of the term w, compares a fact that the device has not reported. A value
+// such as the asterisk in -hw:* asks whether the fact is known, and so compares nothing.
+func (v *Value) testsUnknownFact(w *Word, d *Device) bool {
+	if v.IsAny() {
+		return false
+	}
+	switch w.Key {
+	case Hardware:
+		return d.Hardware == ""
+	case Revision:
+		return d.Revision == ""
+	case Firmware:
+		return d.Firmware == ""
+	case Cell:
+		return d.Cell == ""
+	case Battery:
+		return d.Battery < 0 && !d.Replaced
+	case LastValue:
+		return d.lastValue(w.Path).Kind() == lwm2m.KindNone && !d.Replaced
+	}
+	return false
+}
