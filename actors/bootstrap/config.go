@@ -48,8 +48,6 @@ type Config struct {
 	IsClosed bool
 	// MayGoElsewhere means that no server is known to be this cluster, which may therefore never see the device use its keys.
 	MayGoElsewhere bool
-
-	isSMSRejected bool // the session has removed the servers' SMSNumber
 }
 
 // Mode is a security mode of /0/x/2.
@@ -109,6 +107,11 @@ type Server struct {
 	Binding string
 	// SMSNumber is the MSISDN from which the device gets the SMS that wakes it, or "" if it gets none.
 	SMSNumber string
+	// KeepsSMSNumber means that an SMS wakes the device, but its sender is not known. The device's account is then written
+	// over instead of being deleted, so that it keeps the number that it has.
+	KeepsSMSNumber bool
+
+	omitsTrigger bool // the device has rejected the resources for SMS
 }
 
 // Account is the device's account at the bootstrap server.

@@ -24,6 +24,7 @@ type habits struct {
 	delay    time.Duration // before a separate answer
 	size     int           // of its blocks
 	whole    bool          // refuses an instance of /0 without resources 3, 4, 5
+	merges   bool          // keeps the resources of an instance that a Write omits
 	pack     bool          // asks for a pack first
 	noEP     bool          // leaves its name to the DTLS session
 	refuses  map[string]coap.Code
@@ -373,7 +374,7 @@ func (d *device) put(m *coap.Message, path lwm2m.Path, body []byte) exchange.Ans
 		return exchange.Answer{Code: coap.BadRequest}
 	}
 	for p := range d.working {
-		if path.Contains(p) {
+		if path.Contains(p) && !d.merges {
 			delete(d.working, p)
 		}
 	}

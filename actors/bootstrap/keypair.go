@@ -47,10 +47,14 @@ func (s *Session) missingKey() string {
 	return "; if the device's Security instance has no private key, specify x509ClientPrivateKey"
 }
 
-// moveToFactoryKeys makes bootstrap reuse the device's existing Security object (/0) instances for the
-// servers that rely on the device's factory-installed keys. A newly created instance would have no keys. If
+// keepsInstance reports whether the server's Security object (/0) instance holds something that bootstrap cannot write
+// again. Such an instance is written over instead of being deleted.
+func (s Server) keepsInstance() bool { return s.keepsKeys() || s.KeepsSMSNumber }
+
+// moveToKeptInstances makes bootstrap reuse the device's existing Security object (/0) instances for the
+// servers that rely on the keys or the SMS number in them. A newly created instance would have neither. If
 // the configuration selects the instances explicitly with its Offset field, nothing is changed.
-func (n *numbers) moveToFactoryKeys(c *Config, f *found) {
+func (n *numbers) moveToKeptInstances(c *Config, f *found) {
 	if c.Offset != nil {
 		return
 	}
@@ -58,7 +62,7 @@ func (n *numbers) moveToFactoryKeys(c *Config, f *found) {
 		unused := slices.IndexFunc(f.security, func(instance uint16) bool {
 			return !slices.Contains(n.servers, instance) && (n.account == nil || instance != *n.account)
 		})
-		if c.Servers[i].keepsKeys() && !slices.Contains(f.security, n.servers[i]) && unused >= 0 {
+		if c.Servers[i].keepsInstance() && !slices.Contains(f.security, n.servers[i]) && unused >= 0 {
 			n.servers[i] = f.security[unused]
 		}
 	}

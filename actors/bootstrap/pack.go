@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"slices"
 	"time"
 
 	"dormouse/codec/coap"
@@ -75,6 +76,9 @@ func (s *Session) pack(d *Datagram) (a exchange.Answer, n numbers, refused *refu
 	}
 	if c.keepsKeys() {
 		return a, n, &refusal{coap.MethodNotAllowed, "a Bootstrap-Pack would replace the device's factory-installed keys"}
+	}
+	if slices.ContainsFunc(c.Servers, Server.keepsInstance) {
+		return a, n, &refusal{coap.MethodNotAllowed, "a Bootstrap-Pack would erase the SMS number of the device's server account"}
 	}
 	format, ok := packFormat(d.Message.Accept())
 	if !ok {

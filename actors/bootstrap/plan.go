@@ -13,7 +13,7 @@ type step struct {
 	method coap.Code // POST is Finish; GET of the root is Discover
 	path   lwm2m.Path
 	nodes  []lwm2m.Node // of a Write
-	hasSMS bool         // the nodes depend on Server.SMSNumber
+	hasSMS bool         // the nodes may include resources for SMS
 }
 
 // plan is what a session asks, in order. It follows from its arguments alone, so a
@@ -29,22 +29,22 @@ type plan struct {
 // an earlier Discover showed, which count where this one says nothing of them.
 func newPlan(c *Config, f *found, known []uint16) *plan {
 	n := number(c, f, known, 1)
-	n.moveToFactoryKeys(c, f)
+	n.moveToKeptInstances(c, f)
 	p := &plan{account: n.account}
 	p.add(coap.GET, lwm2m.Path{}, nil)
 	for _, path := range deletions(f) {
-		if path == lwm2m.NewPath(objectSecurity) && c.keepsKeys() {
+		if path == lwm2m.NewPath(objectSecurity) && slices.ContainsFunc(c.Servers, Server.keepsInstance) {
 			continue
 		}
 		i := slices.IndexFunc(n.servers, func(instance uint16) bool { return path == lwm2m.NewPath(objectSecurity, instance) })
-		if i < 0 || !c.Servers[i].keepsKeys() { // else the instance is written over, and its keys stay
+		if i < 0 || !c.Servers[i].keepsInstance() {
 			p.add(coap.DELETE, path, nil)
 		}
 	}
 	for i := range c.Servers {
 		s := &c.Servers[i]
 		at := lwm2m.NewPath(objectSecurity, n.servers[i])
-		p.addServer(s, at, s.accountNodes(at, f.version))
+		p.addServer(at, s.accountNodes(at, f.version), s.SMSNumber != "")
 	}
 	a := &c.Account
 	account, isCertain := certainAccount(c, f, known)
@@ -63,7 +63,7 @@ func newPlan(c *Config, f *found, known []uint16) *plan {
 	}
 	for i := range c.Servers {
 		at := lwm2m.NewPath(objectServer, uint16(i))
-		p.addServer(&c.Servers[i], at, serverNodes(at, &c.Servers[i], f.version))
+		p.addServer(at, serverNodes(at, &c.Servers[i], f.version), c.Servers[i].hasTrigger())
 	}
 	access := accessRules(c, f)
 	for i, r := range access {
@@ -98,8 +98,8 @@ func (p *plan) add(method coap.Code, path lwm2m.Path, nodes []lwm2m.Node) {
 }
 
 // addServer adds the Write of a server's instance of /0 or /1.
-func (p *plan) addServer(s *Server, path lwm2m.Path, nodes []lwm2m.Node) {
-	p.steps = append(p.steps, step{coap.PUT, path, nodes, s.SMSNumber != ""})
+func (p *plan) addServer(path lwm2m.Path, nodes []lwm2m.Node, hasSMS bool) {
+	p.steps = append(p.steps, step{coap.PUT, path, nodes, hasSMS})
 }
 
 // digest tells plans apart by what they ask where, without any value.

@@ -25,15 +25,18 @@ func (s *Server) accountNodes(at lwm2m.Path, version lwm2m.Version) []lwm2m.Node
 	return nodes
 }
 
+// hasTrigger reports whether the server's instance of /1 is to allow a trigger by SMS.
+func (s Server) hasTrigger() bool { return (s.SMSNumber != "" || s.KeepsSMSNumber) && !s.omitsTrigger }
+
 // bindingNodes returns the resources of /1 that say how the server reaches the device. LwM2M 1.0 allows a trigger by SMS
 // through the binding, and later versions through the resource Trigger. A device of an unknown version gets neither.
 func (s *Server) bindingNodes(at lwm2m.Path, version lwm2m.Version) []lwm2m.Node {
 	letters := binding(s.Binding, version)
-	if s.SMSNumber != "" && version == lwm2m.V1_0 && (letters == "U" || letters == "UQ") {
+	if s.hasTrigger() && version == lwm2m.V1_0 && (letters == "U" || letters == "UQ") {
 		letters += "S"
 	}
 	nodes := []lwm2m.Node{{Path: at.Child(7), Value: lwm2m.String(letters)}}
-	if s.SMSNumber != "" && !version.Less(lwm2m.V1_1) {
+	if s.hasTrigger() && !version.Less(lwm2m.V1_1) {
 		nodes = append(nodes, lwm2m.Node{Path: at.Child(21), Value: lwm2m.Boolean(true)})
 	}
 	return nodes
@@ -45,10 +48,10 @@ func (s *Session) dropSMS(rejected Refusal, fx *Effects) {
 	s.r.Refused = append(s.r.Refused, rejected)
 	s.notice(Refused, rejected.String(), fx)
 	plain := *s.config
-	plain.isSMSRejected = true
 	plain.Servers = slices.Clone(plain.Servers)
 	for i := range plain.Servers {
 		plain.Servers[i].SMSNumber = ""
+		plain.Servers[i].omitsTrigger = true
 	}
 	s.config = &plain
 	s.plan = nil
@@ -58,7 +61,7 @@ func (s *Session) dropSMS(rejected Refusal, fx *Effects) {
 
 // smsRemark returns a suffix for the message about a successful bootstrap, or "".
 func (c *Config) smsRemark() string {
-	if !c.isSMSRejected {
+	if !slices.ContainsFunc(c.Servers, func(s Server) bool { return s.omitsTrigger }) {
 		return ""
 	}
 	return "; the device rejected the resources for SMS, so it may ignore an SMS that is meant to wake it"
@@ -66,7 +69,7 @@ func (c *Config) smsRemark() string {
 
 // smsAsCause returns a suffix for the message about a configuration that the device has found inconsistent, or "".
 func (c *Config) smsAsCause() string {
-	if !slices.ContainsFunc(c.Servers, func(s Server) bool { return s.SMSNumber != "" }) {
+	if !slices.ContainsFunc(c.Servers, Server.hasTrigger) {
 		return ""
 	}
 	return "; if the device does not support triggers by SMS, remove its wakeNumber"

@@ -60,3 +60,25 @@ func TestADeviceWithoutSMSStillGetsItsAccount(t *testing.T) {
 		}
 	}
 }
+
+func TestWithoutASenderTheDeviceKeepsItsSMSNumber(t *testing.T) {
+	for name, h := range map[string]habits{"1.1": zephyr, "pack": anjay, "1.0": old} {
+		config := basic()
+		config.Servers[0].KeepsSMSNumber = true
+		account := lwm2m.NewPath(objectSecurity, 1-h.account)
+		h.merges = true
+		_, d := play(t, config, h, func(_ *node, d *device) {
+			d.stored[account.Child(0)] = lwm2m.String("coap://factory")
+			d.stored[account.Child(9)] = lwm2m.String("49171000")
+			d.stored[account.Child(10)] = lwm2m.Integer(7)
+		})
+		uri, number := d.stored[account.Child(0)], d.stored[account.Child(9)]
+		if uri.Text() != config.Servers[0].URI || number.Text() != "49171000" {
+			t.Errorf("%s: the account has the URI %v and the number %v", name, uri, number)
+		}
+		_, hasTrigger := d.stored[lwm2m.NewPath(1, 0, 21)]
+		if !hasTrigger && d.stored[lwm2m.NewPath(1, 0, 7)].Text() != "UQS" {
+			t.Errorf("%s: the device accepts no trigger", name)
+		}
+	}
+}

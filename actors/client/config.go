@@ -28,8 +28,9 @@ type Configs struct {
 	Server, Bootstrap func(secure bool) string
 	// Certificates are those of the cluster; nil: there are none.
 	Certificates Certificates
-	// SMSSender returns the MSISDN from which a tenant, given by its stored name, wakes its devices, or "". It may be nil.
-	SMSSender func(tenant string) (string, error)
+	// SMSSender returns the MSISDN from which a tenant, given by its stored name, wakes its devices, or "" if it is not known.
+	// It also reports whether the tenant wakes them with an LwM2M trigger. It may be nil.
+	SMSSender func(tenant string) (number string, sendsTrigger bool, err error)
 }
 
 // readProvision reads what the operator said of an endpoint, its keys sealed.
@@ -90,7 +91,7 @@ func (c *Configs) Config(name string) (*bootstrap.Config, error) {
 	out.MayGoElsewhere = !slices.ContainsFunc(out.Servers, c.isOwnServer)
 	if d.WakeNumber != "" && c.SMSSender != nil {
 		own := max(slices.IndexFunc(out.Servers, c.isOwnServer), 0) // a device finds the account of an SMS by its sender
-		out.Servers[own].SMSNumber, err = c.smsSenderOf(id)
+		err = c.addSMSSender(&out.Servers[own], id)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the sender of the SMS that wakes the device: %w", storeError{err})
@@ -98,17 +99,20 @@ func (c *Configs) Config(name string) (*bootstrap.Config, error) {
 	return out, nil
 }
 
-// smsSenderOf returns the MSISDN from which the tenant of a device wakes its devices, or "".
-func (c *Configs) smsSenderOf(id ids.Endpoint) (string, error) {
+// addSMSSender makes a device's account at the server s accept the SMS with which the device's tenant wakes it.
+func (c *Configs) addSMSSender(s *bootstrap.Server, id ids.Endpoint) error {
 	raw, found, err := c.Env.State.Get(c.Env.Shards.Of(id), wire.ClassRegistration, wire.EndpointKey(id), nil)
 	if err != nil || !found {
-		return "", err
+		return err
 	}
 	record, err := endpoint.ParseRegistration(raw)
 	if err != nil {
-		return "", err
+		return err
 	}
-	return c.SMSSender(record.Tenant)
+	number, sendsTrigger, err := c.SMSSender(record.Tenant)
+	s.SMSNumber = number
+	s.KeepsSMSNumber = number == "" && sendsTrigger
+	return err
 }
 
 // account is how the device reaches the bootstrap server.

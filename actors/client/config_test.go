@@ -96,13 +96,25 @@ func TestNoConfig(t *testing.T) {
 func TestOnlyTheOwnAccountOfADeviceWithANumberGetsTheSender(t *testing.T) {
 	for number, want := range map[string]string{"": "", "+49170111": "49171000"} {
 		w := newWorld(t)
-		w.boot.Configs.(*Configs).SMSSender = func(string) (string, error) { return "49171000", nil }
+		w.boot.Configs.(*Configs).SMSSender = func(string) (string, bool, error) { return "49171000", true, nil }
 		w.announce(provision.Device{Mode: provision.NoSec, WakeNumber: number, Servers: []provision.Server{
 			{URI: "coap://other", ShortServerID: provision.Some(uint16(1))}, {URI: "coap://h:5783", ShortServerID: provision.Some(uint16(2))},
 		}})
 		got, err := w.boot.Configs.Config(testName)
 		if err != nil || got.Servers[0].SMSNumber != "" || got.Servers[1].SMSNumber != want {
 			t.Errorf("with the number %q, the configuration is %+v: %v", number, got, err)
+		}
+	}
+}
+
+func TestATriggerWithoutASenderKeepsTheAccount(t *testing.T) {
+	for _, sendsTrigger := range []bool{false, true} {
+		w := newWorld(t)
+		w.boot.Configs.(*Configs).SMSSender = func(string) (string, bool, error) { return "", sendsTrigger, nil }
+		w.announce(provision.Device{Mode: provision.NoSec, WakeNumber: "+49170111"})
+		got, err := w.boot.Configs.Config(testName)
+		if err != nil || got.Servers[0].KeepsSMSNumber != sendsTrigger {
+			t.Errorf("with sendsTrigger %t, the configuration is %+v: %v", sendsTrigger, got, err)
 		}
 	}
 }

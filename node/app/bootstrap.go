@@ -20,7 +20,7 @@ func (a *App) loader() func(*endpoint.Shard, ids.Endpoint) (shell.Cell, error) {
 			Certificates: func(name, host string, atBootstrap bool) (client.ServerCertificate, error) {
 				return a.serverCertificates.ForBootstrap(name, host, atBootstrap)
 			},
-			SMSSender: func(tenant string) (string, error) { return a.waking.SMSSender(tenant) },
+			SMSSender: func(tenant string) (string, bool, error) { return a.waking.SMSSender(tenant) },
 		},
 		Random: a.env.Random,
 	}

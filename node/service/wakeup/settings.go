@@ -93,13 +93,14 @@ func (s *Service) show(tenant string, r *record) (Settings, error) {
 	return Settings{r.Webhook, status, api.SecretsVersion(r.Sealed)}, err
 }
 
-const warnOfNoSender = "The webhook sends an LwM2M trigger, but has no sender. A device that bootstraps here therefore gets no " +
-	"SMS number for its server (/0/x/9), and may ignore the trigger. Set sender to the number from which the provider sends the SMS."
+const warnOfNoSender = "The webhook sends an LwM2M trigger, but has no sender. Bootstrap therefore keeps the SMS number that a device has " +
+	"for its server (/0/x/9), but cannot write one. A device without that number may ignore the trigger. Set sender to the number from which the provider sends the SMS."
 
 // SMSSender returns the MSISDN from which a tenant, given by its stored name, wakes its devices, or "" if it is not known.
-func (s *Service) SMSSender(tenant string) (string, error) {
+// It also reports whether the tenant's webhook sends an LwM2M trigger.
+func (s *Service) SMSSender(tenant string) (number string, sendsTrigger bool, err error) {
 	d, err := s.load(access.Named(tenant))
-	return strings.TrimPrefix(d.Record.Sender, "+"), err
+	return strings.TrimPrefix(d.Record.Sender, "+"), d.Record.UsesTrigger(), err
 }
 
 // Update creates or changes the webhook of the user's tenant.
