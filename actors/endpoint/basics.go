@@ -19,6 +19,9 @@ var basics = [...]lwm2m.Path{
 	lwm2m.NewPath(firmware.PackageObject), lwm2m.NewPath(firmware.ComponentObject),
 }
 
+// deviceIndex is the index of the Device object's instance in the array basics.
+const deviceIndex = 0
+
 // packagesIndex is the index of the software packages path (LwM2M object 9) in the array basics.
 var packagesIndex = slices.Index(basics[:], lwm2m.NewPath(firmware.PackageObject))
 
@@ -37,8 +40,8 @@ func basicRead(i int) agenda.Read {
 
 var basicResources = map[uint16][]uint16{3: {0, 1, 2, 3, 9, 18}, 4: {2, 8, 9, 10}, 6: {0, 1, 2, 5}}
 
-// basicsFor is how long automatically read device information, such as the firmware version, counts as fresh. A device
-// that registers again with the same objects within this time is normally not read again.
+// basicsFor is how long automatically read device information, such as the model, counts as fresh. A device
+// that registers again with the same objects within this time is normally asked only for its firmware version.
 const basicsFor = time.Hour
 
 // basicsWork reads a device's basic information, such as its model and firmware version, after the device registers. A
@@ -55,6 +58,8 @@ type unread struct {
 	set     uint8 // the Reads that still have to be sent
 	yielded uint8 // the Reads that have already been abandoned once in favour of an operation
 	known   bool  // set is valid; otherwise it must be rebuilt if Contact.Unread is true
+
+	doubtsVersion bool // the device has registered again, and set does not yet say whether to read its firmware version
 }
 
 // planAll schedules the Read requests that fetch a device's basic information after it registers. If they were
@@ -74,6 +79,7 @@ func (e basicsWork) planAll(now time.Time, relisted bool, fx *Effects) {
 			e.unreadBasics()
 			e.plan(packagesIndex, true) // someone may have repaired the device on site
 		}
+		e.doubtVersion()
 		return // the remaining Reads of the previous plan continue
 	}
 	// The pending Reads need no record of their own. The registration, which a Register writes anyway, stores when they
@@ -86,6 +92,26 @@ func (e basicsWork) planAll(now time.Time, relisted bool, fx *Effects) {
 		}
 	}
 	e.at.Unread = e.own.basics.set != 0
+}
+
+// doubtVersion arranges a check of the firmware version, because a Register may be the only sign of an update. It reads
+// nothing from the store, which can wait until the node has time for idle requests.
+func (e basicsWork) doubtVersion() {
+	if !e.hasBasic(basics[deviceIndex]) {
+		return
+	}
+	e.own.basics.known = e.own.basics.known || !e.at.Unread
+	e.own.basics.doubtsVersion = true
+	e.at.Unread = true
+}
+
+// isVersionStale reports whether the device has reported a firmware version, but not since its latest Register.
+func (e basicsWork) isVersionStale() bool {
+	if !e.readValues() {
+		return false
+	}
+	version, isKnown := e.values[firmwareVersionPath]
+	return isKnown && e.isBeforeRegister(version.Arrival)
 }
 
 // readsBasics reports whether the automatic reading of device information after a registration is enabled. It can be
@@ -116,6 +142,10 @@ func listed(list *link.ObjectList, p lwm2m.Path) bool {
 // unreadBasics returns a bit mask in which bit i is set if the path basics[i] still has to be read from the device.
 // After a server restart, it rebuilds the mask by checking which values have not arrived yet.
 func (e basicsWork) unreadBasics() uint8 {
+	if e.own.basics.doubtsVersion && e.isVersionStale() {
+		e.own.basics.set |= 1 << deviceIndex
+	}
+	e.own.basics.doubtsVersion = false
 	if e.own.basics.known || !e.at.Unread {
 		return e.own.basics.set
 	}
@@ -130,7 +160,7 @@ func (e basicsWork) unreadBasics() uint8 {
 		refused := !e.refusalsOf(e.reg().Looked, readText(p)).Last.Before(e.reg().Looked.Truncate(time.Millisecond))
 		// After a restore, the object list is as old as the backup, so the device may have gained instances.
 		mayHaveGained := e.isPlannedByRestore() && firmware.IsSoftware(p) && e.lists(p.Object())
-		isWanted := e.isRetryLeft(i) || e.nextAttempt(i) == 0 && !e.isAlreadyRead(p) && !refused
+		isWanted := e.isRetryLeft(i) || e.nextAttempt(i) == 0 && !e.isAlreadyRead(p) && !refused || e.needsOnlyVersion(i)
 		if isWanted && (e.hasBasic(p) || mayHaveGained) {
 			e.own.basics.set |= 1 << i
 		}
@@ -156,6 +186,11 @@ func (e basicsWork) isAlreadyRead(p lwm2m.Path) (came bool) {
 		}
 	}
 	return came
+}
+
+// needsOnlyVersion reports whether a Read of the firmware version can replace that of basics[i], whose other values are fresh.
+func (e basicsWork) needsOnlyVersion(i int) bool {
+	return i == deviceIndex && e.nextAttempt(i) == 0 && e.reg().Since.After(e.reg().Looked) && e.isVersionStale() && e.isAlreadyRead(basics[i])
 }
 
 // provesRead reports whether the arrival of a value shows that the Read of its basic path has taken place. Devices also
@@ -210,8 +245,12 @@ func readText(p lwm2m.Path) string { return "read " + p.String() }
 // rejected every content format.
 func (e basicsWork) readBasic(now time.Time, i int, fx *Effects) (sent bool) {
 	t := &basicTask{index: i}
-	if !t.prepare(e.Endpoint, now, basicRead(i)) {
-		e.countRefusals(now, readText(t.Path), agenda.MaxRefusals)
+	read := basicRead(i)
+	if e.needsOnlyVersion(i) {
+		read = agenda.Read{Path: firmwareVersionPath, Idle: true, Stores: true}
+	}
+	if !t.prepare(e.Endpoint, now, read) {
+		e.countRefusals(now, readText(basics[i]), agenda.MaxRefusals)
 		return false
 	}
 	e.ask(now, t, fx)
@@ -282,12 +321,12 @@ func (e basicsWork) basicAnswered(now time.Time, t *basicTask, end agenda.End, f
 		e.planRetry(now, t.index)
 	case end.Succeeded() && t.split == nil:
 	case end.Succeeded():
-		e.countRefusals(now, readText(t.Path), 1) // the device did reject the Read of the whole path
+		e.countRefusals(now, readText(basics[t.index]), 1) // the device did reject the Read of the whole path
 	case t.split != nil && !end.Lost():
-		e.countRefusals(now, readText(t.Path), agenda.MaxRefusals)
+		e.countRefusals(now, readText(basics[t.index]), agenda.MaxRefusals)
 		e.refusedValue([]lwm2m.Path{t.Path}, coap.InternalServerError, fx)
 	default:
-		e.countRefusals(now, readText(t.Path), 1)
+		e.countRefusals(now, readText(basics[t.index]), 1)
 		e.refusedValue([]lwm2m.Path{t.Path}, end.Response.Code, fx)
 	}
 	if e.own.basics.set == 0 {

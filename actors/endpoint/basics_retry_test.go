@@ -103,3 +103,42 @@ func TestDisturbedPartOfASplitReadIsRepeated(t *testing.T) {
 		}
 	}
 }
+
+func TestEachRegisterShowsTheFirmwareVersion(t *testing.T) {
+	for _, step := range []string{"nothing", "restart before", "restart during the Read"} {
+		version := "1.0"
+		r := newResponder(t, func(request string) string {
+			records := `{"n":"/3/0/3","vs":"` + version + `"}`
+			if strings.Contains(request, "path=3/0 ") {
+				records += `,{"n":"/3/0/1","vs":"T100"}`
+			}
+			return "2.05 ct=110 payload=[" + records + "]"
+		})
+		r.env.Config.ReadAfterRegister = true
+		const register = `CON POST mid=# token=a1 path=rd query=ep=urn:dev:1&lt=200000&lwm2m=1.1 payload=</>;ct=110,</3/0>`
+		r.message(register)
+		r.serve()
+		r.advance(time.Minute)
+		if step == "restart before" {
+			r.command("restart", "")
+		}
+		version = "2.0"
+		r.message(register)
+		if step == "restart during the Read" {
+			r.command("restart", "")
+		} else {
+			r.serve()
+		}
+		r.advance(time.Second)
+		r.message("CON POST mid=# token=a1 path=rd/$loc")
+		r.serve()
+		requests := strings.Join(r.requests, " ")
+		fragments := r.e.reg().Settings.Fragments
+		if !strings.Contains(r.lastValues(), "2.0") || !strings.Contains(fragments, `"2.0"`) || !strings.Contains(fragments, "T100") {
+			t.Errorf("after %s, the device has %s and %s", step, r.lastValues(), fragments)
+		}
+		if strings.Count(requests, "path=3/0 ") != 1 || step == "nothing" && len(r.requests) != 2 || r.e.at.Unread {
+			t.Errorf("after %s, the requests were %s", step, requests)
+		}
+	}
+}

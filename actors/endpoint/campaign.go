@@ -120,7 +120,7 @@ func (q campaignOperations) CouldStart(now time.Time, op *operations.Operation) 
 	if e.wasTried(op.ID) || e.keyDelivery().holds(op) || e.firmware().IsPushing(now) || e.firmware().AwaitsRestart(now) || e.untried(now) != nil {
 		return false
 	}
-	return !op.Attempt.Delivered || int(e.at.Redelivered) < e.shard.Env.Settings().MaxPending
+	return !op.Attempt.Delivered || e.at.MayRedeliver(e.shard.Env.Settings().MaxPending)
 }
 
 // campaignFirmware lets rollout campaigns inspect and control a device's firmware update. It implements

@@ -86,8 +86,11 @@ type Contact struct {
 	Traffic traffic.Usage
 }
 
-// MaxRedelivered is the highest number that Contact.Redelivered can hold, and therefore the limit of Config.MaxPending.
-const MaxRedelivered = math.MaxUint16
+// MayRedeliver reports whether the device may get another operation again in this wake-up, given Config.MaxPending.
+// The limit is never higher than the field Redelivered can count.
+func (c *Contact) MayRedeliver(maxPending int) bool {
+	return int(c.Redelivered) < min(maxPending, math.MaxUint16)
+}
 
 // isConnected reports whether a device with credentials has a connection over which it can be reached.
 func (c *Contact) isConnected() bool { return c.Session != nil }

@@ -220,6 +220,7 @@ func (e *Endpoint) take(now time.Time, a *decoder.Answer, fx *Effects) error {
 		}
 		e.recorded()
 		fx.Fail(holdDecoderAlarms(e, r, a))
+		reportDiscardedAnswer(e, now, a, fx)
 	}
 	if settings != e.reg().Settings {
 		settings.Changed = now.Truncate(time.Millisecond)

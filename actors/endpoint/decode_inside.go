@@ -57,6 +57,9 @@ func (ev *DecodedInside) handle(e *Endpoint, now time.Time, fx *Effects) {
 	}
 	result, discarded := withoutErasedResults(e, ev.Result, fx)
 	countDiscarded(e, now, discarded, fx)
+	if discarded > 0 && len(result.Measurements)+len(result.Events)+len(result.Fixes) == 0 {
+		reportDiscarded(e, now, fx)
+	}
 	out, receipt := e.historyOf(result, series.MaxTime)
 	e.changeFields(fx, func(s *decoder.State) {
 		var news []decoder.News

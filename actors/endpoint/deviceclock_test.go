@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/decoder"
 )
 
 const twoDays = 2 * 86400
@@ -180,10 +181,80 @@ func TestALateUploadBringsNoErasedReadingBack(t *testing.T) {
 				if got := r.stored("series"); slices.Contains(got, "T=39") || storedCutoff(t, r.e, "").Discarded != 6 {
 					t.Errorf("stored %s", got)
 				}
-				r.wantState("3", true, 0)
+				r.wantState("3", true, 1) // the alarm about the discarded readings
 			})
 		}
 	}
+}
+
+func TestAnErasureDiscardsNoNewReadingSilently(t *testing.T) {
+	for name, clock := range wrongClocks {
+		r := newReporter(t, `{"1":{`+heatSeries+`}}`)
+		r.advance(time.Second)
+		r.eraseUntil(r.now)
+		r.advance(time.Minute)
+		r.send(fmt.Sprintf("/40000/0/1=7@-600 /40000/0/1=8@%d", r.seconds()))
+		if alarms := r.stored("alarms"); len(alarms) != 0 {
+			t.Errorf("a log that reaches beyond the cut-off has raised %s", alarms)
+		}
+		for value := range 5 {
+			r.sendByClock(time.Minute, clock, value)
+		}
+		alarms := openAlarms(r.e, new(Effects))
+		if len(alarms) != 1 || alarms[0].Type != ReadingsDiscardedAlarm || alarms[0].Count != 1 || !strings.Contains(alarms[0].Text, "Set the clock") {
+			t.Errorf("%s: the alarms are %s", name, r.stored("alarms"))
+		}
+		if got := fmt.Sprint(r.stored("series")); got != "[T=8]" {
+			t.Errorf("%s: stored %s", name, got)
+		}
+	}
+}
+
+func TestAnErasureDiscardsNoDecodedReadingSilently(t *testing.T) {
+	for _, isService := range []bool{false, true} {
+		m := newScriptedMeter(t)
+		m.now = m.now.Add(time.Second)
+		m.handle(&Erase{Endpoint: m.e.name(), Until: m.now, Reply: m.expectNoError})
+		for _, c := range []struct {
+			age    time.Duration
+			alarms int
+		}{{0, 0}, {time.Hour, 1}} {
+			m.now = m.now.Add(time.Minute)
+			at := m.now.Add(-c.age)
+			if isService {
+				answer := &decoder.Answer{Measurements: make([]decoder.Measurement, 1)}
+				answer.Measurements[0].Time = at
+				m.handle(checkAnswer{answer})
+			} else {
+				m.send(m.pack(1, m.now, time.Second))
+				m.decodeOldest([]int64{at.UnixMilli()}, 1)
+			}
+			if alarms := openAlarms(m.e, new(Effects)); len(alarms) != c.alarms {
+				t.Errorf("a reading of the age %v has left %d alarms", c.age, len(alarms))
+			}
+		}
+	}
+}
+
+// checkAnswer is an event that checks the response of a decoder service against the cut-off.
+type checkAnswer struct{ *decoder.Answer }
+
+func (ev checkAnswer) handle(e *Endpoint, now time.Time, fx *Effects) {
+	reportDiscardedAnswer(e, now, ev.Answer, fx)
+}
+
+func (checkAnswer) refuse(error) {}
+
+func TestMaxGapKeepsACorrectedClockFromEndingTheWaitOfARule(t *testing.T) {
+	r := newRuled(t, `"path":"/40000/0/1","maxGap":"30m","levels":[{"severity":"MAJOR","above":30,"for":"1h"}]`)
+	r.define(`{"1":{` + heatSeries + `}}`)
+	r.sendByClock(time.Minute, wrongClocks["two days slow"], 39)
+	for range 3 {
+		r.sendByClock(25*time.Minute, rightClock, 39)
+		r.wantState("39", false, 0)
+	}
+	r.sendByClock(25*time.Minute, rightClock, 39)
+	r.wantState("39", false, 1)
 }
 
 func TestAnErasureKeepsTheNewReadingsOfAStoppedClock(t *testing.T) {
@@ -219,7 +290,7 @@ func TestNoClockIsStoredBeforeTheUpgradeIsFinalized(t *testing.T) {
 	r.advance(10 * time.Second)
 	r.answer("read /40000/0/1", "/40000/0/1=3")
 	r.sendByClock(2*time.Minute, wrongClocks["two days slow"], 4)
-	r.wantState("3", false, 0)
+	r.wantState("3", false, 1) // the alarm about the discarded reading
 	if version := r.e.at.Append(nil)[0]; version > contactVersion5 {
 		t.Errorf("the contact record has version %d", version)
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/history"
+	"dormouse/actors/operations"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/decoder"
 	"dormouse/internal/domain/reading"
@@ -41,9 +42,43 @@ func withoutErasedValues(e *Endpoint, arrival time.Time, nodes []lwm2m.Node, fro
 	if until.IsZero() {
 		return nodes
 	}
-	kept := slices.DeleteFunc(slices.Clone(nodes), func(n lwm2m.Node) bool { return e.datingOf(arrival, &n, from).Before(until) })
+	isErased := func(n lwm2m.Node) bool { return e.datingOf(arrival, &n, from).Before(until) }
+	kept := slices.DeleteFunc(slices.Clone(nodes), isErased)
 	countDiscarded(e, from.storedAt, len(nodes)-len(kept), fx)
+	mayBeNew := func(n lwm2m.Node) bool { // a newer reading of the resource would show that the clock has passed the cut-off
+		r := from.readings[n.Path]
+		return r != nil && r.Newest() != 0 && r.Newest() < until.UnixNano() && isErased(n)
+	}
+	if !arrival.Before(until) && slices.ContainsFunc(nodes, mayBeNew) {
+		reportDiscarded(e, from.storedAt, fx)
+	}
 	return kept
+}
+
+// ReadingsDiscardedAlarm is the type of the alarm about discarded readings that may be new, because a message cannot show
+// whether it repeats erased readings or comes from a wrong clock. A user must clear it, because the readings stay lost.
+const ReadingsDiscardedAlarm = "dormouse_ReadingsDiscarded"
+
+func reportDiscarded(e *Endpoint, now time.Time, fx *Effects) {
+	text := "The server discards the device's readings, because they are dated before " + operations.FormatTime(cutoffOf(e, fx)) +
+		", up to which its history has been erased. If the device's clock is slow or has stopped, new readings are being lost. " +
+		"Set the clock, for example by writing /3/0/13, and then clear this alarm. " +
+		"If the device has only sent erased readings again, nothing is lost, and you can clear the alarm."
+	reportLoss(e, now, ReadingsDiscardedAlarm, "MINOR", text, fx)
+}
+
+// reportDiscardedAnswer raises ReadingsDiscardedAlarm if all measurements in a decoder service's response lie before the
+// device's cut-off.
+func reportDiscardedAnswer(e *Endpoint, now time.Time, a *decoder.Answer, fx *Effects) {
+	until := cutoffOf(e, fx)
+	for i := range a.Measurements {
+		if !a.Measurements[i].Time.Before(until) {
+			return
+		}
+	}
+	if len(a.Measurements) > 0 {
+		reportDiscarded(e, now, fx)
+	}
 }
 
 // datingOf returns the time that dates a value in the history, as devicetype.Map chooses it. That is the arrival if the

@@ -107,12 +107,17 @@ func (e *Endpoint) isRecordedSinceRegister(p lwm2m.Path, v lwm2m.Value) bool {
 		return false
 	}
 	last, isKnown := e.values[p]
-	if !isKnown || last.Arrival < e.reg().Since.Truncate(time.Millisecond).UnixNano() {
+	if !isKnown || e.isBeforeRegister(last.Arrival) {
 		return false
 	}
 	return last.has(v) || slices.ContainsFunc(e.reg().Observations, func(o observe.Observation) bool {
 		return !o.Pending && slices.ContainsFunc(o.Paths, func(observed lwm2m.Path) bool { return observed.Contains(p) })
 	})
+}
+
+// isBeforeRegister reports whether a value with the given arrival, in Unix nanoseconds, is older than the latest Register.
+func (e *Endpoint) isBeforeRegister(arrival int64) bool {
+	return arrival < e.reg().Since.Truncate(time.Millisecond).UnixNano() // stored times have whole milliseconds
 }
 
 // AppendPaths appends to dst the path of each resource that has a non-empty last known value. It implements

@@ -412,3 +412,16 @@ func FuzzParseLastValue(f *testing.F) {
 		}
 	})
 }
+
+func TestRedeliveriesEndBeforeTheirCounterOverflows(t *testing.T) {
+	for limit, want := range map[int]uint16{10: 10, 65535: 65535, 65536: 65535, 1 << 30: 65535} {
+		var c, stored Contact
+		for i := 0; i < 1<<17 && c.MayRedeliver(limit); i++ {
+			c.Redelivered++
+		}
+		err := stored.Parse(c.Append(nil))
+		if err != nil || stored.Redelivered != want || stored.MayRedeliver(limit) {
+			t.Errorf("with the limit %d, the record counts %d redeliveries: %v", limit, stored.Redelivered, err)
+		}
+	}
+}

@@ -69,7 +69,7 @@ func (e operationWork) Next(now time.Time, fx *Effects) bool {
 		return over
 	}
 	if op.Attempt.Delivered {
-		if int(e.at.Redelivered) >= e.shard.Env.Settings().MaxPending {
+		if !e.at.MayRedeliver(e.shard.Env.Settings().MaxPending) {
 			return false
 		}
 		e.at.Redelivered++

@@ -129,7 +129,7 @@ func obeyed(c config.Config) (endpoint.Config, error) {
 	return endpoint.Config{
 		AcceptUnknown: c.AcceptUnknown, UnknownTenant: c.UnknownTenant, AwakeTime: c.AwakeTime,
 		ReadAfterRegister: c.ReadAfterRegister, RequestTimeout: c.RequestTimeout, MaxRequestTimeout: c.MaxRequestTimeout,
-		LifetimeGrace: c.LifetimeGrace, MaxPending: min(c.MaxPendingOperations, endpoint.MaxRedelivered), MaxQueued: c.MaxQueuedOperations,
+		LifetimeGrace: c.LifetimeGrace, MaxPending: c.MaxPendingOperations, MaxQueued: c.MaxQueuedOperations,
 		StarvedAfter: c.StarvedAfter, RepairEvery: c.RepairEvery, FirmwareProbation: c.FirmwareProbation, Profiles: profiles, ServerKnown: c.PublicHost != "",
 		Off:       provision.Listeners{CoAP: len(c.CoAP) == 0, CoAPS: len(c.CoAPS) == 0, BootstrapCoAP: len(c.BootstrapCoAP) == 0, BootstrapCoAPS: len(c.BootstrapCoAPS) == 0},
 		Bootstrap: bootstrapAddresses(c), PlainBootstrapAlways: c.PlainBootstrapAlways,

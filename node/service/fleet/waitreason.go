@@ -137,7 +137,7 @@ func (v view) findWaitReason(older int, op *operations.Operation, r *records, no
 	switch settings := v.env.Settings(); {
 	case !contact.Listens(now, settings):
 		return v.explainSleep(r, now, "The device is asleep or does not respond.", queueNote)
-	case op.Attempt.Delivered && settings.MaxPending > 0 && int(contact.Redelivered) >= settings.MaxPending:
+	case op.Attempt.Delivered && settings.MaxPending > 0 && !contact.MayRedeliver(settings.MaxPending):
 		return v.explainSleep(r, now, "The operation was already sent but got no response. It will be sent again when the device next wakes up.", queueNote)
 	case older > 0:
 		return &platform.Waiting{Reason: platform.WaitsForTurn, Text: "The device is reachable." + queueNote}
