@@ -47,14 +47,17 @@ func ParseSuspension(body []byte) (s Suspension, err error) {
 }
 
 // ParseRecording reads {"recording":true}.
-func ParseRecording(body []byte) (on bool, err error) { return parseSwitch(body, "recording") }
+// It ignores the generated fields of a page of messages, so that a client can send back what it has read.
+func ParseRecording(body []byte) (on bool, err error) {
+	return parseSwitch(body, "recording", "waits", "until", "since", "next", "messages")
+}
 
-// parseSwitch reads a body whose only member is true or false.
-func parseSwitch(body []byte, name string) (on bool, err error) {
+// parseSwitch reads a body whose only member, apart from the generated ones, is true or false.
+func parseSwitch(body []byte, name string, generated ...string) (on bool, err error) {
 	r := newReader(body)
 	r.require(name, r.flag(name) != nil)
 	on = r.bool(name)
-	return on, cmp.Or(r.err, r.fragments.Only(name))
+	return on, cmp.Or(r.err, r.fragments.Without(generated...).Only(name))
 }
 
 // Move is the request that moves a device to another tenant, and its response.

@@ -91,11 +91,13 @@ var (
 	generatedFileFragments   = []string{IsBinary, contentTypeName, lengthName}
 )
 
-// HasServers reports whether f contains a fragment that the server generates itself for devices or
-// files.
+// AlarmCounts is the fragment in which the server shows the counts of any managed object's uncleared alarms.
+const AlarmCounts = "c8y_ActiveAlarmsStatus"
+
+// HasServers reports whether f contains a fragment that the server generates itself.
 func (f Fragments) HasServers() bool {
 	return slices.ContainsFunc(f, func(g Fragment) bool {
-		return slices.Contains(generatedDeviceFragments, g.Name) || slices.Contains(generatedFileFragments, g.Name)
+		return g.Name == AlarmCounts || slices.Contains(generatedDeviceFragments, g.Name) || slices.Contains(generatedFileFragments, g.Name)
 	})
 }
 
@@ -110,7 +112,7 @@ func (f Fragments) KeptBy(m *ManagedObject) error {
 	case m.Has(IsBinary):
 		servers = generatedFileFragments
 	}
-	for _, name := range servers {
+	for _, name := range append([]string{AlarmCounts}, servers...) {
 		raw := f.Get(name)
 		shown := m.Fragments.Get(name)
 		if raw == nil || isNull(raw) && shown == nil {

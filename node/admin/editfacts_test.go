@@ -62,7 +62,7 @@ var editFacts = map[string]editFact{
 	"replaceCredentials":   {isReadOnlyView: true, hidden: "lwm2mPskKey", values: byField{"lwm2mPskKey": someKey}, with: byField{"*": `{"lwm2mPskId":"other","lwm2mPskKey":` + someKey + `}`, "endpointId": `{}`}, follows: byField{"*": "rotation"}},
 	"updateDeviceDefaults": {values: byField{"binaryDeliveryEncoding": `"TLV"`, "serializationFormat": `"CBOR"`, "lwm2mRequestTimeout": "30000"}},
 	"keepProfile":          {isReadOnlyView: true, values: byField{"keep": "true", "profile": `"meter"`}, start: `{"profile":"meter","keep":"report"}`, with: byField{"keep": `{"profile":"meter"}`}},
-	"setMessageRecording":  {isReadOnlyView: true, follows: byField{"*": "since messages waits"}},
+	"setMessageRecording":  {follows: byField{"*": "since messages waits until"}},
 	"setPostOperations":    {values: byField{"text": `"read /3/0"`}},
 	"setOption":            {generated: "self", with: byField{"*": `{"value":"1"}`}},
 
@@ -115,7 +115,7 @@ var editFacts = map[string]editFact{
 var userFacts = editFact{values: byField{"email": `"bob@example.com"`}, follows: byField{"firstName": "displayName", "lastName": "displayName"}}
 
 // changingFields differ between any two responses of the test's node.
-const changingFields = "setMessageRecording.since setMessageRecording.messages"
+const changingFields = "setMessageRecording.since setMessageRecording.messages setMessageRecording.until"
 
 // references are the fields that name another resource. Cumulocity's clients send the whole resource in them, of which
 // only the ID or the link counts.

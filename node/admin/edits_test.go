@@ -122,6 +122,10 @@ func TestRequestsThatWouldLoseAField(t *testing.T) {
 	w := newWorld(t)
 	device := w.device("meter")
 	group := member(t, w.want(201, "POST", platform.ObjectsPath, `{"name":"North","c8y_IsDeviceGroup":{}}`).body, "id")
+	w.want(201, "POST", platform.ObjectsPath+"/"+group+"/childAssets", `{"managedObject":{"id":"`+device+`"}}`)
+	w.want(200, "PUT", platform.ObjectsPath+"/"+group, `{"childDevices":{"references":[]}}`)
+	w.want(200, "PUT", platform.ObjectsPath+"/"+group, w.want(200, "GET", platform.ObjectsPath+"/"+group+"?withChildren=false", "").body)
+	w.want(200, "PUT", platform.ObjectsPath+"/"+device, `{"self":"x","c8y_ActiveAlarmsStatus":{"critical":3}}`)
 	const blank = "name.* only of spaces"
 	for _, c := range []struct{ request, body, message string }{
 		{"POST " + registrationsPath, `{"endpointId":"a","securityMode":"NO_SEC","atributes":{"a":"1"}}`, "did you mean attributes"},
@@ -134,6 +138,12 @@ func TestRequestsThatWouldLoseAField(t *testing.T) {
 		{"PUT " + platform.ObjectsPath + "/" + device, `{"name":" "}`, blank},
 		{"PUT " + platform.ObjectsPath + "/" + group, `{"name":"\t"}`, blank},
 		{"PUT " + platform.ObjectsPath + "/" + group, `{"name":""}`, "must have a name"},
+		{"POST " + platform.ObjectsPath, `{"c8y_IsDeviceGroup":{}}`, "must have a name"},
+		{"POST " + platform.ObjectsPath + "/" + group + "/childAssets", `{"name":"","c8y_IsDeviceGroup":{}}`, "must have a name"},
+		{"PUT " + platform.ObjectsPath + "/" + group, `{"childAssets":{"references":[]}}`, "childAssets"},
+		{"PUT " + platform.ObjectsPath + "/" + group, `{"self":"x","childAssets":{"references":[]}}`, "childAssets"},
+		{"PUT " + platform.ObjectsPath + "/" + device, `{"c8y_ActiveAlarmsStatus":{"critical":3}}`, "set by the server"},
+		{"PUT " + platform.ObjectsPath + "/" + group, `{"c8y_ActiveAlarmsStatus":{"critical":3}}`, "set by the server"},
 		{"POST " + platform.ObjectsPath, `{"name":"  ","c8y_IsDeviceGroup":{}}`, blank},
 	} {
 		method, address, _ := strings.Cut(c.request, " ")
@@ -147,6 +157,15 @@ func TestRequestsThatWouldLoseAField(t *testing.T) {
 	if names := sorted(w.listed(platform.ObjectsPath, "managedObjects", "name")); names != "North meter" {
 		t.Errorf("the objects are %q", names)
 	}
+	nameless := member(t, w.want(201, "POST", platform.ObjectsPath, `{"type":"site"}`).body, "id")
+	w.want(422, "PUT", platform.ObjectsPath+"/"+nameless, `{"c8y_IsDeviceGroup":{}}`)
+}
+
+func TestCommonPasswordsCannotBeAllowed(t *testing.T) {
+	const path = "/user/management/loginPolicy"
+	w, _ := inhabited(t, path)
+	w.want(200, "PUT", path, `{"rejectCommonPasswords":true}`)
+	w.want(422, "PUT", path, `{"rejectCommonPasswords":false}`)
 }
 
 func TestChangeOfOneQuotaKeepsTheRest(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 
+	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/login"
 )
@@ -46,7 +47,7 @@ func LoginRoutes(service login.Factors) RouteSet {
 // policyChange is the request that changes a login policy.
 type policyChange struct {
 	login.PolicyChange
-	RejectCommonPasswords bool `json:"rejectCommonPasswords"` // has no effect, because they are always rejected
+	RejectCommonPasswords bool `json:"rejectCommonPasswords"` // must be true, because they are always rejected
 }
 
 var (
@@ -60,7 +61,7 @@ var (
 	policySchema        = schemaOf[login.Policy]("LoginPolicy", notes{"": "0 and 0s stand for the defaults."}).require()
 	policyChangeSchema  = schemaOf[policyChange]("LoginPolicyChange", notes{
 		"confirm":               "Confirms the effect require-second-factor.",
-		"rejectCommonPasswords": "Has no effect, because common passwords are always rejected.",
+		"rejectCommonPasswords": "Must be true if it is present, because common passwords are always rejected.",
 	}).require()
 )
 
@@ -103,9 +104,12 @@ func (h loginHandlers) changePolicy(w http.ResponseWriter, r *http.Request, by *
 	if err != nil {
 		return answer{}, err
 	}
-	var change policyChange
+	change := policyChange{RejectCommonPasswords: true}
 	change.Policy = policy
 	err = readStrictJSON(w, r, &change)
+	if err == nil && !change.RejectCommonPasswords {
+		err = api.RefuseField(api.ErrUnprocessable, "rejectCommonPasswords", "cannot be turned off, because very common passwords are always rejected.")
+	}
 	if err == nil {
 		err = h.service.SetLoginPolicy(r.Context(), by, change.PolicyChange)
 	}

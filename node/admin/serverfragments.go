@@ -23,15 +23,9 @@ func (s *site) checkServerFragments(r *http.Request, id ids.Object, body []byte)
 		return api.RefuseField(api.ErrUnprocessable, f[i].Name, "a managed object cannot hold a device's key, because every reader "+
 			"can see its fragments. Set the key in the device configuration, at %s.", platform.RegistrationsPath)
 	}
-	if f.Get("self") != nil {
-		return nil
-	}
-	if relation := wantedRelation(f); relation != "" {
-		return api.RefuseField(api.ErrUnprocessable, relation, "references cannot be changed together with the object. "+
-			"Send them to a list of the parent's children, such as %s/{id}/childAssets.", platform.ObjectsPath)
-	}
-	if !f.HasServers() {
-		return nil
+	err = s.checkRelations(r, id, f)
+	if err != nil || f.Get("self") != nil || !f.HasServers() {
+		return err
 	}
 	var m platform.ManagedObject
 	if id != 0 {
@@ -42,22 +36,37 @@ func (s *site) checkServerFragments(r *http.Request, id ids.Object, body []byte)
 	return f.KeptBy(&m)
 }
 
-// wantedRelation returns the name of a field in which a client has listed children or parents, or "" if there is no such
-// field. A list that the client has read from the API has a self link, and does not count.
-func wantedRelation(f platform.Fragments) string {
-	for r := platform.ChildDevices; r <= platform.AdditionParents; r++ {
+// checkRelations rejects a request in which a client has written a list of children or parents, unless both that list and
+// the stored one are empty. A list that the client has read from the API has a self link, and does not count.
+func (s *site) checkRelations(r *http.Request, id ids.Object, f platform.Fragments) error {
+	for relation := platform.ChildDevices; relation <= platform.AdditionParents; relation++ {
 		var list struct {
 			Self       string
 			References []json.RawMessage
 		}
-		raw := f.Get(r.String())
+		raw := f.Get(relation.String())
 		if raw == nil {
 			continue
 		}
-		err := json.Unmarshal(raw, &list)
-		if err != nil || list.Self == "" && len(list.References) > 0 {
-			return r.String()
+		malformed := json.Unmarshal(raw, &list)
+		if list.Self != "" {
+			continue
+		}
+		isChange := malformed != nil || len(list.References) > 0
+		if isChange && f.Get("self") != nil { // the client may have removed the links from the lists that it has read
+			continue
+		}
+		if !isChange && id != 0 {
+			stored, err := s.in(r).Related(r.Context(), id, relation, api.Page{Size: 1})
+			if err != nil {
+				return err
+			}
+			isChange = len(stored.Items) > 0
+		}
+		if isChange {
+			return api.RefuseField(api.ErrUnprocessable, relation.String(), "references cannot be changed together with the object. "+
+				"Add or remove them in a list of the parent's children, such as %s/{id}/childAssets.", platform.ObjectsPath)
 		}
 	}
-	return ""
+	return nil
 }

@@ -53,6 +53,7 @@ func TestWakingRequests(t *testing.T) {
 		`{"secrets":{"key":"a\nb"}}`:                                  "control characters",
 		`{"body":"{\"text\":\"{{secret.key}}\"}"}`:                    "could then reveal it",
 		`{"perDay":0}`:                                                          "from 1 to",
+		`{"contentType":"image/png"}`:                                           "must be application/json",
 		`{"success":"("}`:                                                       "regular expression",
 		`{"sender":"dormouse"}`:                                                 "3 to 15 digits",
 		`{"body":"\"{{sender}}\""}`:                                             "3 to 15 digits",

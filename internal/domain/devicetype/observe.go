@@ -72,7 +72,7 @@ func needsInstance(r Resource) bool {
 		return false
 	}
 	comparesResources := m.Alarm != nil && m.Alarm.When != nil && m.Alarm.When.Type == rule.ObjectLink
-	return !m.ObserveAlone || comparesResources
+	return !m.AutoObserve || !m.ObserveAlone || comparesResources
 }
 
 // isDelivered reports whether an OMA meter object needs no observation of its own, because its payloads

@@ -107,7 +107,7 @@ func (b *body) mapping(r *model.Resource) (m Mapping) {
 	b.readFilters(&m)
 	m.IgnoreEmpty = b.bool("ignoreEmptyValues")
 	m.AutoObserve = b.bool("autoObserve")
-	m.ObserveAlone = b.bool("observeAlone") && m.AutoObserve // a client may turn off autoObserve in a mapping that it has read
+	m.ObserveAlone = b.bool("observeAlone")
 	m.Attributes = b.attributes()
 	m.Validation = b.validation(kind)
 	b.close()

@@ -171,3 +171,13 @@ func FuzzParseMapping(f *testing.F) {
 		}
 	})
 }
+
+func TestObserveAloneIsKeptWithoutAutoObserve(t *testing.T) {
+	m, err := ParseMapping([]byte(`{"measurement":{"type":"t","series":"a.b"},"observeAlone":true}`), nil)
+	if shown := string(AppendMapping(nil, &m)); err != nil || !strings.Contains(shown, `"observeAlone":true`) {
+		t.Errorf("the mapping is shown as %s: %v", shown, err)
+	}
+	if !needsInstance(Resource{Mapping: &m}) {
+		t.Error("observeAlone has an effect without autoObserve")
+	}
+}

@@ -76,7 +76,7 @@ var (
 	noError     = regexp.MustCompile(`(?i)^(0+|20[0-2]|ok|success(ful)?|no[ _-]?errors?)$`)
 	emptyValue  = regexp.MustCompile(`(?i)^(|false|null|none)$`)
 	// failure matches the name, an equals sign and the value of a field that states the outcome.
-	failure = regexp.MustCompile(`(?i)^((success|ok|accepted)=false|(status|state|result)=(error|fail|failed|failure|rejected))$`)
+	failure = regexp.MustCompile(`(?i)^((success|ok|accepted)=false|(status|state|result|groupName)=(error|fail|failed|failure|rejected))$`)
 )
 
 // findError returns a field that reports a failure. Fields that are named like an error do not count if one of them says

@@ -24,6 +24,7 @@ func TestObjection(t *testing.T) {
 		{"", `{"errors":["No credit"]}`, "No credit"},
 		{"", `{"success": false}`, "(success: false)"},
 		{"", `{"data":{"status":"REJECTED"}}`, "REJECTED"},
+		{"", `{"messages":[{"status":{"groupName":"REJECTED"}}]}`, "REJECTED"},
 		{"", `ERR: 001, Authentication failed`, "reports an error"},
 		{"", `status=failed&id=7`, "failed"},
 		{"", `<?xml version="1.0" encoding="ISO-8859-1"?><r><errorText>No credit</errorText></r>`, "No credit"},

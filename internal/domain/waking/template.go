@@ -81,9 +81,8 @@ var (
 // that has none.
 func (t Template) WithDefaults() Template {
 	t.Method = strings.ToUpper(cmp.Or(t.Method, "POST"))
-	t.ContentType = cmp.Or(t.ContentType, "application/json")
-	if t.Body == "" {
-		t.ContentType = ""
+	if t.Body != "" {
+		t.ContentType = cmp.Or(t.ContentType, "application/json")
 	}
 	return t
 }
@@ -153,11 +152,11 @@ func (t *Template) Check() error {
 		return invalid("body", "must be empty for the method GET")
 	case len(t.Body) > maxBody:
 		return invalid("body", "must not be longer than %d bytes", maxBody)
-	case t.Body != "" && t.bodyEscaper() == nil:
+	case t.ContentType != "" && t.bodyEscaper() == nil:
 		return invalid("contentType", "must be application/json, application/x-www-form-urlencoded, application/xml or text/plain")
 	case len(t.SecretNames()) > maxSecrets:
 		return invalid("secrets", "the template must not name more than %d secrets", maxSecrets)
-	case t.isJSON() && !json.Valid([]byte(placeholder.ReplaceAllString(t.Body, "x"))): // an x is valid only as part of a string
+	case t.Body != "" && t.isJSON() && !json.Valid([]byte(placeholder.ReplaceAllString(t.Body, "x"))): // an x is valid only as part of a string
 		return invalid("body", `must be valid JSON with each placeholder inside a string, such as {"to":"{{number}}"}`)
 	case strings.Contains(t.Body, "<![CDATA["):
 		return invalid("body", "must not contain a CDATA section, because values cannot be escaped there")
@@ -200,9 +199,10 @@ func (t *Template) Fill(v *Values) (Template, error) {
 			return escape(values[placeholder.FindStringSubmatch(match)[1]])
 		})
 	}
-	filled := Template{
-		URL: fill(t.URL, escapeURL), Method: t.Method, Headers: map[string]string{},
-		ContentType: t.ContentType, Body: fill(t.Body, t.bodyEscaper()),
+	filled := Template{URL: fill(t.URL, escapeURL), Method: t.Method, Headers: map[string]string{}}
+	if t.Body != "" {
+		filled.ContentType = t.ContentType
+		filled.Body = fill(t.Body, t.bodyEscaper())
 	}
 	path, _, _ := strings.Cut(filled.URL, "?")
 	if strings.Contains(path+"/", "/../") || strings.Contains(path+"/", "/./") { // servers resolve these even if they are escaped

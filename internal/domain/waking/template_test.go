@@ -125,3 +125,11 @@ func TestASecretThatMovesIsNoticed(t *testing.T) {
 		}
 	}
 }
+
+func TestAContentTypeWaitsForItsBody(t *testing.T) {
+	template := Template{URL: "https://sms.example.com/", ContentType: "application/json"}.WithDefaults()
+	filled, err := template.Fill(new(Values))
+	if template.Check() != nil || template.ContentType != "application/json" || err != nil || filled.ContentType != "" {
+		t.Errorf("the template %+v gives the request %+v: %v", template, filled, err)
+	}
+}

@@ -22,7 +22,7 @@ const (
 	RegistrationFragment = "c8y_LwM2MRegistration"
 	// AlarmCountsFragment is the name of the fragment (JSON field) that holds the counts of a managed
 	// object's uncleared alarms.
-	AlarmCountsFragment = "c8y_ActiveAlarmsStatus"
+	AlarmCountsFragment = platform.AlarmCounts
 )
 
 // Device is a snapshot of the state of an LwM2M device, from which its managed object is built.

@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"strings"
@@ -121,20 +122,24 @@ func checkNameAndType(device *platform.ManagedObject, c platform.ObjectChange) e
 
 var errBlankName = api.RefuseField(api.ErrUnprocessable, "name", "%s.", provision.BlankReason)
 
+var errNamelessGroup = api.RefuseField(api.ErrUnprocessable, "name", "a group must have a name.")
+
 // checkNewName rejects a change that leaves a managed object without a visible name. Only a group needs a name, because
 // its path consists of names. The name that the object already has may be sent back unchanged.
-func (f *Fleet) checkNewName(ctx context.Context, id ids.Object, name *string) error {
-	if name == nil || provision.GroupName(*name) != "" {
+func (f *Fleet) checkNewName(ctx context.Context, id ids.Object, c platform.ObjectChange) error {
+	if c.Name == nil && !isGroupAfter(nil, c) || c.Name != nil && provision.GroupName(*c.Name) != "" {
 		return nil
 	}
 	m, err := f.Object(ctx, id)
-	switch {
-	case err != nil || *name == m.Name:
+	if err != nil {
 		return err
-	case *name != "":
+	}
+	name := *cmp.Or(c.Name, &m.Name)
+	switch {
+	case name != m.Name && name != "":
 		return errBlankName
-	case m.Has(isGroup):
-		return api.RefuseField(api.ErrUnprocessable, "name", "a group must have a name.")
+	case name == "" && isGroupAfter(m.Fragments, c) && (m.Name != "" || !m.Has(isGroup)):
+		return errNamelessGroup
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 
 func TestGroupLimitsHoldOnEveryWayIn(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
-		ctx, group := t.Context(), change(t, `{"c8y_IsDeviceGroup":{}}`)
+		ctx, group := t.Context(), change(t, `{"name":"New","c8y_IsDeviceGroup":{}}`)
 		for id := ids.Object(1); id <= maxGroups+1; id++ { // an earlier release allowed too many
 			m := platform.ManagedObject{ID: id, Name: fmt.Sprint("House ", id), Fragments: group.Fragments}
 			n.put(n.env.Shards.OfObject(id), wire.ClassObject, wire.ObjectKey(id), appendObject(nil, &m, ""))

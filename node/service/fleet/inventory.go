@@ -67,6 +67,9 @@ func (f *Fleet) CreateObject(ctx context.Context, c platform.ObjectChange, once 
 	}
 	object := createObjectArgs{f.home(once), c, once}
 	if isGroupAfter(nil, c) {
+		if c.Name == nil || *c.Name == "" {
+			return platform.ManagedObject{}, errNamelessGroup
+		}
 		return createGroup(ctx, f, newGroupArgs{f.coordinator(), object})
 	}
 	return createObject.Call(ctx, f, object)
@@ -187,7 +190,7 @@ var updateObject = owner.New("updateObject", owner.Again, (*Fleet).updateObject)
 
 // UpdateObject merges a change.
 func (f *Fleet) UpdateObject(ctx context.Context, id ids.Object, c platform.ObjectChange) (platform.ManagedObject, error) {
-	err := f.checkNewName(ctx, id, c.Name)
+	err := f.checkNewName(ctx, id, c)
 	if err != nil {
 		return platform.ManagedObject{}, err
 	}

@@ -138,3 +138,26 @@ func TestStrangeSelects(t *testing.T) {
 		}
 	})
 }
+
+func TestAnotherNodeComparesWildcardsInTheSameWay(t *testing.T) {
+	inTime(t, func(w *world) {
+		for i := range 20 {
+			w.device(fmt.Sprint("Pump", i))
+		}
+		for anyCase, want := range map[bool]int{true: 20, false: 0} {
+			s, err := filter.Language{AnyCase: anyCase}.Selection(url.Values{"query": {"name eq 'pump*'"}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			list, err := w.nodes[0].backend.Objects(background, s, api.Page{Size: 100})
+			if err != nil || len(list.Items) != want {
+				t.Errorf("with AnyCase %t, the list has %d devices: %v", anyCase, len(list.Items), err)
+			}
+			args, _ := selectArgsOf(fleet.Select{What: s}, false)
+			raw, _ := owner.Encode(nil, args)
+			if strings.Contains(string(raw), `"anyCase"`) != anyCase {
+				t.Errorf("with AnyCase %t, the call is %s", anyCase, raw)
+			}
+		}
+	})
+}
