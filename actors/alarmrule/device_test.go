@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
@@ -31,6 +32,7 @@ func (subject) Objects() []link.Object {
 	return []link.Object{{Path: lwm2m.NewPath(3303, 0)}, {Path: lwm2m.NewPath(3303, 1)}}
 }
 func (s subject) ManagedObject() (_, _ []byte)    { return []byte("meter"), []byte(s.fragments) }
+func (subject) ID() ids.Object                    { return 1 }
 func (subject) Predecessors() search.Predecessors { return nil }
 func (s subject) LastValues(uint16) []Value       { return s.values }
 func (subject) Rhythm() checkin.Facts             { return checkin.Facts{Last: noon, Lifetime: time.Hour} }

@@ -38,8 +38,8 @@ func TestStoredDeviceFilter(t *testing.T) {
 
 func TestRejectedDeviceFilters(t *testing.T) {
 	for members, want := range map[string]string{
-		`"customActions":[{"decoder":"a","filter":"battery:<30"}]`:                          "customActions[0].filter: the filter of a decoder can select devices only by",
-		`"customActions":[{"decoder":"a","filter":"hw:A sort:name"}]`:                       "only by",
+		`"customActions":[{"decoder":"a","filter":"battery:<30"}]`:                          `customActions[0].filter: "battery:<30" cannot be used here`,
+		`"customActions":[{"decoder":"a","filter":"hw:A sort:name"}]`:                       "cannot have a sort order",
 		`"customActions":[{"decoder":"a","filter":"hw:"}]`:                                  "filter: ",
 		`"customActions":[{"decoder":"a","filter":"model:A"}]`:                              "filter: ",
 		`"customActions":[{"decoder":"a","filter":"hw:A"},{"decoder":"a","filter":"hw:B"}]`: "hw:A,B",

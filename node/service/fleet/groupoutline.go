@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"context"
+	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -16,6 +17,7 @@ const allGroups = "fragmentType=" + isGroup
 type groupOutline struct {
 	id      ids.Object
 	name    string
+	created time.Time
 	parents []platform.Reference
 }
 
@@ -48,7 +50,7 @@ func (t *turn) listGroupOutlines(ctx context.Context) error {
 		isBehind := g.id > t.q.Behind
 		isFull := len(t.Objects) == t.q.Limit
 		if isBehind && t.Skipped >= t.q.Skip && !isFull {
-			m := platform.ManagedObject{ID: g.id, Name: g.name}
+			m := platform.ManagedObject{ID: g.id, Name: g.name, Created: g.created}
 			m.References[platform.AssetParents] = g.parents
 			t.Objects = append(t.Objects, m)
 			t.bytes += sizeOf(&m)
@@ -73,7 +75,7 @@ func (t *turn) readGroupOutlines(ctx context.Context) (all []groupOutline, err e
 			return true, err
 		}
 		references, err := t.references(id)
-		all = append(all, groupOutline{id, o.name(), references[platform.AssetParents]})
+		all = append(all, groupOutline{id, o.name(), o.shown().Created, references[platform.AssetParents]})
 		return true, err
 	})
 	return all, err

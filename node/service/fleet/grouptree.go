@@ -126,7 +126,7 @@ func (f *Fleet) loadGroupTree(ctx context.Context) (groupTree, error) {
 	}
 	tree := groupTree{}
 	for _, m := range groups {
-		tree[m.ID] = groupNode{Name: m.Name, Parents: parentGroupIDs(&m), Created: m.Created.UnixMilli()}
+		tree[m.ID] = groupNode{Name: m.Name, Parents: parentGroupIDs(&m), Created: max(m.Created.UnixMilli(), 0)}
 	}
 	return tree, nil
 }

@@ -3,6 +3,7 @@ package groups
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
@@ -12,12 +13,13 @@ import (
 // MaxBound is the number of groups to which one name can be bound.
 const MaxBound = 1000
 
-// refs returns the identities of existing groups.
-func (t Tree) refs(groups []ids.Object) []search.GroupRef {
+// refs returns the identities of the existing groups that the value with the given search.Value.Name stands for. They have
+// their paths unless that value is a plain name.
+func (t Tree) refs(value string, groups []ids.Object) []search.GroupRef {
 	refs := []search.GroupRef{}
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(groups))) {
 		ref := search.GroupRef{ID: id, Created: t[id].Created, Name: t[id].Name}
-		if len(groups) > 1 || len(t.heirs(ref)) > 1 {
+		if value == "" || strings.ContainsAny(value, "/:") || len(groups) > 1 || len(t.heirs(ref)) > 1 {
 			ref.Name = t.Path(id)
 		}
 		refs = append(refs, ref)
@@ -86,7 +88,7 @@ func (t Tree) Bind(s search.Selection, earlier search.Selections) (search.Select
 				return s, api.Refuse(api.ErrUnprocessable, "More than %d groups are named %.100q. To select all of them, write the "+
 					"name with * at its end.", MaxBound, v.Text)
 			case len(kept) > 0 && (len(named) == 0 || len(without(kept, named)) == 0):
-				s.Groups[v.Name()] = t.refs(kept)
+				s.Groups[v.Name()] = t.refs(v.Name(), kept)
 			case len(named) == 0 && len(refs) > 0:
 				s.Groups[v.Name()] = refs
 			}
@@ -103,7 +105,7 @@ func (t Tree) Bind(s search.Selection, earlier search.Selections) (search.Select
 func (t Tree) Renew(s search.Selection, resolved search.Groups) search.Selection {
 	bound := search.BoundGroups{}
 	for name, refs := range s.Groups {
-		bound[name] = t.renewed(s.Mode, refs)
+		bound[name] = t.renewed(s.Mode, name, refs)
 	}
 	parsed := s.Search()
 	isStopped := t.Check(&parsed) != nil
@@ -117,7 +119,7 @@ func (t Tree) Renew(s search.Selection, resolved search.Groups) search.Selection
 			named = t.tops(resolved[v.Name()])
 		}
 		if len(named) > 0 || isStopped { // a later group of that name must not restart an action
-			bound[v.Name()] = t.refs(named)
+			bound[v.Name()] = t.refs(v.Name(), named)
 		}
 	}
 	s.Groups = nil
@@ -128,7 +130,7 @@ func (t Tree) Renew(s search.Selection, resolved search.Groups) search.Selection
 }
 
 // renewed returns the groups with their current names. In the mode search.Watch, heirs take the place of a removed group.
-func (t Tree) renewed(mode search.Mode, refs []search.GroupRef) []search.GroupRef {
+func (t Tree) renewed(mode search.Mode, value string, refs []search.GroupRef) []search.GroupRef {
 	groups := t.existing(refs)
 	var removed []search.GroupRef
 	for _, ref := range refs {
@@ -140,7 +142,7 @@ func (t Tree) renewed(mode search.Mode, refs []search.GroupRef) []search.GroupRe
 			removed = append(removed, ref)
 		}
 	}
-	return append(t.refs(groups), removed...)
+	return append(t.refs(value, groups), removed...)
 }
 
 // tops returns the groups of a list that are not below another one of them, or nil if one of them does not exist.
@@ -171,7 +173,7 @@ func (t Tree) Keep(s search.Selection, after Tree) search.Selection {
 		for _, v := range w.Values {
 			lost := slices.DeleteFunc(without(t.Meaning(&parsed, &w, &v), after.Meaning(&parsed, &w, &v)), isRemoved)
 			if len(lost) > 0 && !(v.Open && slices.ContainsFunc(lost, isMoved)) {
-				bound[v.Name()] = append(t.refs(lost), bound[v.Name()]...)
+				bound[v.Name()] = append(t.refs(v.Name(), lost), bound[v.Name()]...)
 				s.Groups = bound
 			}
 		}

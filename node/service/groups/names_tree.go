@@ -16,7 +16,7 @@ import (
 type Group struct {
 	Name    string       `json:"name"`
 	Parents []ids.Object `json:"parents,omitempty"` // may include objects that are not groups
-	Created int64        `json:"-"`                 // Unix milliseconds
+	Created int64        `json:"-"`                 // Unix milliseconds; 0 if a node of the last release has listed the group
 }
 
 // Tree holds the device groups that a user can see, by ID.

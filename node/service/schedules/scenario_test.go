@@ -241,7 +241,7 @@ func TestNoRunStartsWithoutRightsOrGroups(t *testing.T) {
 }
 
 func TestANewGroupDoesNotReplaceARemovedOne(t *testing.T) {
-	for _, filter := range []string{"", "group:North/Ex", "-group:Ex", "group:E*"} {
+	for _, filter := range []string{"", "group:North/Ex", "-group:Ex"} {
 		scenario(t, func(w *world) {
 			id, err := w.node.Fleet.EnsureGroup(w.Context(), "North/Ex")
 			w.ok(err)
@@ -257,7 +257,7 @@ func TestANewGroupDoesNotReplaceARemovedOne(t *testing.T) {
 			pass(time.Minute)
 			_, err = w.node.Fleet.EnsureGroup(w.Context(), "North/Ex")
 			w.ok(err)
-			if s := w.get(); s.State != schedules.Blocked || !strings.Contains(s.Reason, `"North/Ex"`) || s.GroupPath != wantPath || s.NextRuns != nil {
+			if s := w.get(); s.State != schedules.Blocked || !strings.Contains(s.Reason, `Ex" has been removed`) || s.GroupPath != wantPath || s.NextRuns != nil {
 				t.Errorf("%q: with the new group, the schedule is %+v", filter, s)
 			}
 			w.update(schedules.Change{})

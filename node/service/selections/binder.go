@@ -59,22 +59,30 @@ func (b *Binder) TreeFor(s search.Selection) (groups.Tree, error) {
 	}
 	tree, err := b.tree()
 	id := values[0].GroupID()
-	if err != nil || !s.MayBeDynamic || tree.Has(id) {
-		return tree, err
+	if err == nil && s.MayBeDynamic && !tree.Has(id) {
+		tree, err = b.withObject(tree, id)
 	}
-	return b.withDynamicGroup(tree, id)
+	for _, refs := range s.Groups {
+		for _, ref := range refs {
+			if err == nil && tree.Has(ref.ID) && tree[ref.ID].Created == 0 && ref.Created != 0 {
+				tree, err = b.withObject(tree, ref.ID)
+			}
+		}
+	}
+	return tree, err
 }
 
-func (b *Binder) withDynamicGroup(tree groups.Tree, id ids.Object) (groups.Tree, error) {
+// withObject returns the tree with the name and the creation time that a group's managed object has.
+func (b *Binder) withObject(tree groups.Tree, id ids.Object) (groups.Tree, error) {
 	fleet, err := b.fleet()
 	if err != nil {
 		return nil, err
 	}
 	m, err := fleet.Object(b.ctx, id)
-	if errors.Is(err, api.ErrNotFound) || err == nil && m.Has("c8y_IsDevice") {
+	if errors.Is(err, api.ErrNotFound) || err == nil && !tree.Has(id) && m.Has("c8y_IsDevice") {
 		return tree, nil
 	}
-	return tree.With(id, groups.Group{Name: m.Name, Created: m.Created.UnixMilli()}), err
+	return tree.With(id, groups.Group{Name: m.Name, Parents: tree[id].Parents, Created: m.Created.UnixMilli()}), err
 }
 
 // Bind binds the selections of an item that is being saved, and returns what the item must store. The argument earlier has

@@ -243,7 +243,7 @@ func TestFailedExportSendsNothing(t *testing.T) {
 		w.expectState(ReportFailing, "", "did not finish within 15 minutes")
 		w.set(func() { w.groups = nil })
 		w.wait(time.Minute)
-		w.expectState(ReportFailing, "", `The group "North" does not exist`)
+		w.expectState(ReportFailing, "", `The group "North" has been removed`)
 		w.expectMails()
 		w.update(ReportChange{Paused: new(true)}) // possible although the query is no longer valid
 	})
