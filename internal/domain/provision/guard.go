@@ -27,9 +27,12 @@ var (
 )
 
 // Guard makes text safe to use as a CSV cell. It inserts an apostrophe before anything that a
-// spreadsheet would evaluate as a formula, and escapes control characters as \uXXXX. Unguard reverses
-// these changes.
+// spreadsheet would evaluate as a formula, and escapes control characters as \uXXXX, as well as the # of a text that
+// looks like the result of a failed formula. Unguard reverses these changes.
 func Guard(text string) string {
+	if strings.HasPrefix(text, "#") && errorValue.MatchString(text) {
+		return `\u0023` + text[1:]
+	}
 	if strings.Contains(text, `\u`) {
 		text = escape.ReplaceAllString(text, `\u005cu$1`)
 	}

@@ -141,15 +141,15 @@ func (r *Reader) rejectFaultyCells(line *Line) bool {
 // errorValue matches what spreadsheets in various languages save in CSV for a failed formula, such as #N/A, #NV or #REF!.
 var errorValue = regexp.MustCompile(`^#(N/[ABDV]|NV|[¡¿]?\p{Lu}{3,}(/0)? ?[!?])$`)
 
-// faultOf returns the fault of a cell, or 0. In an export, which has remarks, and in a list of names, a text such as #N/A
-// may be what is stored.
+// faultOf returns the fault of a cell, or 0. A list of names stores nothing, so a text such as #N/A can be a name there.
+// An export has such a text only in the form that Guard gives it.
 func (r *Reader) faultOf(cell string) CellFault {
 	switch {
 	case cell == "":
 		return 0
 	case r.isSheet && cell[0] == SheetFaultMark:
 		return CellFault(cell[len(cell)-1])
-	case cell[0] == '#' && r.header.remark == 0 && !r.names && errorValue.MatchString(cell):
+	case cell[0] == '#' && !r.names && errorValue.MatchString(cell):
 		return CellError
 	}
 	return 0
