@@ -11,7 +11,10 @@ import (
 )
 
 // MaxLine is the length, in bytes of UTF-8, that a line of a [Stream] can have.
-const MaxLine = 1 << 18
+const MaxLine = 8 << 20
+
+// usualBuffer is the size, in bytes, of a Stream's buffer until a line needs more.
+const usualBuffer = 1 << 18
 
 // LongLineError rejects a file with a line that is longer than MaxLine.
 type LongLineError struct{ Line int }
@@ -45,14 +48,14 @@ func NewStream(file io.Reader, name string) (*Stream, error) {
 	if s.isConverted {
 		file = from.NewDecoder().Reader(raw)
 	}
-	s.decoded = bufio.NewReaderSize(file, MaxLine)
+	s.decoded = bufio.NewReaderSize(file, usualBuffer)
 	return s, nil
 }
 
 // Next returns the next whole lines, or io.EOF. It fails with an [*Error] or a [*LongLineError] if one of these lines
 // cannot be read.
 func (s *Stream) Next() (string, error) {
-	text, err := s.decoded.Peek(MaxLine)
+	text, err := s.decoded.Peek(s.decoded.Size())
 	if len(text) == 0 || err != nil && err != io.EOF {
 		return "", err
 	}
@@ -61,6 +64,10 @@ func (s *Stream) Next() (string, error) {
 	}
 	if err == nil {
 		text = text[:s.endOfLines(text)]
+	}
+	if len(text) == 0 && s.decoded.Size() < MaxLine {
+		s.decoded = bufio.NewReaderSize(s.decoded, min(8*s.decoded.Size(), MaxLine))
+		return s.Next()
 	}
 	if len(text) == 0 {
 		return "", &LongLineError{s.line}

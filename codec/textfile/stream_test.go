@@ -22,7 +22,7 @@ func readStream(file, encoding string) (string, error) {
 }
 
 func TestAStreamDecodesLikeAWholeFile(t *testing.T) {
-	many := func(line string) string { return strings.Repeat(line, MaxLine/2) }
+	many := func(line string) string { return strings.Repeat(line, usualBuffer/2) }
 	for i, c := range []struct{ file, encoding string }{
 		{"", ""},
 		{"a", "nonsense"},
@@ -32,6 +32,7 @@ func TestAStreamDecodesLikeAWholeFile(t *testing.T) {
 		{"\xff\xfe" + many("a\x00\x42\x01\n\x00"), "windows-1250"},
 		{"a\x00b\x00", ""},
 		{many("abcd\r"), ""},
+		{"a\n" + strings.Repeat("ä", MaxLine/2-1) + "\nb\n", ""},
 		{"a\r" + many("a\r\n"), ""},
 		{"ab\r" + many("a\r\n"), ""},
 		{"abc\r" + many("a\r\n"), ""},
@@ -46,7 +47,7 @@ func TestAStreamDecodesLikeAWholeFile(t *testing.T) {
 
 func TestAStreamRefusesALongLine(t *testing.T) {
 	_, err := readStream("a\nb\n"+strings.Repeat("x", 2*MaxLine), "")
-	if fmt.Sprint(err) != "line 3 is longer than the limit of 262144 bytes" {
+	if fmt.Sprint(err) != "line 3 is longer than the limit of 8388608 bytes" {
 		t.Errorf("got %v", err)
 	}
 }

@@ -3,7 +3,6 @@ package app_test
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"io"
 	"math/rand/v2"
 	"net/http"
@@ -42,7 +41,6 @@ type textSource struct {
 	device ids.Object
 	at     time.Time
 	stored []readingfile.Row
-	names  map[string]bool
 }
 
 // text returns a text that is usually short, and otherwise close to the given number of bytes.
@@ -57,19 +55,18 @@ func (s *textSource) text(long int) string {
 	return text.String()
 }
 
-// add lets produce store a measurement of a new series, and remembers it unless produce rejects it.
+// add lets produce store a measurement of a random series, and remembers it unless produce rejects it.
 func (s *textSource) add(produce func(kind string, one series.Series) bool, longName, longText int) {
 	kind := s.text(longText)
 	one := series.Series{Fragment: s.text(longName), Name: s.text(longName), Unit: s.text(longText)}
-	name := readingfile.SeriesName(one)
-	if s.names[name] { // a file cannot tell two series with the same joined name apart
-		return
-	}
 	s.at = s.at.Add(time.Second)
 	if produce(kind, one) {
-		s.names[name] = true
-		s.stored = append(s.stored, readingfile.Row{Time: s.at.UnixMilli(), Series: name, Unit: one.Unit, Type: kind, Value: series.Int(1)})
+		s.remember(kind, one)
 	}
+}
+
+func (s *textSource) remember(kind string, one series.Series) {
+	s.stored = append(s.stored, readingfile.Row{Time: s.at.UnixMilli(), Series: readingfile.SeriesName(one), Unit: one.Unit, Type: kind, Value: series.Int(1)})
 }
 
 func (s *textSource) store(shape series.Shape) bool {
@@ -101,7 +98,21 @@ func (s *textSource) fromDevice(kind string, one series.Series) bool {
 }
 
 func (s *textSource) fromOldRelease(kind string, one series.Series) bool {
-	return kind != "" && !series.IsReservedFragment(one.Fragment) && s.store(series.Shape{Type: kind, Series: []series.Series{one}})
+	return kind != "" && s.store(series.Shape{Type: kind, Series: []series.Series{one}})
+}
+
+// addRareSeries stores, all at one time, what earlier releases accepted but random texts hardly ever give.
+func (s *textSource) addRareSeries() {
+	s.at = s.at.Add(time.Second)
+	for _, one := range []series.Series{
+		{Fragment: "a.b", Name: "c"}, {Fragment: "a", Name: "b.c"}, {Fragment: "a.b", Name: "c"}, {Fragment: "a", Name: "b.c", Unit: "l"},
+		{Fragment: "time", Name: "v"}, {Fragment: "source", Name: "id"}, {Fragment: "self"},
+		{Fragment: "long", Name: "escapes", Unit: strings.Repeat("\x7f", 1_000_000)},
+		{Fragment: "long", Name: "lines", Unit: strings.Repeat("a,\"b\n", 150_000)},
+	} {
+		s.fromOldRelease("rare", one)
+		s.remember("rare", one)
+	}
 }
 
 // wantStored checks that a Parquet file has exactly the stored readings.
@@ -127,7 +138,7 @@ func TestAnyTextSurvivesTheExportTheArchiveAndTheImport(t *testing.T) {
 	t.Parallel()
 	n := start(t, settings(t.TempDir()), app.Options{})
 	midnight := time.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, -2)
-	s := &textSource{T: t, node: n, random: seedtest.Rand(t), device: n.object(t, n.device(t, "meter")).ID, at: midnight, names: map[string]bool{}}
+	s := &textSource{T: t, node: n, random: seedtest.Rand(t), device: n.object(t, n.device(t, "meter")).ID, at: midnight}
 	for range 200 {
 		s.add(s.fromAPI, platform.MaxName, series.MaxText)
 		s.add(s.fromDecoder, series.MaxText, series.MaxText)
@@ -137,26 +148,22 @@ func TestAnyTextSurvivesTheExportTheArchiveAndTheImport(t *testing.T) {
 	if len(s.stored) < 300 {
 		t.Fatalf("only %d measurements were accepted", len(s.stored))
 	}
+	s.addRareSeries()
 	dir := t.TempDir()
 	exportAs := func(name string) string {
 		n.runCommand(t, "measurements", "export", "--output", filepath.Join(dir, name))
 		return filepath.Join(dir, name)
 	}
 	importAgain := func(path string) {
+		n.runCommand(t, "measurements", "import", path)
+		s.wantStored("the import of "+filepath.Base(path)+" beside the stored readings", exportAs("again.parquet"))
 		must[apptest.Reply](t)(n.api.Expect(http.StatusNoContent, http.MethodDelete, platform.MeasurementsPath+"?source="+s.device.String(), ""))
 		n.runCommand(t, "measurements", "import", path)
 		s.wantStored("the import of "+filepath.Base(path), exportAs("again.parquet"))
 	}
-	addLong := func(length int) {
-		one := series.Series{Fragment: "long", Name: fmt.Sprint(length), Unit: strings.Repeat("u", length)}
-		s.at = s.at.Add(time.Second)
-		s.fromOldRelease("long", one)
-		s.stored = append(s.stored, readingfile.Row{Time: s.at.UnixMilli(), Series: readingfile.SeriesName(one), Unit: one.Unit, Type: "long", Value: series.Int(1)})
-	}
-	addLong(200_000)
 	importAgain(exportAs("export.csv"))
 
-	addLong(1_000_000) // a line of CSV cannot be this long
+	s.addRareSeries() // an import into an empty history has joined the series that have the same name in files
 	exported := exportAs("export.parquet")
 	s.wantStored("the export", exported)
 	importAgain(exported)

@@ -10,7 +10,11 @@ const (
 	AfterQuote = "has text after the closing quote of a cell"
 	OpenQuote  = "has a quote that is never closed"
 	StrayQuote = "has a quote that is closed only in a later row"
+	ManyCells  = "has too many cells"
 )
+
+// maxCells limits the memory that a record can take. It is far above the columns of any spreadsheet.
+const maxCells = 1 << 16
 
 // endMark is the character with which programs from the time of DOS end a file.
 const endMark = "\x1a"
@@ -50,6 +54,9 @@ func (s *Splitter) Split(text string) (n int, reason string) {
 			if extra != "" {
 				return firstLine, AfterQuote
 			}
+		}
+		if len(s.Cells) == maxCells {
+			return firstLine, ManyCells
 		}
 		s.Cells = append(s.Cells, withoutFormula(cell))
 		if isLast {

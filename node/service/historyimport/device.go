@@ -21,6 +21,7 @@ type device struct {
 	// isVerified says that series has only the forms in which values were stored. Before that, it has all that are defined.
 	isVerified   bool
 	measurements int // the number of measurements that have been begun
+	lastTarget   int // the number of the newest target
 	// keepsBlanks says that the file tells apart names that differ only in their outer blanks.
 	keepsBlanks bool
 }
@@ -35,9 +36,11 @@ type storedSeries struct {
 
 // target says how the readings of one kind are stored for a device.
 type target struct {
+	number  int          // tells the targets of a device apart
 	shape   series.Shape // of a measurement with only this series
 	series  *storedSeries
-	refusal string // the cause why they are not stored, if the unit differs or the name is ambiguous
+	refusal string    // the cause why they are not stored, if the unit differs or the name is ambiguous
+	twins   []*target // for the device's other series with the same joined name
 }
 
 // load reads the series that are defined for the device, unless that has been done.
@@ -127,7 +130,7 @@ func (j *job) targetOf(ctx context.Context, d *device, number uint32) (*target, 
 			return nil, err
 		}
 	}
-	t := &target{series: s, shape: series.Shape{Type: k.measurementType}}
+	t := d.newTarget(s, series.Shape{Type: k.measurementType})
 	d.targets[number] = t
 	namesake := j.namesake(d, k.series)
 	if namesake != "" && len(s.forms) == 0 && s.first == nil {
@@ -139,7 +142,15 @@ func (j *job) targetOf(ctx context.Context, d *device, number uint32) (*target, 
 	stored, refusal := j.choose(s, k.series)
 	t.shape.Series = []series.Series{stored}
 	t.refusal = refusal
+	if refusal == "" {
+		t.twins = d.twinsOf(t)
+	}
 	return t, nil
+}
+
+func (d *device) newTarget(s *storedSeries, shape series.Shape) *target {
+	d.lastTarget++
+	return &target{number: d.lastTarget, series: s, shape: shape}
 }
 
 // namesake returns the name of the device's series that a file probably means by inFile, or "". An export has the names
@@ -160,10 +171,13 @@ func (j *job) choose(s *storedSeries, inFile series.Series) (stored series.Serie
 	if len(known) == 0 {
 		known = []series.Series{*s.first, inFile}
 	}
-	stored = series.Series{Fragment: known[0].Fragment, Name: known[0].Name, Unit: inFile.Unit}
+	hasUnit := func(form series.Series) bool { return form.Unit == inFile.Unit }
+	stored = known[max(slices.IndexFunc(known, hasUnit), 0)]
+	stored.Unit = inFile.Unit
 	var units []string
 	for _, form := range known {
-		if !isSameName(form, stored) {
+		isTwin := j.report.File.IsExport && joinedName(form) == joinedName(stored)
+		if !isSameName(form, stored) && !isTwin {
 			return stored, fmt.Sprintf("the series is ambiguous, because an import cannot tell %.100q of the fragment %.100q from %.100q of the fragment %.100q",
 				stored.Name, stored.Fragment, form.Name, form.Fragment)
 		}

@@ -34,13 +34,13 @@ type assembly struct {
 	starts       []int // for each measurement, the index of its first value
 	values       []series.Number
 	rows         []uint32                   // one for each value
-	lists        map[string][]series.Series // by the numbers of their kinds
+	lists        map[string][]series.Series // by the numbers of their targets
 
 	// The following fields describe the measurement that is not complete yet.
 	time       int64
 	deviceTime int64
 	targets    []*target
-	kinds      []byte // the numbers, as varints
+	numbers    []byte // of the targets, as varints
 }
 
 var assemblies = sync.Pool{New: func() any { return &assembly{lists: map[string][]series.Series{}} }}
@@ -52,7 +52,7 @@ func (a *assembly) reset(count int) {
 	a.values = slices.Grow(a.values[:0], count) // measurements refer to this memory, so it must not move
 	a.rows = a.rows[:0]
 	a.targets = a.targets[:0]
-	a.kinds = a.kinds[:0]
+	a.numbers = a.numbers[:0]
 	clear(a.lists)
 }
 
@@ -68,7 +68,7 @@ func (a *assembly) add(d *device, r *reading, t *target) {
 	}
 	t.series.measurement = d.measurements
 	a.targets = append(a.targets, t)
-	a.kinds = binary.AppendUvarint(a.kinds, uint64(r.kind))
+	a.numbers = binary.AppendUvarint(a.numbers, uint64(t.number))
 	a.values = append(a.values, r.value)
 	a.rows = append(a.rows, r.row)
 }
@@ -80,13 +80,13 @@ func (a *assembly) finish() {
 	}
 	shape := a.targets[0].shape
 	if len(a.targets) > 1 {
-		shape.Series = a.lists[string(a.kinds)]
+		shape.Series = a.lists[string(a.numbers)]
 	}
 	if shape.Series == nil {
 		for _, t := range a.targets {
 			shape.Series = append(shape.Series, t.shape.Series[0])
 		}
-		a.lists[string(a.kinds)] = shape.Series
+		a.lists[string(a.numbers)] = shape.Series
 	}
 	start := len(a.values) - len(a.targets)
 	m := history.Measurement{Shape: shape, Time: time.UnixMilli(a.time), Values: a.values[start:]}
@@ -96,7 +96,7 @@ func (a *assembly) finish() {
 	a.measurements = append(a.measurements, m)
 	a.starts = append(a.starts, start)
 	a.targets = a.targets[:0]
-	a.kinds = a.kinds[:0]
+	a.numbers = a.numbers[:0]
 }
 
 // storePart stores the readings of a part, and notes the result in it.
@@ -134,6 +134,7 @@ func (j *job) assemble(ctx context.Context, p *part, a *assembly) (err error) {
 	}
 	a.reset(len(p.readings))
 	var t *target
+	var order twinOrder // nil until a reading needs it
 	for i := range p.readings {
 		r := &p.readings[i]
 		if r.kind == excessKind {
@@ -146,9 +147,18 @@ func (j *job) assemble(ctx context.Context, p *part, a *assembly) (err error) {
 				return err
 			}
 		}
-		if t.refusal != "" {
+		if t.twins != nil && order == nil {
+			order, err = j.readTwinOrder(ctx, p)
+			if err != nil {
+				return err
+			}
+		}
+		switch {
+		case t.refusal != "":
 			p.note(r.row, t.refusal)
-		} else {
+		case t.twins != nil:
+			a.add(p.device, r, order.next(t, r.time))
+		default:
 			a.add(p.device, r, t)
 		}
 	}

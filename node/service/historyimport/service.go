@@ -34,6 +34,7 @@ type Directory interface {
 // Store holds the measurements of one tenant. It is implemented by telemetry.Service.
 type Store interface {
 	ImportHistory(ctx context.Context, source ids.Object, all []history.Measurement, o telemetry.ImportOptions) (telemetry.ImportResult, error)
+	EachMeasurement(ctx context.Context, f api.MeasurementFilter, visit func(*api.StoredMeasurement) error) error
 	DefinedSeries(source ids.Object) ([]series.Series, error)
 	SeriesWithValues(ctx context.Context, source ids.Object) ([]series.Series, error)
 }

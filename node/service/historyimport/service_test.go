@@ -229,7 +229,8 @@ func TestAnExportOfOddNamesIsNotStoredAgain(t *testing.T) {
 	}{
 		"outer blanks":             {stored: []series.Series{{Fragment: " w", Name: "v ", Unit: " l "}}},
 		"a dot in the fragment":    {stored: []series.Series{{Fragment: "w.x", Name: "v"}}},
-		"two places for the dot":   {stored: []series.Series{{Fragment: "w.x", Name: "v"}, {Fragment: "w", Name: "x.v"}}, problems: 2},
+		"two places for the dot":   {stored: []series.Series{{Fragment: "w.x", Name: "v"}, {Fragment: "w", Name: "x.v"}}},
+		"a reserved fragment":      {stored: []series.Series{{Fragment: "time", Name: "v"}, {Fragment: "id", Name: "x.v"}}},
 		"with and without a blank": {stored: []series.Series{{Fragment: "w", Name: "v"}, {Fragment: "w", Name: "v "}}, problems: 2},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -28,7 +28,7 @@ func csvRows(ctx context.Context, file io.ReaderAt, size int64, encoding string,
 		c := csvReader{stream: stream, csvDialect: dialect}
 		c.splitter = tabletext.Splitter{Delimiter: dialect.delimiter, TrustsQuotes: dialect.isExport}
 		for number := 1; ; {
-			err = c.fill(ctx)
+			err = c.fill(ctx, maxRecord)
 			if err != nil || c.text == "" {
 				return err
 			}
@@ -37,7 +37,11 @@ func csvRows(ctx context.Context, file io.ReaderAt, size int64, encoding string,
 				number++
 				continue
 			}
-			lines, fault := c.readRecord()
+			n, reason, err := c.split(ctx)
+			if err != nil {
+				return err
+			}
+			lines, fault := c.takeRecord(n, reason)
 			err = visit(number, c.cells, fault)
 			if err != nil {
 				return err
@@ -56,12 +60,12 @@ type csvReader struct {
 	cells    []table.Value
 }
 
-// maxRecord bounds the bytes of a row whose cells contain line breaks.
+// maxRecord bounds the bytes of a row whose cells contain line breaks. In an export, such a row can be as long as a line.
 const maxRecord = 1 << 15
 
-// fill makes sure that the text has a whole record, unless the file has ended.
-func (c *csvReader) fill(ctx context.Context) error {
-	for len(c.text) < maxRecord && !c.isAtEnd {
+// fill makes sure that the text has at least the given number of bytes, unless the file has ended.
+func (c *csvReader) fill(ctx context.Context, length int) error {
+	for len(c.text) < length && !c.isAtEnd {
 		lines, err := c.stream.Next()
 		c.isAtEnd = err == io.EOF
 		if err != nil && !c.isAtEnd {
@@ -88,12 +92,25 @@ func refuseText(err error) error {
 	return err
 }
 
-// readRecord reads the next row into c.cells, and returns the number of its lines. A row with a fault has one line, so that
-// a stray quote hides no other row.
-func (c *csvReader) readRecord() (lines int, fault string) {
-	n, reason := c.splitter.Split(c.text)
+// split is tabletext.Splitter.Split for the next row. It reads on if a row of an export continues beyond the text.
+func (c *csvReader) split(ctx context.Context) (n int, reason string, err error) {
+	for {
+		n, reason = c.splitter.Split(c.text)
+		if reason != tabletext.OpenQuote || !c.isExport || c.isAtEnd || len(c.text) >= textfile.MaxLine {
+			return n, reason, nil
+		}
+		err = c.fill(ctx, min(2*len(c.text), textfile.MaxLine))
+		if err != nil {
+			return 0, "", err
+		}
+	}
+}
+
+// takeRecord moves the row that split has found into c.cells, and returns the number of its lines. A row with a fault has
+// one line, so that a stray quote hides no other row.
+func (c *csvReader) takeRecord(n int, reason string) (lines int, fault string) {
 	lines = strings.Count(c.text[:n-1], "\n") + 1
-	if lines > 1 && n > maxRecord {
+	if lines > 1 && n > maxRecord && !c.isExport {
 		n = tabletext.LineLength(c.text)
 		reason = tabletext.OpenQuote
 	}

@@ -11,9 +11,10 @@ import (
 // evidence is what the unambiguous cells of a whole file show about its conventions.
 type evidence struct {
 	point, comma   markEvidence
-	hasOtherCommas bool   // a column that is not imported has a decimal comma
-	orders         orders // in which all dates exist
-	orderRow       int    // the last row that has ruled out an order, or 0
+	hasOtherCommas bool        // a column that is not imported has a decimal comma
+	orders         orders      // in which all dates exist
+	orderRow       int         // the last row that has ruled out an order, or 0
+	lastDate       writtenDate // of the previous row
 }
 
 // evidence reads the file once more when the first ambiguous cell needs it.
@@ -44,9 +45,10 @@ func (e *evidence) noteDate(l *layout, row int, cells []table.Value) {
 	c := scanner{rest: text}
 	var s stamp
 	c.date(&s)
-	if c.isWrong || s.digits[0] == 0 || s.digits[1] == 0 {
+	if c.isWrong || s.digits[0] == 0 || s.digits[1] == 0 || s.writtenDate == e.lastDate {
 		return
 	}
+	e.lastDate = s.writtenDate
 	valid := s.existing(s.usual)
 	if valid != 0 && e.orders&^valid != 0 {
 		e.orders &= valid
@@ -59,7 +61,12 @@ func (e *evidence) noteDate(l *layout, row int, cells []table.Value) {
 
 func (e *evidence) noteNumbers(l *layout, row int, cells []table.Value) {
 	for i := range l.values {
-		point, comma := spellings(&cells[l.values[i].index])
+		cell := &cells[l.values[i].index]
+		points, commas := strings.Count(cell.Text, "."), strings.Count(cell.Text, ",")
+		if points+commas == 1 && (points == 1 && e.point.row != 0 || commas == 1 && e.comma.row != 0) {
+			continue // the cell could only repeat what is known
+		}
+		point, comma := spellings(cell)
 		e.point.note(row, point, comma)
 		e.comma.note(row, comma, point)
 	}

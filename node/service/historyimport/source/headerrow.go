@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"strings"
+	"unicode"
 
 	"dormouse/internal/domain/tabletext"
 	"dormouse/node/core/table"
@@ -125,8 +127,25 @@ func newCandidate(s *settings, number int, cells []table.Value) candidate {
 		c.row = 0
 		return c
 	}
-	c.isTentative = c.isValid() && s.headerRow == 0 && (c.time == columnNumber(s.TimeColumn) || c.time == columnNumber(s.DateColumn))
+	c.isTentative = c.isValid() && s.headerRow == 0 && c.isTimeNumbered()
 	return c
+}
+
+func (l *layout) isTimeNumbered() bool {
+	return l.time == columnNumber(l.TimeColumn) || l.time == columnNumber(l.DateColumn)
+}
+
+// mayBeHeader reports whether a row that is no reading could be the real header of a table whose column of times is named
+// by its number. The rows above it would then be a title, even if they look like readings.
+func (l *layout) mayBeHeader(number int, cells []table.Value) bool {
+	if !l.isTimeNumbered() || l.Header == "no" || l.headerRow != 0 || number > lastHeaderRow || len(cells) < l.width {
+		return false
+	}
+	timeText := cells[l.time].Text
+	lacksName := func(v valueColumn) bool {
+		return !strings.ContainsFunc(cells[v.index].Text, unicode.IsLetter) || cells[v.index].Text == timeText
+	}
+	return strings.ContainsFunc(timeText, unicode.IsLetter) && !l.hasTime(cells) && !l.hasNumbers(cells) && !slices.ContainsFunc(l.values, lacksName)
 }
 
 // columnNumber returns the index of the column that an option names by its number, or absent.

@@ -38,7 +38,7 @@ func (s *settings) parseInterval() (err error) {
 
 // These are the units of a series.Interval: those with a fixed length in milliseconds, and those of the calendar.
 var (
-	fixedUnits    = map[byte]int64{'s': 1000, 'm': 60_000, 'h': 3_600_000}
+	fixedUnits    = map[byte]int64{'s': 1000, 'm': 60_000, 'h': millisPerHour}
 	daysOfUnits   = map[byte]int{'d': 1, 'w': 7}
 	monthsOfUnits = map[byte]int{'M': 1, 'q': 3, 'y': 12}
 )
@@ -49,22 +49,80 @@ func (s *settings) usualLength() int64 {
 		return 0
 	}
 	days := daysOfUnits[s.interval.Unit] + 30*monthsOfUnits[s.interval.Unit]
-	return int64(s.interval.Count) * (fixedUnits[s.interval.Unit] + int64(days)*millisPerDay)
+	return s.fixedLength() + int64(s.interval.Count*days)*millisPerDay
 }
 
-// checkIntervalLength returns a cause if the rows of the file are closer to each other than the options say.
+// checkIntervalLength returns a cause if the distances between the rows of the file contradict the options.
 func (r *Reader) checkIntervalLength() (cause string) {
-	if r.layout.interval.Count == 0 || r.sequence().overlapRow == 0 {
+	l := r.layout
+	if l.interval.Count == 0 {
 		return ""
 	}
-	return fmt.Sprintf("intervals of %s would overlap, as row %d and the previous row of its series show: set the option startOfInterval "+
-		"to the distance between the rows, and import rows with other distances from a file of their own", r.layout.StartOfInterval, r.sequence().overlapRow)
+	q := r.sequence()
+	switch {
+	case q.overlapRow != 0:
+		return fmt.Sprintf("intervals of %s would overlap, as row %d and the previous row of its series show: set the option startOfInterval "+
+			"to the distance between the rows, and import rows with other distances from a file of their own", l.StartOfInterval, q.overlapRow)
+	case q.shiftedRow != 0 && l.zone == nil:
+		return fmt.Sprintf("the intervals of %s move by an hour in row %d, as they do when the clocks change: specify the option timeZone, "+
+			"which can be UTC if all intervals have the same length", l.StartOfInterval, q.shiftedRow)
+	}
+	return ""
+}
+
+// fixedLength returns the length of the intervals in milliseconds, or 0 if it depends on the calendar.
+func (s *settings) fixedLength() int64 { return int64(s.interval.Count) * fixedUnits[s.interval.Unit] }
+
+// isShifted reports whether the step between two times of a series is an hour off a multiple of the intervals' length, at
+// a time when the clocks may have changed.
+func (s *settings) isShifted(from, to int64) bool {
+	const margin = 5 * 60_000 // for times that are a little late
+	length := s.fixedLength()
+	if length <= millisPerHour {
+		return false
+	}
+	from, to = min(from, to), max(from, to)
+	rest := (to - from) % length
+	shift := min(rest, length-rest)
+	if shift < millisPerHour-margin || shift > millisPerHour+margin {
+		return false
+	}
+	return s.zone == nil || offsetAt(from-millisPerDay, s.zone) != offsetAt(to+millisPerDay, s.zone)
+}
+
+// endOfFixedInterval returns the end of an interval of hours, minutes or seconds. If the clocks change within a long
+// interval, it ends where the file begins the next one: either by the clock, or after the full length.
+func (r *Reader) endOfFixedInterval(start int64) int64 {
+	l := r.layout
+	length := l.fixedLength()
+	end := start + length
+	if l.zone == nil || length <= millisPerHour {
+		return end
+	}
+	offset := offsetAt(start, l.zone)
+	shift := offsetAt(end, l.zone) - offset
+	if shift == 0 {
+		return end
+	}
+	// Local times with regular steps follow the clock, and so do absolute times whose steps shift.
+	q := r.sequence()
+	followsClock := q.hasLocalTimes != (q.shiftedRow != 0)
+	if !q.hasLocalTimes && start >= q.lastTime { // no row shows the end
+		grid := min(length, millisPerDay)
+		followsClock = followsClock || (start+offset)%grid == 0 && start%grid != 0
+	}
+	if !followsClock {
+		return end
+	}
+	_, change := time.UnixMilli(start).In(l.zone).ZoneBounds()
+	return max(end-shift, change.UnixMilli()) // the clocks may have skipped the end
 }
 
 // endOfInterval returns the end of the interval that begins at start, or the cause why it has none.
-func (s *settings) endOfInterval(start int64) (end int64, cause string) {
+func (r *Reader) endOfInterval(start int64) (end int64, cause string) {
+	s := r.layout.settings
 	count := s.interval.Count
-	end = start + int64(count)*fixedUnits[s.interval.Unit]
+	end = r.endOfFixedInterval(start)
 	if end == start {
 		from := time.UnixMilli(start).In(s.zone)
 		months := count * monthsOfUnits[s.interval.Unit]
@@ -112,7 +170,7 @@ func (r *Reader) dayOfEnd(cells []table.Value, s *stamp, day int64, text string)
 	mayBeEnd := l.interval.Count == 0
 	endsDay := mayBeEnd && l.startsBeforeMidnight(cells, s)
 	passes, isTwice, isKnown := false, false, true
-	if !s.hasOffset || l.Midnight == midnightEnd {
+	if (!s.hasOffset || l.Midnight == midnightEnd) && r.sequence().hasOddDates() {
 		q := r.sequence()
 		date := q.dateOf(q.seriesOf(l, cells), day)
 		passes, isKnown = q.passesMidnight(date, r.reading.Row, s.clock)

@@ -33,9 +33,10 @@ type layout struct {
 
 	device, deviceID   int // deviceID is the column of an export that is used for rows without an endpoint name
 	deviceBy           NameKind
-	time, date         int // date is absent unless the time of day has its own column
-	deviceTime         int // absent unless the table is an export
-	unusedClock        int // a column that is not imported, although its name suggests a time of day
+	time, date         int         // date is absent unless the time of day has its own column
+	deviceTime         int         // absent unless the table is an export
+	unusedClock        int         // a column that is not imported, although its name suggests a time of day
+	headerZone         *headerZone // nil unless the header states a zone
 	series, unit, kind int
 	values             []valueColumn
 	isWide             bool                     // each series has a column, so an empty cell is no problem

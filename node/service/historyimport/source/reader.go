@@ -32,12 +32,17 @@ type Reader struct {
 	chosenHours map[uint64]int64 // the time of each series' latest reading in a repeated hour
 	succession  *sequence        // nil until a row needs it
 	offsets     dayOffsets
+	lastDate    writtenDate // the last valid date, which the next row usually has too
+	lastDay     int64       // the result of readDay for lastDate
 
 	visit      func(*Reading) error
 	report     func(Problem) error
 	reading    Reading
 	hasProblem bool // the current row has been reported
-	hasTimes   bool // a row with a valid time has been read
+
+	lastTimedRow int       // the last row that had a valid time, or 0
+	otherHeader  int       // a row below that one which could be the header, or 0
+	sections     *sections // nil if the table names its devices or has no header
 
 	deviceCell string // the cell from which the device of reading was made
 }
@@ -49,6 +54,7 @@ func (r *Reader) adopt(header candidate) (*Reader, error) {
 		return nil, err
 	}
 	r.layout = header.layout
+	r.layout.headerZone = header.findHeaderZone()
 	r.meanings = meanings{}
 	r.description.IsExport = header.isExport
 	r.description.HeaderRow = header.row
@@ -72,18 +78,42 @@ func (r *Reader) Describe() Description {
 func (r *Reader) Read(visit func(*Reading) error, report func(Problem) error) error {
 	r.visit = visit
 	r.report = report
-	return r.eachDataRow(func(number int, cells []table.Value, fault string) error {
-		r.hasProblem = false
-		if !r.hasTimes && fault == "" && r.layout.hasOnlyUnits(cells) {
-			return r.layout.checkUnitRow(number, cells)
-		}
-		err := r.readRow(number, cells, fault)
-		if err == nil && r.hasProblem && r.namesColumns(cells) {
-			return refuse("Row %d is a header that differs from the one in row %d, so the rows below it may have other columns or units. "+
-				"Import each table from a file of its own.", number, r.description.HeaderRow)
-		}
+	r.sections = nil
+	if r.layout.device != absent || r.description.HeaderRow == 0 {
+		return r.eachDataRow(r.takeRow)
+	}
+	r.sections = newSections(r.description.HeaderRow)
+	err := r.eachRow(r.takeRow, r.sections.noteHeading)
+	if err != nil {
 		return err
-	})
+	}
+	return r.sections.checkOverlaps()
+}
+
+// takeRow reads a row, and refuses the file if the row shows that the header does not apply to all readings.
+func (r *Reader) takeRow(number int, cells []table.Value, fault string) error {
+	l := r.layout
+	r.hasProblem = false
+	if r.lastTimedRow == 0 && fault == "" && l.hasOnlyUnits(cells) {
+		return l.checkUnitRow(number, cells)
+	}
+	err := r.readRow(number, cells, fault)
+	isReading := r.lastTimedRow == number
+	if r.sections != nil {
+		r.sections.noteRow(number, cells, isReading)
+	}
+	switch {
+	case err != nil:
+		return err
+	case r.hasProblem && r.namesColumns(cells):
+		return refuse("Row %d is a header that differs from the one in row %d, so the rows below it may have other columns or units. "+
+			"Import each table from a file of its own.", number, r.description.HeaderRow)
+	case isReading && r.otherHeader != 0:
+		return refuse("Rows %d and %d could both be the header. Specify the right one with the option headerRow.", r.description.HeaderRow, r.otherHeader)
+	case !isReading && r.lastTimedRow != 0 && l.mayBeHeader(number, cells):
+		r.otherHeader = number
+	}
+	return nil
 }
 
 // namesColumns reports whether a row has the names of at least two imported columns, in any order and with any units.
@@ -100,11 +130,19 @@ func (r *Reader) namesColumns(cells []table.Value) bool {
 // eachDataRow visits the rows below the header that are neither empty nor a repetition of the header. A row without a fault
 // has a cell for each column that is imported.
 func (r *Reader) eachDataRow(visit rowVisitor) error {
+	return r.eachRow(visit, func(int, []table.Value) error { return nil })
+}
+
+// eachRow is eachDataRow, and passes the titles above the first header and all headers to visitHeading.
+func (r *Reader) eachRow(visit rowVisitor, visitHeading func(number int, cells []table.Value) error) error {
 	l := r.layout
 	var padded []table.Value
 	return r.rows(func(number int, cells []table.Value, fault string) error {
-		if number <= r.description.HeaderRow || fault == "" && (isEmpty(cells) || r.isHeader(cells) || r.isAnnotation(cells)) {
+		if fault == "" && (isEmpty(cells) || r.isAnnotation(cells)) {
 			return nil
+		}
+		if number <= r.description.HeaderRow || fault == "" && r.isHeader(cells) {
+			return visitHeading(number, cells)
 		}
 		if fault == "" && r.description.Delimiter != "" {
 			fault = r.checkCellCount(cells)
@@ -176,7 +214,7 @@ func (r *Reader) readRow(number int, cells []table.Value, fault string) error {
 	if cause != "" {
 		return r.problem(l.time, cause)
 	}
-	r.hasTimes = true
+	r.lastTimedRow = number
 	r.reading.DeviceTime, cause = r.readDeviceTime(cells)
 	if cause != "" {
 		return r.problem(l.deviceTime, cause)
@@ -253,7 +291,7 @@ func (r *Reader) readValue(column *valueColumn, cells []table.Value, at instant)
 		r.reading.Time, timeCause = r.chooseHour(at)
 	}
 	if timeCause == "" && l.interval.Count > 0 {
-		r.reading.Time, timeCause = l.endOfInterval(r.reading.Time)
+		r.reading.Time, timeCause = r.endOfInterval(r.reading.Time)
 	}
 	if timeCause != "" {
 		return r.problem(l.time, timeCause)
@@ -275,6 +313,9 @@ func nameAt(cells []table.Value, column int) string {
 // deliver passes r.reading to the visitor.
 func (r *Reader) deliver() error {
 	one := &r.reading
+	if r.sections != nil {
+		r.sections.noteReading(one)
+	}
 	if len(r.description.Examples) < maxExamples {
 		at := time.UnixMilli(one.Time).In(cmp.Or(r.layout.zone, time.UTC))
 		r.description.Examples = append(r.description.Examples, Example{

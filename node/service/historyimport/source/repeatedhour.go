@@ -72,6 +72,8 @@ func (r *Reader) surveyOrder() {
 	r.order = &orderSurvey{seed: maphash.MakeSeed(), series: map[uint64]seriesOrder{}, hasBothHours: map[seriesHour]bool{}, rowsAtTimes: map[uint64]uint8{}}
 	surveyor := *r
 	surveyor.description.Examples = nil
+	surveyor.lastTimedRow = 0
+	surveyor.otherHeader = 0
 	surveyor.chosenHours = map[uint64]int64{}
 	// Errors and problems are left to the pass that reads the values, which will meet them too.
 	_ = surveyor.Read(r.order.note, func(Problem) error { return nil })

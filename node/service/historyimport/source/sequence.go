@@ -14,6 +14,10 @@ type sequence struct {
 	repeatedRow int  // while there are no clocks, the first row whose series already has its date, or 0
 	overlapRow  int  // the first row that lies within the interval of its series' neighboring row, or the reverse, or 0
 
+	hasLocalTimes bool  // some time has no offset
+	shiftedRow    int   // the first row whose distance from the previous row of its series is an hour off, or 0
+	lastTime      int64 // the greatest time
+
 	rises, falls   int             // the steps to a later and to an earlier time, without the leaps
 	leapsBack      map[uint64]int  // for a series and a date, the first row that goes back by half a day or more
 	leapsForward   map[uint64]int  // for a series and a date, the last row after which it goes forward by that much
@@ -28,8 +32,12 @@ type moment struct {
 	row        int
 	day, clock int64
 	offset     int64
+	isLocal    bool
 	midnight   int64 // the end of the latest date on which the series had 00:00, or 0
 }
+
+// millis returns the time in Unix milliseconds, as if a local time were in UTC.
+func (m moment) millis() int64 { return m.day + m.clock - m.offset }
 
 // sequence reads the file once more when the first row needs it.
 func (r *Reader) sequence() *sequence {
@@ -69,7 +77,7 @@ func (r *Reader) momentOf(cells []table.Value) (m moment, ok bool) {
 		return m, false
 	}
 	day, cause := r.readDay(&s, text)
-	return moment{day: day, clock: s.clock, offset: int64(s.offset) * 1000}, cause == ""
+	return moment{day: day, clock: s.clock, offset: int64(s.offset) * 1000, isLocal: !s.hasOffset}, cause == ""
 }
 
 // seriesOf returns a hash of the device and the series of a row, which saves the memory of the names.
@@ -89,6 +97,8 @@ func (q *sequence) note(l *layout, series uint64, now moment) {
 	}
 	date := q.dateOf(series, now.day)
 	q.hasClocks = q.hasClocks || now.clock != 0
+	q.hasLocalTimes = q.hasLocalTimes || now.isLocal
+	q.lastTime = max(q.lastTime, now.millis())
 	if !q.hasClocks && q.repeatedRow == 0 {
 		q.noteDate(date, now.row)
 	}
@@ -133,11 +143,22 @@ func (q *sequence) noteStep(l *layout, date uint64, previous, now moment) {
 	case step < 0:
 		q.falls++
 	}
-	step -= now.offset - previous.offset
+	if l.interval.Count == 0 {
+		return
+	}
+	elapsed := now.millis() - previous.millis()
 	// The margin admits short months, changes of the clocks, and times that are a little late.
-	if q.overlapRow == 0 && step != 0 && max(step, -step) < l.usualLength()*3/4 {
+	if q.overlapRow == 0 && elapsed != 0 && max(step, -step, elapsed, -elapsed) < l.usualLength()*3/4 {
 		q.overlapRow = now.row
 	}
+	if q.shiftedRow == 0 && l.isShifted(previous.millis(), now.millis()) {
+		q.shiftedRow = now.row
+	}
+}
+
+// hasOddDates reports whether any series leaps within a date, or has 00:00 twice.
+func (q *sequence) hasOddDates() bool {
+	return len(q.leapsBack)+len(q.leapsForward)+len(q.twiceMidnights) > 0
 }
 
 // passesMidnight reports whether a row lies where its series has passed midnight and has kept its date. That shows as a leap

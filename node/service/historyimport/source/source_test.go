@@ -303,7 +303,7 @@ func TestLimits(t *testing.T) {
 	if !errors.Is(err, api.ErrTooLarge) {
 		t.Errorf("a large file: %v", err)
 	}
-	expect(t, "meter,time,value\n"+strings.Repeat("x", 1<<20), "series=w.v", "line 2 is longer than the limit")
+	expect(t, "meter,time,value\n"+strings.Repeat("x", 9<<20), "series=w.v", "line 2 is longer than the limit")
 	expect(t, "meter,time,value"+strings.Repeat(",x", maxColumns), "series=w.v&delimiter=comma", "more than the limit of 1024 columns")
 	expect(t, "meter,time,value\n"+strings.Repeat("m", maxName+1)+",2025-01-01T00:00Z,1", "series=w.v", "longer than 1024 bytes")
 }

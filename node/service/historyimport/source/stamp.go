@@ -21,13 +21,18 @@ const (
 
 var orderNames = map[string]orders{"dmy": dmy, "mdy": mdy, "ymd": ymd}
 
+// writtenDate is a date as a cell spells it.
+type writtenDate struct {
+	fields   [3]int // in the order of the text
+	digits   [3]int // of each field; 0 for the name of a month
+	possible orders // that the form of the text allows; 0 if there is no date
+	usual    orders // those among them that are considered unless an option says otherwise
+	hasDots  bool
+}
+
 // stamp is a date, a time of day or both, as a cell spells them.
 type stamp struct {
-	fields     [3]int // of the date, in the order of the text
-	digits     [3]int // of each field; 0 for the name of a month
-	possible   orders // that the form of the text allows; 0 if there is no date
-	usual      orders // those among them that are considered unless an option says otherwise
-	hasDots    bool
+	writtenDate
 	hasClock   bool
 	clock      int64 // milliseconds since midnight, up to and including 24:00
 	hasOffset  bool
@@ -238,7 +243,10 @@ func (c *scanner) zone(s *stamp, mayBeNegative bool) {
 	}
 }
 
-const millisPerDay = 24 * 60 * 60 * 1000
+const (
+	millisPerHour = 60 * 60 * 1000
+	millisPerDay  = 24 * millisPerHour
+)
 
 // day returns the beginning of the date in Unix milliseconds, as if it were in UTC.
 func (s *stamp) day(order orders) (millis int64, exists bool) {

@@ -156,7 +156,7 @@ func (l *layout) checkHalfOfDay(cells []table.Value, s *stamp, text string) (cau
 	if next >= min(len(cells), len(l.uses)) || l.uses[next] != "" || s.hasOffset {
 		return ""
 	}
-	hour := int(s.clock / time.Hour.Milliseconds())
+	hour := int(s.clock / millisPerHour)
 	c := scanner{rest: cells[next].Text}
 	if c.halfOfDay(hour) == hour || c.isWrong || c.rest != "" {
 		return ""
@@ -238,8 +238,21 @@ func readUnixTime(text string, digits int) (at instant, cause string) {
 	return instant{millis, millis}, ""
 }
 
-// readDay returns the beginning of the stamp's date, as if it were in UTC.
+// readDay returns the beginning of the stamp's date, as if it were in UTC. The stamp must have a date.
 func (r *Reader) readDay(s *stamp, text string) (day int64, cause string) {
+	if s.writtenDate == r.lastDate {
+		return r.lastDay, ""
+	}
+	day, cause = r.resolveDay(s, text)
+	if cause == "" {
+		r.lastDate = s.writtenDate
+		r.lastDay = day
+	}
+	return day, cause
+}
+
+// resolveDay decides about the order of the day, the month and the year.
+func (r *Reader) resolveDay(s *stamp, text string) (day int64, cause string) {
 	chosen := orderNames[r.layout.TimeFormat]
 	among := s.usual
 	isSelfEvident := s.usual == ymd || s.usual != 0 && (s.digits[0] == 0 || s.digits[1] == 0) && s.possible&chosen == 0
@@ -299,6 +312,10 @@ func (r *Reader) place(s *stamp, wall int64, text string) (at instant, cause str
 		return at, fmt.Sprintf("the zone in %s is not the one that %s has at that time", quote(text), zone)
 	case s.isNickname:
 		return instant{written, written}, ""
+	}
+	cause = r.layout.checkHeaderZone(wall)
+	if cause != "" {
+		return at, cause
 	}
 	r.conclusions.hasLocalTimes = true
 	if !s.hasClock { // clocks can skip or repeat midnight, but not noon
