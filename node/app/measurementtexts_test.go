@@ -101,17 +101,21 @@ func (s *textSource) fromOldRelease(kind string, one series.Series) bool {
 	return kind != "" && s.store(series.Shape{Type: kind, Series: []series.Series{one}})
 }
 
-// addRareSeries stores, all at one time, what earlier releases accepted but random texts hardly ever give.
+// addRareSeries stores what earlier releases accepted but random texts hardly ever give. Each list has one time.
 func (s *textSource) addRareSeries() {
-	s.at = s.at.Add(time.Second)
-	for _, one := range []series.Series{
-		{Fragment: "a.b", Name: "c"}, {Fragment: "a", Name: "b.c"}, {Fragment: "a.b", Name: "c"}, {Fragment: "a", Name: "b.c", Unit: "l"},
-		{Fragment: "time", Name: "v"}, {Fragment: "source", Name: "id"}, {Fragment: "self"},
-		{Fragment: "long", Name: "escapes", Unit: strings.Repeat("\x7f", 1_000_000)},
-		{Fragment: "long", Name: "lines", Unit: strings.Repeat("a,\"b\n", 150_000)},
+	for _, all := range [][]series.Series{
+		{{Fragment: "a.b", Name: "c"}, {Fragment: "a", Name: "b.c"}},
+		{{Fragment: "a", Name: "b.c", Unit: "l"}, {Fragment: "a.b", Name: "c"}},
+		{{Fragment: "a", Name: "b.c"}},
+		{{Fragment: "time", Name: "v"}, {Fragment: "source", Name: "id"}, {Fragment: "self"}},
+		{{Fragment: "long", Name: "escapes", Unit: strings.Repeat("\x7f", 1_000_000)}},
+		{{Fragment: "long", Name: "lines", Unit: strings.Repeat("a,\"b\n", 150_000)}},
 	} {
-		s.fromOldRelease("rare", one)
-		s.remember("rare", one)
+		s.at = s.at.Add(time.Second)
+		for _, one := range all {
+			s.fromOldRelease("rare", one)
+			s.remember("rare", one)
+		}
 	}
 }
 

@@ -170,7 +170,8 @@ func (r *Reader) dayOfEnd(cells []table.Value, s *stamp, day int64, text string)
 	mayBeEnd := l.interval.Count == 0
 	endsDay := mayBeEnd && l.startsBeforeMidnight(cells, s)
 	passes, isTwice, isKnown := false, false, true
-	if (!s.hasOffset || l.Midnight == midnightEnd) && r.sequence().hasOddDates() {
+	mayBeOdd := (!s.hasOffset || l.Midnight == midnightEnd) && r.watchSequence(cells, s.momentOn(day, r.reading.Row))
+	if mayBeOdd {
 		q := r.sequence()
 		date := q.dateOf(q.seriesOf(l, cells), day)
 		passes, isKnown = q.passesMidnight(date, r.reading.Row, s.clock)

@@ -2,8 +2,10 @@ package source
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestTheEndOfADay(t *testing.T) {
@@ -41,6 +43,39 @@ func TestTheEndOfADay(t *testing.T) {
 	} {
 		file := c.header + "\n" + strings.ReplaceAll(c.rows, "|", ";1\n") + ";1"
 		expect(t, file, "series=w.v&timeZone=UTC&"+c.query, strings.Split(c.want, "|")...)
+	}
+}
+
+func TestTheEndOfADayFarDownInAFile(t *testing.T) {
+	const count = openingRows + 2000
+	var rows []string
+	for i := range count {
+		rows = append(rows, time.Date(2025, 1, 1, 1+i, 0, 0, 0, time.UTC).Format("02.01.2006 15:04")+";1")
+	}
+	read := func() ([]string, error) {
+		lines, _, err := readAll("time;value\n"+strings.Join(rows, "\n"), optionsOf(t, "device=m&series=w.v&timeZone=UTC"))
+		return slices.DeleteFunc(lines, func(line string) bool { return strings.Contains(line, "w/v=1") }), err
+	}
+	for _, c := range []struct {
+		odd                   int // a row at 00:00 that gets the date of the row before it
+		isReversed, isRefused bool
+	}{{count - 1, false, false}, {23, true, true}} {
+		original := slices.Clone(rows)
+		rows[c.odd] = rows[c.odd-1][:len("01.01.2025")] + " 00:00;1"
+		if c.isReversed {
+			slices.Reverse(rows)
+		}
+		problems, err := read()
+		isReported := len(problems) == 1 && strings.Contains(problems[0], "set the option midnight")
+		if (err != nil) != c.isRefused || !c.isRefused && !isReported {
+			t.Errorf("%+v: got the problems %q and %v", c, problems, err)
+		}
+		rows = original
+	}
+	slices.Reverse(rows)
+	problems, err := read()
+	if len(problems) > 0 || err != nil {
+		t.Errorf("a regular file has the problems %q and %v", problems, err)
 	}
 }
 

@@ -31,6 +31,9 @@ type Reader struct {
 	order       *orderSurvey     // nil until a row needs it
 	chosenHours map[uint64]int64 // the time of each series' latest reading in a repeated hour
 	succession  *sequence        // nil until a row needs it
+	soFar       *sequence        // nil unless the sequence is watched; see watchSequence
+	hasWatched  bool             // a row has been accepted on the strength of soFar
+	refusal     error            // of the whole file
 	offsets     dayOffsets
 	lastDate    writtenDate // the last valid date, which the next row usually has too
 	lastDay     int64       // the result of readDay for lastDate
@@ -103,8 +106,8 @@ func (r *Reader) takeRow(number int, cells []table.Value, fault string) error {
 		r.sections.noteRow(number, cells, isReading)
 	}
 	switch {
-	case err != nil:
-		return err
+	case err != nil || r.refusal != nil:
+		return cmp.Or(err, r.refusal)
 	case r.hasProblem && r.namesColumns(cells):
 		return refuse("Row %d is a header that differs from the one in row %d, so the rows below it may have other columns or units. "+
 			"Import each table from a file of its own.", number, r.description.HeaderRow)

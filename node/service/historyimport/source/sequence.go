@@ -2,13 +2,16 @@ package source
 
 import (
 	"hash/maphash"
+	"io"
+	"math"
 
 	"dormouse/node/core/table"
 )
 
 // sequence is what the succession of each series' times shows about a whole file. The times are taken as they are written.
 type sequence struct {
-	seed maphash.Seed
+	seed    maphash.Seed
+	lastRow int // the last row that has been noted
 
 	hasClocks   bool // some time is not 00:00
 	repeatedRow int  // while there are no clocks, the first row whose series already has its date, or 0
@@ -39,17 +42,37 @@ type moment struct {
 // millis returns the time in Unix milliseconds, as if a local time were in UTC.
 func (m moment) millis() int64 { return m.day + m.clock - m.offset }
 
+// openingRows is the number of rows that are surveyed in advance, unless the options or these rows call for the whole file.
+const openingRows = 10_000
+
 // sequence reads the file once more when the first row needs it.
 func (r *Reader) sequence() *sequence {
-	if r.succession != nil {
-		return r.succession
+	if r.succession == nil {
+		r.succession = r.surveySequence(math.MaxInt)
+		r.succession.dates = nil
+		r.succession.latest = nil
 	}
+	return r.succession
+}
+
+// sequenceSoFar returns the sequence of the opening rows, and of those that watchSequence has added to them.
+func (r *Reader) sequenceSoFar() *sequence {
+	if r.soFar == nil {
+		r.soFar = r.surveySequence(r.reading.Row + openingRows)
+	}
+	return r.soFar
+}
+
+func (r *Reader) surveySequence(lastRow int) *sequence {
 	q := &sequence{
 		seed: maphash.MakeSeed(), leapsBack: map[uint64]int{}, leapsForward: map[uint64]int{}, twiceMidnights: map[uint64]bool{},
 		dates: map[uint64]bool{}, latest: map[uint64]moment{},
 	}
 	// An error is left to the pass that reads the values, which will meet it too.
 	_ = r.eachDataRow(func(number int, cells []table.Value, fault string) error {
+		if number > lastRow {
+			return io.EOF
+		}
 		if fault != "" {
 			return nil
 		}
@@ -60,10 +83,31 @@ func (r *Reader) sequence() *sequence {
 		}
 		return nil
 	})
-	q.dates = nil
-	q.latest = nil
-	r.succession = q
 	return q
+}
+
+// watchSequence reports whether the current row must be checked against the sequence of the whole file. Most files have no
+// odd dates, so they are only watched while they are read. If odd dates turn up too late for rows that have been accepted,
+// it sets r.refusal.
+func (r *Reader) watchSequence(cells []table.Value, now moment) bool {
+	if r.succession != nil && r.soFar == nil || r.layout.Midnight == midnightEnd || r.layout.interval.Count > 0 {
+		return r.sequence().hasOddDates()
+	}
+	isLate := r.hasWatched
+	r.hasWatched = true
+	q := r.sequenceSoFar()
+	if now.row > q.lastRow {
+		q.note(r.layout, q.seriesOf(r.layout, cells), now)
+	}
+	if r.succession == nil && !q.hasOddDates() {
+		return false
+	}
+	r.soFar = nil
+	if isLate && r.sequence().hasOddDateBefore(now.row) {
+		r.refusal = refuse("Some rows have a time after midnight, but seem to have kept the earlier date. If 00:00 is the end of its date, set " +
+			"the option midnight to end. Give later times their calendar date. If the dates are right, set the option midnight to start.")
+	}
+	return r.sequence().hasOddDates()
 }
 
 func (r *Reader) momentOf(cells []table.Value) (m moment, ok bool) {
@@ -77,7 +121,11 @@ func (r *Reader) momentOf(cells []table.Value) (m moment, ok bool) {
 		return m, false
 	}
 	day, cause := r.readDay(&s, text)
-	return moment{day: day, clock: s.clock, offset: int64(s.offset) * 1000, isLocal: !s.hasOffset}, cause == ""
+	return s.momentOn(day, 0), cause == ""
+}
+
+func (s *stamp) momentOn(day int64, row int) moment {
+	return moment{row: row, day: day, clock: s.clock, offset: int64(s.offset) * 1000, isLocal: !s.hasOffset}
 }
 
 // seriesOf returns a hash of the device and the series of a row, which saves the memory of the names.
@@ -91,6 +139,7 @@ func (q *sequence) dateOf(series uint64, day int64) uint64 {
 }
 
 func (q *sequence) note(l *layout, series uint64, now moment) {
+	q.lastRow = now.row
 	previous, hasPrevious := q.latest[series]
 	if !hasPrevious && len(q.latest) == maxOrderedSeries {
 		clear(q.latest)
@@ -156,9 +205,23 @@ func (q *sequence) noteStep(l *layout, date uint64, previous, now moment) {
 	}
 }
 
-// hasOddDates reports whether any series leaps within a date, or has 00:00 twice.
+func (q *sequence) isAscending() bool { return q.rises >= 2*q.falls }
+
+func (q *sequence) isDescending() bool { return !q.isAscending() && q.falls >= 2*q.rises }
+
+// hasOddDates reports whether any series leaps against the order of the file within a date, or has 00:00 twice.
 func (q *sequence) hasOddDates() bool {
-	return len(q.leapsBack)+len(q.leapsForward)+len(q.twiceMidnights) > 0
+	return q.isAscending() && len(q.leapsBack) > 0 || q.isDescending() && len(q.leapsForward) > 0 || len(q.twiceMidnights) > 0
+}
+
+// hasOddDateBefore reports whether passesMidnight may hold for a row above the given one.
+func (q *sequence) hasOddDateBefore(row int) bool {
+	for _, leap := range q.leapsBack {
+		if q.isAscending() && leap < row {
+			return true
+		}
+	}
+	return q.isDescending() && len(q.leapsForward) > 0
 }
 
 // passesMidnight reports whether a row lies where its series has passed midnight and has kept its date. That shows as a leap
@@ -167,10 +230,10 @@ func (q *sequence) hasOddDates() bool {
 func (q *sequence) passesMidnight(date uint64, row int, clock int64) (passes, isKnown bool) {
 	switch {
 	case q.rises+q.falls == 0 && clock != 0:
-	case q.rises >= 2*q.falls:
+	case q.isAscending():
 		leap := q.leapsBack[date]
 		return leap != 0 && row >= leap, len(q.leapsBack) < maxRepeatedTimes
-	case q.falls >= 2*q.rises:
+	case q.isDescending():
 		return row <= q.leapsForward[date], len(q.leapsForward) < maxRepeatedTimes
 	}
 	return false, true

@@ -138,7 +138,7 @@ func (l *layout) checkBareDate(cells []table.Value, text string) (cause string) 
 // checkRepeatedDates returns a cause if the file has only dates, and a series has one of them in several rows. Another column
 // then probably tells these rows apart, in whatever form.
 func (r *Reader) checkRepeatedDates() (cause string) {
-	if !r.layout.mayLackClock() {
+	if !r.layout.mayLackClock() || r.succession == nil && r.sequenceSoFar().hasClocks {
 		return ""
 	}
 	q := r.sequence()
