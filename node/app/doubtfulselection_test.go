@@ -98,8 +98,8 @@ func TestActionsSelectByExactNames(t *testing.T) {
 
 	d.post(alarmrules.Path, `{"name":"warm","filter":"endpoint:n10","path":"/3303/*/5700","observe":false,"levels":[{"severity":"MAJOR","above":15}]}`)
 	d.command(cli.Done, "devices add n", "")
-	d.command(cli.Done, "devices replace n10 n", "")
-	d.await(alarmrules.Path+"/warm", `"filter":"endpoint:n10,n"`)
+	d.command(cli.Done, "devices replace n10 n", "rule warm now also covers n\\.")
+	d.command(cli.Done, "devices find line:n10 sort:name", `^NAME.*\nn [^\n]*\nn10 [^\n]*\n$`)
 
 	d.command(cli.Done, "groups add South/Harbour", "")
 	bulk(http.StatusCreated, "group:Harbour", `"filter"`)

@@ -48,11 +48,11 @@ func TestSelectionsNeverWiden(t *testing.T) {
 	draft := create(rollout.Path)
 	create(alarmrules.Path)
 	d.command(cli.Done, "groups rename North Nord", "")
-	d.await(rule, `-group:Nord/Harbour"`)
+	d.await(rule, `-group:Harbour"`)
 	d.post(draft+"/start", "")
 	d.await(draft, `"counts":{"total":1,`)
 	d.command(cli.Done, "groups move Harbour South", "")
-	d.await(rule, "-groupid:"+d.harbour)
+	d.await(rule, `"status":{"devices":1,`)
 
 	harbour := platform.ObjectsPath + "/" + d.harbour
 	expect(http.StatusConflict, "DELETE", harbour, "")

@@ -145,7 +145,7 @@ func (p *preview) planned(stored item) (next item, stays bool) {
 func (p *preview) reviewStored() error {
 	for _, stored := range p.stored {
 		next, stays := p.planned(stored)
-		if !stays || p.reviewStop(next) {
+		if !stays || p.reviewStop(next) || stored.Use.IsJob {
 			continue
 		}
 		warnings := len(p.effects)
@@ -302,6 +302,9 @@ func (p *preview) reviewMembers() error {
 		return nil
 	}
 	for _, it := range p.stored {
+		if it.Use.IsJob {
+			continue
+		}
 		next, _ := p.planned(it)
 		meanings := next.meanings(p.after)
 		var lost int64

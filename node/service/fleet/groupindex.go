@@ -254,6 +254,7 @@ var noteGroup = coordinated("noteGroup", owner.Again, func(f *Fleet, ctx context
 // refreshIndex updates one group in the tenant's index, if there is an index. The caller must hold the lock of
 // lockGroups.
 func (f *Fleet) refreshIndex(id ids.Object) {
+	f.groupTrees.forget(f.whose.tenant)
 	if x := f.groupIndexes.get(f.whose.tenant); x != nil {
 		_ = f.reindexGroup(x, id) // a failure discards the index
 	}

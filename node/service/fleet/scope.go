@@ -78,6 +78,13 @@ type cachedGroupTree struct {
 	until time.Time
 }
 
+// forget drops a tenant's tree after a change of its groups.
+func (c *groupTreeCache) forget(tenant string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.trees, tenant)
+}
+
 // recentGroupTree returns all groups of the tenant, whatever the scope of f. It reloads a cached tree that
 // has expired or lacks one of the needed groups. The caller must not modify the result.
 func (f *Fleet) recentGroupTree(ctx context.Context, needed []ids.Object) (groupTree, error) {

@@ -54,7 +54,7 @@ type Use struct {
 	// IsPassive is true if the items belong to single users or clients. Nobody else learns their names or is warned about them,
 	// and they do not prevent the change of a group.
 	IsPassive bool
-	// IsJob is true if the items end by themselves. They are slow to list, so an edit of a device does not warn about them.
+	// IsJob is true if the items end by themselves. Only a change that would stop them causes a warning.
 	IsJob bool
 
 	registry *Registry
