@@ -47,6 +47,7 @@ var (
 				"fit into one page. The default is 1."},
 		{name: "withCounts", schema: tree{"type": "boolean"},
 			description: "If false, devices and alarms are not counted, which is faster. The default is true."},
+		{name: "withDynamic", schema: tree{"type": "boolean"}, description: "If true, the last page has the field dynamicGroups."},
 		{name: "withDigest", schema: tree{"type": "boolean"},
 			description: "If true, the response has the field membersDigest. This reads the IDs of all members."},
 		{name: "pageSize", schema: tree{"type": "integer", "minimum": 1},
@@ -62,6 +63,7 @@ var (
 			"It is 0 if withCounts is false.",
 		"groups.states": "The number of those devices in each state.",
 		"groups.alarms": "The number of the uncleared alarms of those devices, by severity.",
+		"dynamicGroups": "The dynamic groups, without counts, if withDynamic is true. They are on the last page.",
 		"parent":        "The group that the parameter parent names.",
 		"ancestors":     "The groups above the parent, beginning at the top.",
 		"cursor":        "The cursor for the next page. Omitted on the last page.",
@@ -121,7 +123,7 @@ func (of groupStore) list(_ http.ResponseWriter, r *http.Request) (answer, error
 		Parent: q.deviceGroupID("parent"), Depth: q.groupDepth(),
 		Size:       int(min(q.integer("pageSize", defaultGroupPageSize, 1, math.MaxInt64), platform.MaxPageSize)),
 		WithCounts: q.text("withCounts") == "" || q.bool("withCounts"),
-		WithDigest: q.bool("withDigest"),
+		WithDigest: q.bool("withDigest"), WithDynamic: q.bool("withDynamic"),
 	}
 	if cursor := q.text("cursor"); cursor != "" {
 		offset, err := strconv.ParseUint(cursor, 10, 31)

@@ -67,7 +67,7 @@ var (
 			"fewer devices than requested is not necessarily the last.",
 		"count.exact": "If false, more devices match than were counted. The fields counting and missing give the reason.",
 		"asOf":        "The time at which the states and counts were determined, at most two minutes ago. Device names are always current.",
-		"unknown":     "The terms of the search filter that were not recognized and were ignored.",
+		"unknown":     "The terms of the search filter that could not be evaluated as they were meant, each with the reason.",
 		"counting":    "The number of shards whose devices are still being loaded. Try again shortly for a complete result.",
 		"missing":     "Shards for which no node responded.",
 	}).enum("devices.state", "awake alwaysOn asleep late lost neverSeen suspended signedOff notResponding")
@@ -76,7 +76,7 @@ var (
 			"worstAlarm counts the devices with open alarms by their highest severity.",
 		"others":   "For each keyword, the number of devices whose value is not listed in the field by.",
 		"asOf":     "The time at which the states and counts were determined.",
-		"unknown":  "The terms of the search filter that were not recognized and were ignored.",
+		"unknown":  "The terms of the search filter that could not be evaluated as they were meant, each with the reason.",
 		"counting": "The number of shards whose devices are still being loaded. Try again shortly for a complete result.",
 		"missing":  "Shards for which no node responded.",
 	})

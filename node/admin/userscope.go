@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 
@@ -76,7 +77,7 @@ func (s *site) scopeChange(r *http.Request, by *access.Principal, body []byte, u
 		id, _ := ids.ParseObject(text) // no object has the ID 0
 		group, err := scope.LookUpGroup(r.Context(), s.Backend(by.Tenant), id)
 		if errors.Is(err, api.ErrNotFound) {
-			err = api.RefuseField(api.ErrUnprocessable, "deviceGroups", "%.40q is not the ID of a device group.", text)
+			err = api.RefuseField(api.ErrUnprocessable, "deviceGroups", "%s", s.whyNoGroup(r, text))
 		}
 		if err != nil {
 			return nil, err
@@ -84,4 +85,18 @@ func (s *site) scopeChange(r *http.Request, by *access.Principal, body []byte, u
 		groups = append(groups, group)
 	}
 	return new(access.LimitTo(groups...)), nil
+}
+
+// whyNoGroup returns the sentence for a text that is not the ID of a group to which a user can be limited.
+func (s *site) whyNoGroup(r *http.Request, text string) string {
+	id, _ := ids.ParseObject(text) // no object has the ID 0
+	source, err := s.deviceGroups(r)
+	if err == nil {
+		_, err = source.GroupWithSubgroups(r.Context(), id)
+	}
+	if errors.Is(err, api.ErrUnprocessable) { // a dynamic group
+		_, sentence := api.Judge(err)
+		return sentence
+	}
+	return fmt.Sprintf("%.40q is not the ID of a device group.", text)
 }

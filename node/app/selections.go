@@ -3,6 +3,8 @@ package app
 import (
 	"context"
 	"math"
+	"regexp"
+	"strings"
 
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -36,6 +38,7 @@ func (a *App) newSelections() *selections.Registry {
 func (a *App) selectionsEntry() serviceEntry {
 	a.selections.Declare(selections.Use{Kind: "users", Noun: "user's limit", IsPassive: true, List: a.listUserLimits})
 	a.selections.Declare(selections.Use{Kind: "single sign-on", Noun: "value of --oidc-group", IsPassive: true, List: a.listSignOnLimits})
+	a.selections.Declare(selections.Use{Kind: "dynamic groups", Noun: "dynamic group", IsPassive: true, IsNeverBound: true, List: a.listDynamicGroups})
 	return serviceEntry{
 		Name: "stored selections of devices",
 		Run:  func(ctx context.Context) { a.selections.Run(ctx, a.door, a.allTenants, a.logger) },
@@ -63,4 +66,25 @@ func (a *App) listSignOnLimits(_ context.Context, tenant string) (items []select
 		}
 	}
 	return items, nil
+}
+
+var (
+	groupFunction = regexp.MustCompile(`(?i)(bygroupid|isinhierarchyof)\s*\([^)]*\)`)
+	groupArgument = regexp.MustCompile(`\d+`)
+)
+
+// listDynamicGroups returns an item for each group that the query of a dynamic group names.
+func (a *App) listDynamicGroups(ctx context.Context, tenant string) (items []selections.Item, err error) {
+	all, err := a.fleet.In(tenant).DynamicGroups(ctx)
+	for _, m := range all {
+		query, _ := m.Fragments.Text("c8y_DeviceQueryString") // a query that is not a text names no group
+		calls := strings.Join(groupFunction.FindAllString(query, -1), "")
+		for _, argument := range groupArgument.FindAllString(calls, -1) {
+			id, invalid := ids.ParseObject(argument)
+			if invalid == nil {
+				items = append(items, itemOfGroup(m.Name, id))
+			}
+		}
+	}
+	return items, err
 }

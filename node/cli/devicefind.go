@@ -5,8 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"net/url"
+	"slices"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/view"
@@ -19,7 +21,7 @@ type deviceSearch struct {
 }
 
 const deviceSearchHelp = `The WORD arguments form a search filter, with the same syntax as in the web interface. Examples are state:late,
-attr.customer:0047*, battery:<10, /4/0/2:<-100, sort:-alarms and sort:/3303/0/5700; docs/search.md describes the full syntax.
+attr.customer:0047*, battery:<10, signal:<-100, sort:-alarms and sort:/3303/0/5700; docs/search.md describes the full syntax.
 Put the filter in quotes. If it begins with a dash, put -- before it. By default, the devices are sorted by name.`
 
 func (s *deviceSearch) flags(f *flagSet) {
@@ -60,10 +62,17 @@ func (s *deviceSearch) find(p *people) error {
 	}
 
 	unreadNote := ""
+	var notes []string
+	if len(parsed.Doubtful) > 0 && err == nil { // the list's requests have these terms in quotes
+		var found api.Found
+		err = p.fetch(platform.DevicesPath, url.Values{"q": {strings.Join(p.arguments, " ")}, "pageSize": {"1"}}, &found)
+		notes = notesOf(&found)
+	}
 	fetch := func(path string, query url.Values, result any) error {
 		err := p.fetch(path, query, result)
 		if page, isPage := result.(*api.Found); isPage {
 			unreadNote = page.UnreadNote()
+			notes = append(notes, notesOf(page)...)
 		}
 		return err
 	}
@@ -79,7 +88,16 @@ func (s *deviceSearch) find(p *people) error {
 	}
 	err = out.end(err)
 	if unreadNote != "" {
-		p.printWarnings([]string{unreadNote})
+		notes = append(notes, unreadNote)
 	}
+	p.printWarnings(slices.Compact(slices.Sorted(slices.Values(notes))))
 	return err
+}
+
+// notesOf returns the server's explanations of the terms that it could not evaluate as they were meant.
+func notesOf(page *api.Found) (notes []string) {
+	for _, u := range page.Unknown {
+		notes = append(notes, u.Text)
+	}
+	return notes
 }

@@ -53,7 +53,7 @@ North/Harbour, an ID, or a name that only one group has. DEVICE is the endpoint 
 func (inv *invocation) loadGroup(text string) (tree groupedit.Tree, group groups.Location, err error) {
 	tree, err = groupedit.Load(context.Background(), inv.api.client())
 	if err == nil {
-		group, err = tree.Find(text)
+		group, err = tree.Lookup(context.Background(), inv.api.client(), text)
 	}
 	return tree, group, inv.api.explain(err)
 }
@@ -94,7 +94,7 @@ func (inv *invocation) readGroupPage(query url.Values) (groups.Table, error) {
 
 // readGroupRows reads the rows of all groups, or of one group and its subgroups.
 func (inv *invocation) readGroupRows(parent string) (rows []groups.TableRow, err error) {
-	query := url.Values{"depth": {"all"}, "pageSize": {strconv.Itoa(platform.MaxPageSize)}}
+	query := url.Values{"depth": {"all"}, "withDynamic": {"true"}, "pageSize": {strconv.Itoa(platform.MaxPageSize)}}
 	if parent != "" {
 		query.Set("parent", parent)
 	}
@@ -108,7 +108,7 @@ func (inv *invocation) readGroupRows(parent string) (rows []groups.TableRow, err
 		}
 		rows = append(rows, page.Groups...)
 		if page.Cursor == "" {
-			return rows, nil
+			return append(rows, page.DynamicGroups...), nil
 		}
 		query.Set("cursor", page.Cursor)
 	}
@@ -134,6 +134,10 @@ func (inv *invocation) listGroups(asJSON bool) (err error) {
 			if err := json.NewEncoder(inv.Out).Encode(g); err != nil {
 				return err
 			}
+			continue
+		}
+		if g.IsDynamic {
+			rows = append(rows, []string{shown(g.Path), "dynamic", "-", "-", g.ID})
 			continue
 		}
 		rows = append(rows, []string{shown(g.Path), strconv.FormatInt(g.Devices, 10),
@@ -184,7 +188,7 @@ func (inv *invocation) moveGroup() error {
 	parent := groups.Location{}
 	destination := "the top level"
 	if inv.arguments[1] != "/" {
-		if parent, err = tree.Find(inv.arguments[1]); err != nil {
+		if parent, err = tree.Lookup(context.Background(), inv.api.client(), inv.arguments[1]); err != nil {
 			return inv.api.explain(err)
 		}
 		destination = shown(parent.Path)

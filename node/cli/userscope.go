@@ -69,9 +69,14 @@ func (t inTenant) RoundTrip(request *http.Request) (*http.Response, error) {
 	return t.RoundTripper.RoundTrip(request)
 }
 
+// usersClient returns a client for the tenant whose users the command manages.
+func (p *people) usersClient() (*client.Client, error) {
+	return client.New(client.Config{URL: p.api.base, Transport: inTenant{p.api, p.tenant}})
+}
+
 // loadUsersGroups reads the device groups of the tenant whose users the command manages.
 func (p *people) loadUsersGroups() (groupedit.Tree, error) {
-	c, err := client.New(client.Config{URL: p.api.base, Transport: inTenant{p.api, p.tenant}})
+	c, err := p.usersClient()
 	if err != nil {
 		return nil, err
 	}
@@ -84,12 +89,16 @@ func (p *people) findGroupIDs(names []string) ([]string, error) {
 	if len(names) == 0 {
 		return list, nil
 	}
-	tree, err := p.loadUsersGroups()
+	c, err := p.usersClient()
+	if err != nil {
+		return nil, err
+	}
+	tree, err := groupedit.Load(context.Background(), c)
 	if err != nil {
 		return nil, p.api.explain(err)
 	}
 	for _, name := range names {
-		group, err := tree.Find(name)
+		group, err := tree.Lookup(context.Background(), c, name)
 		if err != nil {
 			return nil, p.api.explain(err)
 		}

@@ -48,6 +48,10 @@ type Device struct {
 	Replaced   bool // another device has taken this device's place
 	KeyState   int  // an index into KeyStates
 
+	Next, Created time.Time // the next expected check-in, and the time at which the device was added
+	OpenAlarms    int64
+	Signal        lwm2m.Value // an integer in dBm; the zero Value if it is unknown
+
 	ID           ids.Object
 	Predecessors Predecessors
 }
@@ -81,7 +85,7 @@ func (s *Search) MatchUnread(d *Device, groups Groups, now time.Time) bool {
 // TestsBasics reports whether the term tests a fact that the server reads from a device after a Register.
 func (w *Word) TestsBasics() bool {
 	switch w.Key {
-	case Hardware, Revision, Firmware, Cell, Battery:
+	case Hardware, Revision, Firmware, Cell, Battery, Signal, Serial:
 		return true
 	}
 	return false
@@ -115,7 +119,7 @@ func (v *Value) Like(text string) bool { return like(text, v) }
 // holds reports whether the device d matches v, which is one of the values listed in the search term w. A
 // negation of the term is ignored.
 func (s *Search) holds(w *Word, v *Value, d *Device, groups Groups, now time.Time) bool {
-	if d.Replaced && (w.Key == Battery || w.Key == Seen || w.Key == LastValue) {
+	if d.Replaced && (w.Key == Battery || w.Key == Signal || w.Key == Seen || w.Key == LastValue) {
 		return false // what the device last reported says nothing about the devices in service
 	}
 	if len(d.Predecessors) > 0 && (s.IsStored || w.Key == Line) && v.namesAny(w.Key, d.Predecessors) {
@@ -135,6 +139,20 @@ func (s *Search) holds(w *Word, v *Value, d *Device, groups Groups, now time.Tim
 		return d.Endpoint == v.Text || v.Open && strings.HasPrefix(d.Endpoint, v.Text)
 	case Line:
 		return v.names(Line, &Predecessor{ID: d.ID, Endpoint: d.Endpoint})
+	case DeviceName:
+		return like(cmp.Or(d.Name, d.Endpoint), v)
+	case Serial:
+		return like(d.Serial, v)
+	case ID:
+		return d.ID == ids.Object(v.Count)
+	case Signal:
+		return d.Signal.Kind() != lwm2m.KindNone && v.Op.allows(cmp.Compare(d.Signal.Int(), v.Count))
+	case NextCheckIn:
+		return !d.Next.IsZero() && v.Op.allows(cmp.Compare(d.Next.Sub(now), v.Age))
+	case Added:
+		return !d.Created.IsZero() && v.Op.allows(cmp.Compare(now.Sub(d.Created), v.Age))
+	case AlarmCount:
+		return v.Op.allows(cmp.Compare(d.OpenAlarms, v.Count))
 	case State:
 		return d.State == v.Place || d.Replaced && v.isReplaced()
 	case Group:

@@ -18,7 +18,7 @@
 // the named one.
 //
 // [Parse] fails only if a filter exceeds the limits. An invalid term is listed in Search.Unknown with a suggestion,
-// and is left out of the search.
+// and is left out of the search. A term with an unknown key is searched for in names; see Search.Doubtful.
 //
 // Call [CheckLevel] before a filter is stored or sent to another node, because the previous release knows fewer terms.
 //

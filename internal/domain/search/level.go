@@ -40,7 +40,10 @@ func CheckLevel(typed string, inForce format.Level) error {
 }
 
 // keyLevels has the format level of each key that the last release does not know.
-var keyLevels = map[Key]format.Level{Line: format.Ninth}
+var keyLevels = map[Key]format.Level{
+	Line: format.Ninth, DeviceName: format.Ninth, Serial: format.Ninth, ID: format.Ninth, Signal: format.Ninth,
+	NextCheckIn: format.Ninth, Added: format.Ninth, AlarmCount: format.Ninth,
+}
 
 // termLevel returns the format level that one term of a device filter requires, or 0 if the previous release
 // understands the term.

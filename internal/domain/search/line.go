@@ -27,6 +27,10 @@ func (v *Value) names(key Key, p *Predecessor) bool {
 		return false
 	case key == Free:
 		return strings.EqualFold(v.Text, p.Endpoint) || strings.EqualFold(v.Text, p.Serial)
+	case key == Serial:
+		return strings.EqualFold(v.Text, p.Serial)
+	case key == ID:
+		return p.ID == ids.Object(v.Count)
 	case key == Line:
 		return v.Text == p.Endpoint || p.ID != 0 && p.ID == ids.Object(v.Count)
 	}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"dormouse/codec/ids"
 	"dormouse/internal/util/human"
@@ -54,6 +55,9 @@ func (s *Search) addTerm(t *token) {
 		}
 		return
 	}
+	if key == Free {
+		s.noteUnknownKey(t)
+	}
 	w := Word{Key: key, Not: t.not}
 	ordered := Search{}
 	if key == Attribute {
@@ -101,7 +105,7 @@ func (s *Search) addTerm(t *token) {
 // suggested.
 var keySuggestions = map[string]Key{
 	"firmware": Firmware, "version": Firmware, "hardware": Hardware, "model": Hardware, "status": State, "is": State,
-	"severity": Alarm, "alarms": Alarm, "order": sorted, "orderby": sorted, "pending": Waiting, "operations": Waiting, "lastseen": Seen, "heard": Seen,
+	"severity": Alarm, "order": sorted, "orderby": sorted, "pending": Waiting, "operations": Waiting, "lastseen": Seen, "heard": Seen,
 }
 
 // keyOf determines the key of the search term t, which is the part before the colon. If that part looks like
@@ -124,7 +128,7 @@ func keyOf(t *token) (Key, *Unknown) {
 		return Attribute, checkAttributeKey(t)
 	}
 	name := strings.ToLower(t.key)
-	if i := slices.Index(names[1:], name); i >= 0 && (name != names[PreSharedKey] || isAboutKeys(t)) {
+	if i := slices.Index(names[1:], name); i >= 0 && !isNameAfterAll(Key(i+1), t) {
 		return Key(i + 1), nil
 	}
 	meant, known := keySuggestions[name]
@@ -138,6 +142,11 @@ func keyOf(t *token) (Key, *Unknown) {
 		return Free, nil
 	}
 	return Free, &Unknown{Word: t.typed, Suggest: suggest, Text: fmt.Sprintf("%q is not a known filter key; did you mean %q?", t.key, suggest)}
+}
+
+// isNameAfterAll reports whether a term that begins with a key is rather the beginning of an endpoint name, as id:ab12 is.
+func isNameAfterAll(key Key, t *token) bool {
+	return key == PreSharedKey && !isAboutKeys(t) || key == ID && strings.ContainsFunc(t.values[0].said, unicode.IsLetter)
 }
 
 var otherComparisons = strings.NewReplacer("≤", "<=", "≥", ">=", "≠", "!=", "=<", "<=", "=>", ">=")
@@ -161,7 +170,7 @@ func cutCondition(t *token) *Unknown {
 		name, negated = strings.CutSuffix(name, "!")
 	}
 	if _, other := keySuggestions[strings.ToLower(name)]; other || isGroupIDKey(name) || isAttributeKey(name) ||
-		likePath.MatchString(name) || slices.Contains(keyNames, strings.ToLower(name)) {
+		likePath.MatchString(name) || slices.Contains(keyNames, strings.ToLower(name)) || slices.Contains(columnKeys, strings.ToLower(name)) {
 		t.key = name
 		t.not = t.not != negated
 		first.said = strings.TrimPrefix(said[i:], "=")
@@ -170,7 +179,7 @@ func cutCondition(t *token) *Unknown {
 	if said[i] == '=' {
 		return nil
 	}
-	return &Unknown{Word: t.typed, Suggest: usertext.Nearest(strings.ToLower(name), keyNames),
+	return &Unknown{Word: t.typed, Suggest: usertext.Nearest(name, slices.Concat(keyNames, columnKeys)),
 		Text: fmt.Sprintf("%q is not a valid condition. Write a condition without spaces, as in battery:<10, "+
 			"or put the text in quotes to search for it.", t.typed)}
 }
@@ -178,7 +187,8 @@ func cutCondition(t *token) *Unknown {
 // examples holds a sample term for each key, for use in error messages.
 var examples = [keys]string{State: "state:late", Group: "group:Harbour", Type: "type:c8y_lwm2m", Cell: "cell:262-01-4711", Node: "node:n1",
 	Firmware: "fw:<4.2", Hardware: "hw:M200", Revision: "hwrev:C", Battery: "battery:<10", Seen: "seen:>2d", Waiting: "waiting:>0", Alarm: "alarm:major", Refused: "refused:wrong_key", Desired: "desired:drifted",
-	Attribute: "attr.customer:0047*", PreSharedKey: "key:old", Line: "line:meter-7", Endpoint: "endpoint:meter-7", sorted: "sort:name"}
+	Attribute: "attr.customer:0047*", PreSharedKey: "key:old", Line: "line:meter-7", Endpoint: "endpoint:meter-7", sorted: "sort:name",
+	DeviceName: "name:pump*", Serial: "serial:A1234", ID: "id:4711", Signal: "signal:<-100", NextCheckIn: "next:<1h", Added: "new:<7d", AlarmCount: "alarms:>1"}
 
 // read parses t as the value of a search term with the given key. For an invalid value, the result why is an
 // error message, and the result suggest may hold the value that was probably meant.
@@ -213,7 +223,22 @@ func read(key Key, t text) (v Value, suggest, why string) {
 		n, err := strconv.ParseInt(strings.TrimSuffix(v.Text, "%"), 10, 32)
 		v.Count = n
 		ok = err == nil
-	case Seen:
+	case Signal:
+		n, err := strconv.ParseInt(strings.TrimSuffix(strings.ToLower(v.Text), "dbm"), 10, 32)
+		v.Count = n
+		ok = err == nil
+	case AlarmCount:
+		n, err := strconv.ParseInt(v.Text, 10, 32)
+		v.Count = n
+		ok = err == nil
+		if slices.Contains(Severities[:], strings.ToLower(v.Text)) {
+			return v, names[Alarm], fmt.Sprintf("alarms: takes a number, as in %s; did you mean \"alarm:%s\"?", examples[key], v.Text)
+		}
+	case ID:
+		id, err := ids.ParseObject(v.Text)
+		v.Count = int64(id)
+		ok = err == nil && id != 0
+	case Seen, NextCheckIn, Added:
 		v.Age, ok = parseAge(v.Text)
 		if !ok && v.Op != Equal {
 			suggest = suggestAge(strings.TrimSuffix(t.said, v.Text), v.Text)
@@ -236,7 +261,7 @@ func read(key Key, t text) (v Value, suggest, why string) {
 	default: // these keys take text, which can only be tested for equality
 		ok = v.Op == Equal
 	}
-	if ok && (v.Op == Equal || key == Battery || key == Waiting || key == Seen) && (!v.Open || takesStar(key)) {
+	if ok && (v.Op == Equal || isOrdered(key)) && (!v.Open || takesStar(key)) {
 		return v, "", ""
 	}
 	if suggest != "" {
@@ -261,8 +286,12 @@ func cutOperator(key Key, said string) (op Op, rest string, ok bool) {
 	return Equal, said, key != Firmware && !strings.ContainsAny(sign, "<>=") // a name may begin with the other symbols
 }
 
+func isOrdered(k Key) bool {
+	return slices.Contains([]Key{Battery, Signal, Waiting, AlarmCount, Seen, NextCheckIn, Added}, k)
+}
+
 func takesStar(k Key) bool {
-	return k <= Hardware && k != State || k == Revision || k == Attribute || k == Endpoint
+	return k <= Hardware && k != State || k == Revision || k == Attribute || k == Endpoint || k == DeviceName || k == Serial
 }
 
 var wordSeparators = strings.NewReplacer("-", "", "_", "", " ", "")

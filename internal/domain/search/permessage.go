@@ -13,7 +13,7 @@ import (
 // Alarm rules, decoders and subscriptions evaluate their selections for each message, from the device's own records.
 
 // messageKeys lists the keys that say what a device is. All others change with time, or with the message itself.
-var messageKeys = []Key{Free, Endpoint, Line, Group, Attribute, Type, Hardware, Revision, Firmware, Cell}
+var messageKeys = []Key{Free, Endpoint, DeviceName, Serial, ID, Line, Group, Attribute, Type, Hardware, Revision, Firmware, Cell}
 
 // IsStable reports whether a key says what a device is, rather than what state it is in.
 func (k Key) IsStable() bool { return slices.Contains(messageKeys, k) }
@@ -34,8 +34,8 @@ func ParseForMessages(text string) (s Search, err error) {
 		return s, errors.New("the filter has no term")
 	case changing >= 0:
 		return s, fmt.Errorf("%.60q cannot be used here, because the filter is evaluated for each message, and that term changes "+
-			"with time or with the message itself; select devices by name, or with the keys endpoint, line, group, attr, type, hw, "+
-			"hwrev, fw and cell", s.Words[changing].append(nil))
+			"with time or with the message itself; select devices by name, or with the keys endpoint, name, serial, id, line, group, "+
+			"attr, type, hw, hwrev, fw and cell", s.Words[changing].append(nil))
 	}
 	return s, s.CheckFreeWords(text)
 }

@@ -2,6 +2,7 @@ package search
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -15,6 +16,9 @@ type Search struct {
 	Words   []Word // the conditions, all of which must match
 	Order   Order
 	Unknown []Unknown
+	// Doubtful lists the terms such as region:north, which are searched for in names although they look like conditions.
+	// Only the devices can tell: such a term is unknown if no device has that text.
+	Doubtful []Unknown
 
 	Resource  lwm2m.Path // the resource to sort by if Order is ByValue
 	Attribute string     // the attribute to sort by if Order is ByAttribute
@@ -27,6 +31,8 @@ type Search struct {
 	// Mode and Bound decide which groups the names in the filter stand for. String does not include them.
 	Mode  Mode
 	Bound BoundGroups
+	// FormerText is a term of a stored filter that was a text without a key when it was stored, and now has a key.
+	FormerText string
 	Evaluation
 	// Current makes the first page wait until the statuses that the filter tests are current for all devices.
 	// Otherwise, they may be minutes old. String does not include this field.
@@ -81,14 +87,14 @@ type Value struct {
 	Text  string
 	Open  bool // the value ends with an asterisk, so Text is a prefix
 	Op    Op
-	Count int64         // for the keys Battery and Waiting, and the ID for the key Line
-	Age   time.Duration // for the key Seen
+	Count int64         // for the keys that compare a number, and the ID for the keys Line and ID
+	Age   time.Duration // for the keys Seen, NextCheckIn and Added
 	Place int           // an index into StateValues (State), Severities (Alarm), AllCauses (Refused) or DesiredStates (Desired)
 
 	number lwm2m.Value // for the key LastValue, if Text is a number or a Boolean
 }
 
-// Unknown describes an invalid term that was left out of the search.
+// Unknown describes a term that could not be evaluated as it was meant.
 type Unknown struct {
 	Word    string `json:"word"`              // the term as it was typed
 	Suggest string `json:"suggest,omitempty"` // a suggested replacement for the invalid part
@@ -116,10 +122,17 @@ const (
 	Refused
 	Revision     // the hardware revision
 	Desired      // whether the device matches its desired state
-	LastValue    // typed as a resource path; uses the highest bit of Needs
+	LastValue    // typed as a resource path
 	Attribute    // typed as attr.NAME or attr; shares the bit of Free in Needs
 	PreSharedKey // the state of the device's keys; shares the bit of Desired in Needs
 	Line         // a device and those that have replaced it; shares the bit of Free in Needs
+	DeviceName   // shares the bit of Free in Needs
+	Serial       // shares the bit of Free in Needs
+	ID           // shares the bit of Free in Needs
+	Signal       // the signal strength in dBm
+	NextCheckIn  // shares the bit of Seen in Needs
+	Added        // the time of creation; shares the bit of Seen in Needs
+	AlarmCount   // the number of open alarms; shares the bit of Alarm in Needs
 	Endpoint     // the exact endpoint name; shares the bit of Free in Needs
 	sorted       // the sort: term, which is not a condition
 	keys
@@ -128,10 +141,15 @@ const (
 // names holds the name of each key as it is typed in a search filter.
 var names = [keys]string{State: "state", Group: "group", Type: "type", Cell: "cell", Node: "node", Firmware: "fw", Hardware: "hw",
 	Battery: "battery", Seen: "seen", Waiting: "waiting", Alarm: "alarm", Refused: "refused", Revision: "hwrev", Desired: "desired",
-	Attribute: "attr", PreSharedKey: "key", Line: "line", Endpoint: "endpoint", sorted: "sort"}
+	Attribute: "attr", PreSharedKey: "key", Line: "line", Endpoint: "endpoint", sorted: "sort",
+	DeviceName: "name", Serial: "serial", ID: "id", Signal: "signal", NextCheckIn: "next", Added: "new", AlarmCount: "alarms"}
 
-// keyNames lists the names of all search keys that a user can type, such as "state" and "group".
+// keyNames lists the keys whose misspellings make a term invalid. It must not grow, because an invalid term is left out,
+// so that a stored filter with such a text would select more devices.
 var keyNames = slices.Concat(names[State:LastValue], names[Endpoint:])
+
+// columnKeys lists the keys that format level 9 has added for the columns of the device list.
+var columnKeys = names[DeviceName:Endpoint]
 
 func (k Key) String() string { return names[k] }
 
@@ -200,7 +218,7 @@ func (op Op) allows(order int) bool {
 }
 
 // Needs is the set of device attributes that a search tests, with one bit per Key.
-type Needs uint16
+type Needs uint32
 
 // Has reports whether the set contains the key k.
 func (n Needs) Has(k Key) bool { return n&k.need() != 0 }
@@ -215,14 +233,18 @@ func (n Needs) Without(keys ...Key) Needs {
 
 // HasStatus reports whether the set contains a key whose result changes with a device's messages, or with their absence.
 func (n Needs) HasStatus() bool {
-	return slices.ContainsFunc([]Key{State, Waiting, Battery, Seen, Alarm, Refused, Desired}, n.Has)
+	return slices.ContainsFunc([]Key{State, Waiting, Battery, Signal, Seen, Alarm, Refused, Desired}, n.Has)
 }
 
 // need returns the bit of a key in Needs. The keys for names and attributes all need the texts that belong to one device alone.
 func (k Key) need() Needs {
 	switch k {
-	case Attribute, Endpoint, Line:
+	case Attribute, Endpoint, Line, DeviceName, Serial, ID:
 		k = Free
+	case NextCheckIn, Added:
+		k = Seen
+	case AlarmCount:
+		k = Alarm
 	case PreSharedKey:
 		k = Desired
 	}
@@ -277,6 +299,8 @@ func (w *Word) append(dst []byte) []byte {
 		switch {
 		case w.Key == Free && strings.ContainsAny(v.Text, "≤≥≠"): // without quotes, this would be parsed as a condition
 			dst = appendQuoted(dst, v.Text)
+		case w.Key == Signal:
+			dst = strconv.AppendInt(dst, v.Count, 10)
 		case v.Text != "" || !v.Open:
 			dst = appendText(dst, v.Text)
 		}

@@ -46,6 +46,9 @@ type Selection struct {
 	// Devices says of each text without a key that an action includes whether it selected only the device with that
 	// endpoint name. Such a text goes on selecting only that device.
 	Devices map[string]bool `json:"devices,omitempty"`
+	// HasColumnKeys is true if the text had a [ColumnTerm] when it was saved. Otherwise such a term stems from a release in which
+	// it had another meaning, and it stops an action.
+	HasColumnKeys bool `json:"hasColumnKeys,omitempty"`
 
 	Mode Mode `json:"-"`
 	// MayBeDynamic is true if the text stands for a field with the ID of a group, which may be a dynamic group.
@@ -67,6 +70,9 @@ func (s Selection) Search() (parsed Search) {
 	parsed.Mode = s.Mode
 	parsed.Bound = s.Groups
 	parsed.IsStored = true
+	if !s.HasColumnKeys {
+		parsed.FormerText = ColumnTerm(s.Text)
+	}
 	for _, text := range slices.Sorted(maps.Keys(s.Devices)) {
 		if s.Devices[text] {
 			parsed.Exact = append(parsed.Exact, text)
@@ -110,7 +116,7 @@ func (all Selections) Of(text string, mode Mode) Selection {
 // Bound returns the selections that have bindings, which are the only ones worth storing.
 func (all Selections) Bound() (bound Selections) {
 	for _, s := range all {
-		if len(s.Groups)+len(s.Devices) > 0 {
+		if len(s.Groups)+len(s.Devices) > 0 || s.HasColumnKeys {
 			bound = append(bound, s)
 		}
 	}

@@ -52,6 +52,10 @@ func (v *Value) testsUnknownFact(w *Word, d *Device) bool {
 		return d.Firmware == ""
 	case Cell:
 		return d.Cell == ""
+	case Serial:
+		return d.Serial == ""
+	case Signal:
+		return d.Signal.Kind() == lwm2m.KindNone && !d.Replaced
 	case Battery:
 		return d.Battery < 0 && !d.Replaced
 	case LastValue:

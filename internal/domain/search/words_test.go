@@ -152,6 +152,7 @@ func FuzzParse(f *testing.F) {
 		if errors.Is(err, ErrBounds) && len(once) > MaxLength {
 			return // quotes make it longer
 		}
+		s.Doubtful = nil
 		if s.Unknown = nil; err != nil || !reflect.DeepEqual(s, again) || again.String() != once {
 			t.Fatalf("%q is %+v, then %q is %+v, %v", typed, s, once, again, err)
 		}

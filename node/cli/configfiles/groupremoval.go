@@ -4,9 +4,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
-	"strings"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -81,26 +79,11 @@ func checkGroupRemoval(s *session, stored *item) (reason string, err error) {
 	return "", nil
 }
 
-var (
-	groupFunction = regexp.MustCompile(`(?i)(bygroupid|isinhierarchyof)\s*\([^)]*\)`)
-	number        = regexp.MustCompile(`\d+`)
-)
-
 // findGroupUses returns, by group ID, what will still refer to a group after the plan has been applied.
 func (s *session) findGroupUses() (map[string]string, error) {
 	result, checkErr := s.check(api.ConfigRequest{Kind: "groups", Remove: true})
-	query := url.Values{"fragmentType": {"c8y_DeviceQueryString"}}
 	uses := map[string]string{}
 	maps.Copy(uses, result.InUse)
-	for g, err := range client.List[client.Device](s.ctx, s.Client, platform.ObjectsPath, platform.ManagedObjects, query) {
-		if err != nil {
-			return uses, s.explain(err)
-		}
-		calls := groupFunction.FindAllString(g.GroupQuery, -1)
-		for _, id := range number.FindAllString(strings.Join(calls, ""), -1) {
-			uses[id] = "the dynamic group " + g.Name + " names it"
-		}
-	}
 	for _, name := range sortedKeys(s.remaining) {
 		for _, it := range s.remaining[name] {
 			named := slices.Clone(it.refs.groups)

@@ -25,11 +25,16 @@ type place struct {
 	name   string
 }
 
+// folded returns the same value for all places that filters cannot tell apart.
+func (p place) folded() place { return place{p.parent, groups.NameKey(p.name)} }
+
 // groupIndex holds the server's groups, and the planned ones with provisional IDs.
 type groupIndex struct {
 	tree   groups.Tree
 	places map[place]ids.Object
 	paths  map[ids.Object]string // of each group's first place
+
+	spellings map[place]string // the path of a group at each folded place
 
 	uses   map[string]string // why a group must stay, by ID; nil until it is needed
 	pruned map[place]bool
@@ -85,6 +90,7 @@ func (x *groupIndex) add(at place, id ids.Object) object {
 	x.link(at, id)
 	x.places[at] = id
 	path := joinPath(x.paths[at.parent], at.name)
+	x.spellings[at.folded()] = path
 	if first, found := x.paths[id]; found {
 		return object{"path": path, "sameAs": first}
 	}
@@ -112,6 +118,7 @@ func identifyGroup(body object) (path string, err error) {
 func loadGroups(s *session, _ *kind) (bodies []object, err error) {
 	s.groups = groupIndex{tree: groups.Tree{}, places: map[place]ids.Object{}, paths: map[ids.Object]string{}, pruned: map[place]bool{}}
 	x := &s.groups
+	x.spellings = map[place]string{}
 	rows, err := groupedit.Load(s.ctx, s.Client)
 	hasSubgroups := map[string]bool{} // of two groups with the same path, the one with subgroups is preferred
 	for _, row := range rows {
@@ -202,6 +209,9 @@ func (x *groupIndex) checkPlace(at place, id ids.Object, above int) error {
 	case id == 0:
 		return invalid("sameAs", "that group is neither in the folder nor on the server")
 	case x.places[at] == id:
+	case x.places[at] == 0 && x.spellings[at.folded()] != "":
+		return invalid("path", "differs only in letter case from the group %s, so filters could not tell them apart; "+
+			"use that spelling, or rename that group first", x.spellings[at.folded()])
 	case above >= groups.MaxPathNames || len(at.name) > platform.MaxName:
 		return invalid("path", "must have at most %d names, each of at most %d bytes", groups.MaxPathNames, platform.MaxName)
 	case !exists:
@@ -213,20 +223,6 @@ func (x *groupIndex) checkPlace(at place, id ids.Object, above int) error {
 		return invalid("sameAs", "a group cannot be below itself")
 	default:
 		return x.tree.CheckDepth(id, []ids.Object{at.parent}, groups.MaxPathNames)
-	}
-	return nil
-}
-
-// reviewGroups points out new groups that are probably meant to be existing ones.
-func reviewGroups(s *session, changes []*change) error {
-	existing := map[string]string{}
-	for path := range s.stored["groups"] {
-		existing[strings.ToLower(path)] = path
-	}
-	for _, c := range changes {
-		if similar := existing[strings.ToLower(c.item().name)]; c.stored == nil && similar != "" {
-			s.notef("The %s is new, and does not get the devices of the group %s, which differs only in case.", c.wanted, similar)
-		}
 	}
 	return nil
 }

@@ -77,7 +77,7 @@ type attachment struct {
 var kinds = []*kind{
 	{
 		name: "groups", noun: "group", basic: true, fields: "path sameAs", texts: "path sameAs",
-		identify: identifyGroup, load: loadGroups, arrange: arrangeGroups, review: reviewGroups,
+		identify: identifyGroup, load: loadGroups, arrange: arrangeGroups,
 		checkRemoval: checkGroupRemoval, saveMany: saveGroups, fitsStep: isIndependentGroup,
 		remove: removeGroup, independentRemovals: independentGroupRemovals,
 	},

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/node/service/dataout/mail"
+	"dormouse/node/view/groupedit"
 )
 
 // In a file, the ID of a group is written as its path with a leading slash, and the ID of a device as its endpoint
@@ -128,6 +129,12 @@ func (s *session) checkReferences(it *item) error {
 			"group:/North/Harbour or deviceId eq 'name:meter-1'", id.text)
 	}
 	for _, f := range it.refs.filters {
+		for _, v := range s.groups.tree.Unmatched(new(search.Selection{Text: f.text}.Search())) {
+			err := groupedit.RejectDynamic(s.ctx, s.Client, v.Text)
+			if err != nil {
+				return invalid(f.field, "%v", s.explain(err))
+			}
+		}
 		search, resolved, err := s.resolve(f.text, search.Watch)
 		if err != nil {
 			return invalid(f.field, "%v", err)

@@ -1,6 +1,7 @@
 package consumption
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -99,7 +100,8 @@ func (c *computation) selectGroups(ctx context.Context) (err error) {
 		return err
 	}
 	if _, found := c.groups[c.query.Parent]; c.query.Parent != 0 && !found {
-		return api.Refuse(api.ErrNotFound, "There is no group with ID %s.", c.query.Parent)
+		_, err = c.Finder.Find(ctx, search.InGroup(c.query.Parent), api.Page{Size: 1}) // rejects a dynamic group
+		return cmp.Or(err, api.Refuse(api.ErrNotFound, "There is no group with ID %s.", c.query.Parent))
 	}
 	c.rowGroups = c.groups.childrenOf(c.query.Parent)
 	return c.checkRowCount(int64(len(c.rowGroups)), "groups")

@@ -93,7 +93,8 @@ func (c RotationClient) HowToFinish() string {
 }
 
 // stableTerms are the kinds of search terms whose result changes only through an operator or a firmware update.
-var stableTerms = []search.Key{search.Free, search.Endpoint, search.Group, search.Type, search.Attribute, search.Firmware, search.Hardware, search.Revision}
+var stableTerms = []search.Key{search.Free, search.Endpoint, search.DeviceName, search.Serial, search.ID, search.Group,
+	search.Type, search.Attribute, search.Firmware, search.Hardware, search.Revision}
 
 // isStable reports whether the selections name the same devices before and after a rotation.
 func (c RotationClient) isStable() bool {

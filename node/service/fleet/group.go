@@ -30,7 +30,7 @@ func (f *Fleet) EnsureGroup(ctx context.Context, path string) (group ids.Object,
 	if err != nil {
 		return 0, err
 	}
-	return f.ensurePath(ctx, 0, names, true)
+	return f.ensurePath(ctx, 0, names)
 }
 
 // groupID returns one of the IDs that a new group with the given parent and name can get. See groupPlaces.

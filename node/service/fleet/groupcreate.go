@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
-	"strings"
 	"time"
 
 	"dormouse/codec/ids"
@@ -44,19 +43,19 @@ type pathArgs struct {
 	atCoordinator
 	Parent  ids.Object `json:"parent,omitempty"`
 	Names   []string   `json:"names"`
-	AnyCase bool       `json:"anyCase,omitempty"` // see groupIndex.find
+	AnyCase bool       `json:"anyCase,omitempty"` // always true; the last release otherwise creates a name in another case
 }
 
 // ensurePath returns the group at a path below a parent, or below the top of the tree if the parent is 0. It creates
 // the missing groups. Groups that were created by their path are found without the coordinator.
-func (f *Fleet) ensurePath(ctx context.Context, parent ids.Object, names []string, anyCase bool) (ids.Object, error) {
+func (f *Fleet) ensurePath(ctx context.Context, parent ids.Object, names []string) (ids.Object, error) {
 	for i, name := range names {
 		id, exists, err := f.groupIn(ctx, parent, name)
 		if err != nil {
 			return 0, err
 		}
 		if !exists {
-			return createGroupPath(ctx, f, pathArgs{f.coordinator(), parent, names[i:], anyCase})
+			return createGroupPath(ctx, f, pathArgs{f.coordinator(), parent, names[i:], true})
 		}
 		parent = id
 	}
@@ -74,7 +73,7 @@ func (f *Fleet) createGroupPath(ctx context.Context, a *pathArgs) (ids.Object, e
 	defer unlock()
 	group := a.Parent
 	for i := range a.Names {
-		group, err = f.findOrMakeGroup(ctx, x, group, a.Names[i:], a.AnyCase)
+		group, err = f.findOrMakeGroup(ctx, x, group, a.Names[i:])
 		if err != nil {
 			return 0, err
 		}
@@ -84,13 +83,13 @@ func (f *Fleet) createGroupPath(ctx context.Context, a *pathArgs) (ids.Object, e
 
 // findOrMakeGroup returns the group that has the first of the names below a parent. It creates that group only if the
 // tenant has room for all the names.
-func (f *Fleet) findOrMakeGroup(ctx context.Context, x *groupIndex, parent ids.Object, names []string, anyCase bool) (ids.Object, error) {
-	_, unlock, err := f.groupIndexes.places.Lock(ctx, tenantPlace{f.whose.tenant, groupPlace{parent, strings.ToLower(names[0])}})
+func (f *Fleet) findOrMakeGroup(ctx context.Context, x *groupIndex, parent ids.Object, names []string) (ids.Object, error) {
+	_, unlock, err := f.groupIndexes.places.Lock(ctx, tenantPlace{f.whose.tenant, groupPlace{parent, groups.NameKey(names[0])}})
 	if err != nil {
 		return 0, err
 	}
 	defer unlock()
-	id, err := f.findGroup(x, parent, names[0], anyCase)
+	id, err := f.findGroup(x, parent, names[0])
 	if err != nil || id != 0 {
 		return id, err
 	}
@@ -102,9 +101,9 @@ func (f *Fleet) findOrMakeGroup(ctx context.Context, x *groupIndex, parent ids.O
 }
 
 // findGroup is like groupIndex.find, but confirms the result with the stored group.
-func (f *Fleet) findGroup(x *groupIndex, parent ids.Object, name string, anyCase bool) (ids.Object, error) {
+func (f *Fleet) findGroup(x *groupIndex, parent ids.Object, name string) (ids.Object, error) {
 	for confirmed := ids.Object(0); ; {
-		id := x.find(parent, name, anyCase)
+		id := x.find(parent, name)
 		if id == 0 || id == confirmed {
 			return id, nil
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
+	"dormouse/node/service/groups"
 )
 
 // A tenant's groups are spread over all shards. One node, the tenant's group coordinator, creates and renames them.
@@ -91,14 +91,14 @@ type tenantPlace struct {
 	groupPlace
 }
 
-// groupPlace is a parent, or 0 for the top of the tree, and a normalized name in lower case.
+// groupPlace is a parent, or 0 for the top of the tree, and the groups.NameKey of a name.
 type groupPlace struct {
 	parent ids.Object
 	name   string
 }
 
 func placesOf(g groupNode) (places []groupPlace) {
-	name := strings.ToLower(provision.GroupName(g.Name))
+	name := groups.NameKey(g.Name)
 	for _, parent := range g.Parents {
 		places = append(places, groupPlace{parent, name})
 	}
@@ -122,18 +122,18 @@ func (x *groupIndex) remove(id ids.Object) {
 	delete(x.groups, id)
 }
 
-// find returns the group with a normalized name below a parent, or 0. If anyCase is true and no group has exactly
+// find returns the group with a normalized name below a parent, or 0. If no group has exactly
 // that name, it accepts a name in another letter case.
-func (x *groupIndex) find(parent ids.Object, name string, anyCase bool) ids.Object {
+func (x *groupIndex) find(parent ids.Object, name string) ids.Object {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	candidates := slices.Sorted(slices.Values(x.at[groupPlace{parent, strings.ToLower(name)}]))
+	candidates := slices.Sorted(slices.Values(x.at[groupPlace{parent, groups.NameKey(name)}]))
 	for _, id := range candidates {
 		if provision.GroupName(x.groups[id].Name) == name {
 			return id
 		}
 	}
-	if anyCase && len(candidates) > 0 {
+	if len(candidates) > 0 {
 		return candidates[0]
 	}
 	return 0

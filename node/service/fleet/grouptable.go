@@ -24,9 +24,12 @@ func (f *Fleet) GroupTable(ctx context.Context, q groups.TableQuery) (groups.Tab
 	}
 	tree := loaded.arranged()
 	if q.Parent != 0 && !tree.Has(q.Parent) {
-		return groups.Table{}, groups.NoGroup(q.Parent.String())
+		return groups.Table{}, f.noGroup(ctx, q.Parent)
 	}
 	table, err := f.tableWithCounts(ctx, q, loaded, tree)
+	if err == nil && q.WithDynamic && table.Cursor == "" {
+		table.DynamicGroups, err = f.dynamicGroupRows(ctx, q.Parent)
+	}
 	if err != nil || !q.WithDigest {
 		return table, err
 	}
@@ -93,39 +96,45 @@ func (f *Fleet) GroupWithSubgroups(ctx context.Context, group ids.Object) ([]ids
 		return nil, err
 	}
 	if loaded.lacks(group) {
-		return nil, groups.NoGroup(group.String())
+		return nil, f.noGroup(ctx, group)
 	}
 	return loaded.arranged().WithSubgroups(group), nil
 }
 
-// EnsureGroupBelow is like EnsureGroup, but the path begins below a parent group, unless the parent is 0. A name
-// in another letter case is a different group. It implements groups.TableStore.
+// EnsureGroupBelow is like EnsureGroup, but the path begins below a parent group, unless the parent is 0. It
+// implements groups.TableStore.
 func (f *Fleet) EnsureGroupBelow(ctx context.Context, parent ids.Object, path string) (groups.Location, error) {
 	var none groups.Location
 	names, err := splitGroupPath(path)
 	if err != nil {
 		return none, err
 	}
-	made := groups.Location{Name: names[len(names)-1], Path: strings.Join(names, "/")}
+	made := groups.Location{Path: strings.Join(names, "/")}
 	if parent != 0 {
 		above, err := f.request().newGroupLocator().pathsOf(parent)
 		if err != nil {
 			return none, err
 		}
 		if len(above) == 0 {
-			return none, groups.NoGroup(parent.String())
+			return none, f.noGroup(ctx, parent)
 		}
 		made.Path = above[0] + "/" + made.Path
 		if strings.Count(made.Path, "/") >= MaxGroupDepth {
 			return none, api.Refuse(api.ErrUnprocessable, "The group was not created, because its path would have more than %d names.", MaxGroupDepth)
 		}
 	}
-	group, err := f.ensurePath(ctx, parent, names, false)
+	group, err := f.ensurePath(ctx, parent, names)
 	if err != nil {
 		return none, err
 	}
 	made.ID = group.String()
-	return made, nil
+	paths, err := f.request().newGroupLocator().pathsOf(group)
+	at := slices.IndexFunc(paths, func(path string) bool { return strings.EqualFold(path, made.Path) })
+	if at >= 0 { // an existing group keeps its spelling
+		made.Path = paths[at]
+	}
+	made.Name = made.Path[strings.LastIndex(made.Path, "/")+1:]
+	return made, err
 }
 
 // arranged returns the groups in the form of a table.

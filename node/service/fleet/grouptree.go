@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"net/url"
 	"slices"
@@ -56,14 +57,25 @@ func (t groupTree) distinctNames(groups []ids.Object) (names []string) {
 func (f *Fleet) resolveGroups(ctx context.Context, s *search.Search, withTree bool) (search.Groups, groupTree, error) {
 	named := s.Needs().Has(search.Group)
 	if !named && !withTree {
-		return nil, nil, nil
+		return nil, nil, groups.Tree{}.Check(s)
 	}
 	t, err := f.loadGroupTree(ctx)
 	if err != nil || !named {
-		return nil, t, err
+		return nil, t, cmp.Or(err, groups.Tree(t).Check(s))
 	}
-	groups, err := groups.Tree(t).Resolve(s)
+	groups, err := f.resolveIn(ctx, groups.Tree(t), s)
 	return groups, t, err
+}
+
+// resolveIn is like groups.Tree.Resolve, but rejects the name of a dynamic group. A stored selection was examined when it was saved.
+func (f *Fleet) resolveIn(ctx context.Context, t groups.Tree, s *search.Search) (search.Groups, error) {
+	if !s.IsStored {
+		err := f.RejectDynamicGroups(ctx, t.Unmatched(s)...)
+		if err != nil {
+			return nil, err
+		}
+	}
+	return t.Resolve(s)
 }
 
 // namedBy returns the groups that each group value of a search refers to, without their subgroups.
@@ -94,7 +106,7 @@ func (f *Fleet) ResolveGroups(ctx context.Context, searches ...search.Search) ([
 		return all, err
 	}
 	for i := range all {
-		all[i], err = groups.Tree(t).Resolve(&searches[i])
+		all[i], err = f.resolveIn(ctx, groups.Tree(t), &searches[i])
 		if err != nil {
 			return all, err
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"dormouse/codec/ids"
@@ -246,12 +245,12 @@ func (f *Fleet) recoverGroup(ctx context.Context, a *recoverGroupArgs) (result r
 	}
 	defer unlock()
 	name := provision.GroupName(a.Group.Name)
-	_, unlockPlace, err := f.groupIndexes.places.Lock(ctx, tenantPlace{f.whose.tenant, groupPlace{a.Parent, strings.ToLower(name)}})
+	_, unlockPlace, err := f.groupIndexes.places.Lock(ctx, tenantPlace{f.whose.tenant, groupPlace{a.Parent, groups.NameKey(name)}})
 	if err != nil {
 		return result, err
 	}
 	defer unlockPlace()
-	namesake, err := f.findGroup(x, a.Parent, name, false)
+	namesake, err := f.findGroup(x, a.Parent, name)
 	if err != nil {
 		return result, err
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"dormouse/codec/format"
@@ -67,6 +68,7 @@ func (f *Fleet) find(ctx context.Context, shards []ids.Shard, s search.Search, p
 	if s.Mode == search.Act {
 		found.NamedGroups = part.tree.namedBy(&s)
 	}
+	found.Unknown = slices.Concat(f.unknownTerms(ctx, &s), groups.Tree(part.tree).Ambiguities(&s))
 	found.Gaps = gaps
 	found.AsOf = apiTime(part.AsOf)
 	found.Count = api.FoundCount{Total: part.Total, Exact: gaps.None()}
@@ -86,11 +88,12 @@ func (f *Fleet) find(ctx context.Context, shards []ids.Shard, s search.Search, p
 func (f *Fleet) Census(ctx context.Context, s search.Search) (api.Census, error) {
 	s = s.Unsorted()
 	key := f.whose.tenant + " " + f.scope.CacheKey() + " " + s.String()
+	unknown := f.unknownTerms(ctx, &s)
 	if cached, found := f.censuses.Get(key); found {
-		cached.Unknown = s.Unknown
+		cached.Unknown = unknown
 		return cached, nil
 	}
-	all := api.Census{By: map[string]map[string]int64{}, Unknown: s.Unknown}
+	all := api.Census{By: map[string]map[string]int64{}, Unknown: unknown}
 	part, gaps, err := f.searchCluster(ctx, s, searchRequest{Count: true})
 	if err != nil {
 		return all, err
@@ -112,6 +115,16 @@ func (f *Fleet) Census(ctx context.Context, s search.Search) (api.Census, error)
 		f.censuses.Put(key, all, all.Total)
 	}
 	return all, nil
+}
+
+// unknownTerms returns the invalid terms of a search, and those of its doubtful terms whose text no device has.
+func (f *Fleet) unknownTerms(ctx context.Context, s *search.Search) []search.Unknown {
+	return slices.Concat(s.Unknown, slices.DeleteFunc(slices.Clone(s.Doubtful), func(u search.Unknown) bool {
+		alone, _ := search.Parse(strings.TrimPrefix(u.Word, "-")) // it is part of a valid filter
+		alone.Loose = s.Loose
+		found, gaps, err := f.searchOnce(ctx, alone, searchRequest{Loose: s.Loose})
+		return err != nil || !gaps.None() || found.Total > 0
+	}))
 }
 
 // searchCluster is searchOnce, except that it repeats the first page of a search that needs current statuses until each
@@ -157,7 +170,8 @@ func (f *Fleet) searchOnce(ctx context.Context, s search.Search, request searchR
 	if f.env.FormatLevel() >= format.Ninth {
 		request.Evaluation = s.Evaluation
 	}
-	if !isBasicOrder(s.Order) || request.After != nil || request.Traffic != nil || request.Keys != nil || s.Loose || s.Needs().Has(search.LastValue) {
+	if !isBasicOrder(s.Order) || request.After != nil || request.Traffic != nil || request.Keys != nil || s.Loose ||
+		s.Needs().Has(search.LastValue) || s.Needs().Has(search.Signal) {
 		request.Wait = sortedWait
 	}
 	request.WithGroups = request.WithGroups || s.Order.Ascending() == search.ByGroup

@@ -22,12 +22,27 @@ func (v view) columnResource(path lwm2m.Path) searchindex.Resource {
 	return searchindex.Resource{Path: path, Numbers: !isText}
 }
 
+// signalReading is the resource that the search key "signal" tests.
+var signalReading = searchindex.Resource{Path: signalStrength, Reading: true}
+
+// setValue gives a device its value of a resource that a search filters by.
+func setValue(d *search.Device, r searchindex.Resource, key searchindex.SortKey) {
+	if r == signalReading {
+		d.Signal = key.Value()
+	} else {
+		d.Values = append(d.Values, lwm2m.Node{Path: r.Path, Value: key.Value()})
+	}
+}
+
 // filterResources lists the resources whose last known values a search filters by.
 type filterResources []searchindex.Resource
 
 func (v view) resourcesOfWords(s *search.Search) (list filterResources, err error) {
 	for _, path := range s.Resources() {
 		list = append(list, v.columnResource(path))
+	}
+	if s.Needs().Has(search.Signal) {
+		list = append(list, signalReading)
 	}
 	return list, v.checkValueWords(s)
 }
@@ -51,7 +66,7 @@ func (list filterResources) openCursors(ctx context.Context, r *searchindex.Rost
 func (list filterResources) setFromColumns(cursors []searchindex.ValueCursor, id ids.Object, d *search.Device) {
 	d.Values = d.Values[:0]
 	for i := range list {
-		d.Values = append(d.Values, lwm2m.Node{Path: list[i].Path, Value: cursors[i].Key(id).Value()})
+		setValue(d, list[i], cursors[i].Key(id))
 	}
 }
 
@@ -64,7 +79,7 @@ func (list filterResources) setFromRecords(v view, id ids.Endpoint, d *search.De
 		if err != nil {
 			return err
 		}
-		d.Values = append(d.Values, lwm2m.Node{Path: r.Path, Value: key.Value()})
+		setValue(d, r, key)
 	}
 	return nil
 }

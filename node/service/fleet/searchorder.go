@@ -49,7 +49,7 @@ func (l *searcher) sortResource() (r searchindex.Resource, found bool) {
 	case search.ByBattery:
 		return searchindex.Resource{Path: batteryLevel, Reading: true}, true
 	case search.BySignal:
-		return searchindex.Resource{Path: signalStrength, Reading: true}, true
+		return signalReading, true
 	case search.ByValue:
 		return l.columnResource(s.Resource), true
 	}

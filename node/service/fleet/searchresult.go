@@ -54,6 +54,8 @@ func (l *searcher) buildResult(r *records) (d api.FoundDevice, fits bool, err er
 	l.device.Replaced = !d.ReplacedAt.IsZero()
 	l.device.Waiting = d.Waiting
 	l.device.Heard = contact.LastContact
+	l.device.Next = status.Next
+	l.device.OpenAlarms = d.OpenAlarms()
 	l.device.Desired = int(contact.Desired)
 	// Battery unknown, no alarms.
 	l.device.Battery = -1

@@ -69,6 +69,7 @@ func knownValues(earlier search.Selections) search.BoundGroups {
 // is a pattern, and an action needs at least one group for each term.
 func (t Tree) Bind(s search.Selection, earlier search.Selections) (search.Selection, error) {
 	known := knownValues(earlier)
+	s.HasColumnKeys = s.Mode != search.Watch && search.ColumnTerm(s.Text) != ""
 	s.Groups = search.BoundGroups{}
 	for _, w := range s.GroupTerms() {
 		hasOthers := slices.ContainsFunc(w.Values, func(v search.Value) bool { return len(t.Match(&v)) > 0 })
@@ -95,6 +96,15 @@ func (t Tree) Bind(s search.Selection, earlier search.Selections) (search.Select
 		}
 	}
 	return t.Renew(s, nil), nil
+}
+
+// NewlyMissing returns the values of a selection that is being saved which match no group, and which its item did not have so far.
+func (t Tree) NewlyMissing(s search.Selection, earlier search.Selections) []search.Value {
+	known := knownValues(earlier)
+	return slices.DeleteFunc(t.Unmatched(new(s.Search())), func(v search.Value) bool {
+		_, isKnown := known[v.Name()]
+		return isKnown
+	})
 }
 
 // Renew binds each value of a selection that is still unbound to what it matches now, and records the current names of the

@@ -85,6 +85,10 @@ func (t Tree) Check(s *search.Search) error {
 	if s.Mode == search.Watch {
 		return nil
 	}
+	if s.FormerText != "" {
+		return api.Refuse(api.ErrUnprocessable, "The filter's term %.100q was a text to find in names when it was stored, and is now a "+
+			"condition. To keep its meaning, put it in double quotes. To use it as a condition, save the filter again.", s.FormerText)
+	}
 	for _, name := range slices.Sorted(maps.Keys(s.Bound)) {
 		for _, ref := range s.Bound[name] {
 			if !t.Exists(ref) {
@@ -103,6 +107,11 @@ func (t Tree) Check(s *search.Search) error {
 		}
 	}
 	return nil
+}
+
+// Unmatched returns the group values of a search that match no group.
+func (t Tree) Unmatched(s *search.Search) []search.Value {
+	return slices.DeleteFunc(s.GroupValues(), func(v search.Value) bool { return len(t.Match(&v)) > 0 })
 }
 
 // Removed returns the error for a selection that is bound to a group which no longer exists.

@@ -47,6 +47,7 @@ type TableQuery struct {
 	Depth        int        // the number of levels to list, or AllLevels or AutoDepth
 	Offset, Size int        // the rows to skip, and the maximum number of rows
 	WithCounts   bool
+	WithDynamic  bool // fill Table.DynamicGroups
 	WithDigest   bool // compute Table.MembersDigest
 }
 
@@ -59,6 +60,9 @@ type Table struct {
 	Ancestors []Location `json:"ancestors,omitempty"` // the groups above Parent, beginning at the top
 	AsOf      time.Time  `json:"asOf,omitzero"`
 	api.Gaps
+
+	// DynamicGroups lists the dynamic groups below Parent, or else all of them. They have no counts.
+	DynamicGroups []TableRow `json:"dynamicGroups,omitempty"`
 
 	// MembersDigest changes whenever a member joins or leaves Parent or any group below it, whichever page is
 	// requested. Without a parent, it covers all groups that the caller may see.
@@ -81,6 +85,7 @@ type TableRow struct {
 	Devices   int64            `json:"devices"`
 	States    map[string]int64 `json:"states,omitempty"`
 	Alarms    map[string]int64 `json:"alarms,omitempty"`
+	IsDynamic bool             `json:"isDynamic,omitempty"`
 }
 
 // NoGroup returns the error for an ID that does not belong to a device group.

@@ -219,10 +219,13 @@ func (e *Entry) Device(needs search.Needs, d *search.Device) {
 	d.Waiting = int64(s.waiting)
 	d.Battery = int64(s.battery)
 	d.Alarms = s.alarms
+	d.OpenAlarms = int64(s.openAlarms)
 	d.Desired = int(s.desired)
 	d.KeyState = int(s.keys)
 	if needs.Has(search.Seen) {
 		d.Heard = fromSeconds(s.heard)
+		d.Next = fromSeconds(s.next)
+		d.Created = fromSeconds(e.row.created)
 	}
 }
 

@@ -92,6 +92,9 @@ func (b *Binder) Bind(earlier search.Selections, wanted ...search.Selection) (Bi
 	for _, s := range wanted {
 		tree, err := b.TreeFor(s)
 		if err == nil {
+			err = b.rejectDynamicGroups(tree.NewlyMissing(s, earlier))
+		}
+		if err == nil {
 			s, err = tree.Bind(s, earlier)
 		}
 		if err == nil {
@@ -103,6 +106,17 @@ func (b *Binder) Bind(earlier search.Selections, wanted ...search.Selection) (Bi
 		bound = append(bound, s)
 	}
 	return b.storable(bound, b.isPerMessage)
+}
+
+func (b *Binder) rejectDynamicGroups(missing []search.Value) error {
+	if len(missing) == 0 {
+		return nil
+	}
+	fleet, err := b.fleet()
+	if err != nil {
+		return err
+	}
+	return fleet.RejectDynamicGroups(b.ctx, missing...)
 }
 
 // storable returns as much of the given bindings as the format level allows.

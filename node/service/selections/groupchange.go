@@ -34,7 +34,7 @@ func (r *Registry) Prepare(ctx context.Context, tenant string, c groups.Change) 
 }
 
 func (r *Registry) planChange(ctx context.Context, tenant string, c groups.Change) (renewals []renewal, err error) {
-	items, err := r.Items(ctx, tenant, AnyUse)
+	items, err := r.Items(ctx, tenant, mayBeBound)
 	if err != nil {
 		return nil, err
 	}

@@ -16,6 +16,7 @@ import (
 // Fleet gives access to the groups and devices of one tenant. Package node/service/fleet documents the methods.
 type Fleet interface {
 	GroupTree(context.Context) (groups.Tree, error)
+	RejectDynamicGroups(ctx context.Context, missing ...search.Value) error
 	Object(context.Context, ids.Object) (platform.ManagedObject, error)
 	Find(context.Context, search.Search, api.Page) (api.Found, error)
 	Successors(ctx context.Context, device string) (endpoints []string, err error)
@@ -56,6 +57,8 @@ type Use struct {
 	IsPassive bool
 	// IsJob is true if the items end by themselves. Only a change that would stop them causes a warning.
 	IsJob bool
+	// IsNeverBound is true if no item has Item.Store. The items are then not listed when a group changes.
+	IsNeverBound bool
 
 	registry *Registry
 }
@@ -103,6 +106,8 @@ func (r *Registry) Uses() []*Use { return r.uses }
 
 // AnyUse accepts every use.
 func AnyUse(*Use) bool { return true }
+
+func mayBeBound(u *Use) bool { return !u.IsNeverBound }
 
 // Items returns a tenant's items of the wanted uses.
 func (r *Registry) Items(ctx context.Context, tenant string, isWanted func(*Use) bool) (all []Item, err error) {

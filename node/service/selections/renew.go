@@ -60,7 +60,7 @@ func (r *Registry) Run(ctx context.Context, door *owner.Door, listTenants func()
 func (r *Registry) Renew(ctx context.Context, tenant string, isWanted func(*Use) bool) (failures error) {
 	binders := r.newBinders(ctx, tenant)
 	for _, use := range r.uses {
-		items, err := r.Items(ctx, tenant, func(u *Use) bool { return u == use && isWanted(u) })
+		items, err := r.Items(ctx, tenant, func(u *Use) bool { return u == use && mayBeBound(u) && isWanted(u) })
 		failures = errors.Join(failures, err)
 		for _, it := range items {
 			err := binders.of(&it).renew(it)

@@ -82,7 +82,7 @@ func (p *page) chooseGroup(v *web.Visit) error {
 	if err != nil {
 		return err
 	}
-	group, err := tree.Find(p.Group)
+	group, err := tree.Lookup(v.Context(), v.API(), p.Group)
 	if err == nil {
 		p.Settings.Filter = strings.TrimSpace(web.GroupFilter(group.ID) + " " + p.Terms)
 	}

@@ -123,6 +123,9 @@ func showDevices(v *web.Visit) (web.View, error) {
 	if found.Unread > 0 {
 		p.Missing = append(p.Missing, found.UnreadNote())
 	}
+	for _, ambiguous := range found.Unknown { // the request had no invalid term
+		p.Missing = append(p.Missing, ambiguous.Text)
+	}
 	if leftOut != "" {
 		p.Missing = append(p.Missing, leftOut)
 	}

@@ -90,7 +90,7 @@ func findGroupOfForm(v *web.Visit, kind string) (id, confirmation string, err er
 	tree, err := groupedit.Load(v.Context(), v.API())
 	if err == nil {
 		var group groups.Location
-		group, err = tree.Find(name)
+		group, err = tree.Lookup(v.Context(), v.API(), name)
 		if err == nil {
 			id = group.ID
 			name = group.Path

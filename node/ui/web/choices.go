@@ -1,6 +1,7 @@
 package web
 
 import (
+	"context"
 	"encoding/json"
 	"net/http"
 	"net/url"
@@ -32,11 +33,16 @@ type suggestion struct {
 
 // LoadGroups reads the device groups that the user may see in a tenant, or in their own if tenant is "".
 func LoadGroups(v *Visit, tenant string) (groupedit.Tree, error) {
+	return groupedit.Load(contextIn(v, tenant), v.API())
+}
+
+// contextIn returns the context for the user's requests in a tenant, or in their own if tenant is "".
+func contextIn(v *Visit, tenant string) context.Context {
 	by := *v.User
 	if tenant != "" && v.Can(access.PlatformAdmin) { // nobody else may act in another tenant
 		by.Tenant = tenant
 	}
-	return groupedit.Load(api.As(v.Context(), &by), v.API())
+	return api.As(v.Context(), &by)
 }
 
 // GroupText returns how a field shows a group: by its path, or by its ID if the path would not identify it.
@@ -64,7 +70,7 @@ func ChosenGroups(v *Visit, tenant, field string) ([]string, error) {
 		if strings.TrimSpace(line) == "" {
 			continue
 		}
-		group, err := tree.Find(strings.TrimSpace(line))
+		group, err := tree.Lookup(contextIn(v, tenant), v.API(), strings.TrimSpace(line))
 		if err != nil {
 			return nil, InvalidField(field, "%s", AsError(err).Message)
 		}

@@ -121,8 +121,9 @@ func CheckName(name string) error {
 // parent stands for the top of the tree. Two such groups would have the same path.
 func (t Tree) checkNameIsFree(parent, group, name string) error {
 	for _, row := range t {
-		if row.ParentID == parent && row.ID != group && provision.GroupName(row.Name) == provision.GroupName(name) {
-			return rejection(http.StatusConflict, "The group “%s” already exists, and two groups cannot have the same path.",
+		if row.ParentID == parent && row.ID != group && groups.NameKey(row.Name) == groups.NameKey(name) {
+			return rejection(http.StatusConflict, "The group “%s” already exists, and two groups cannot have the same path, "+
+				"even in another letter case.",
 				row.Path)
 		}
 	}

@@ -6,6 +6,7 @@
 package groupedit
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -16,6 +17,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
+	"dormouse/internal/domain/search"
 	"dormouse/node/client"
 	"dormouse/node/service/groups"
 )
@@ -75,6 +77,25 @@ func (t Tree) Find(text string) (groups.Location, error) {
 		}
 	}
 	return groups.Location{}, rejection(http.StatusNotFound, "There is no group “%.100s”.", text)
+}
+
+// Lookup is like Find, but asks the server about a text that names no group, because it may name a dynamic group.
+func (t Tree) Lookup(ctx context.Context, c *client.Client, text string) (groups.Location, error) {
+	group, err := t.Find(text)
+	if client.StatusCode(err) != http.StatusNotFound {
+		return group, err
+	}
+	return group, cmp.Or(RejectDynamic(ctx, c, text), err)
+}
+
+// RejectDynamic returns the server's explanation if a text names a dynamic group, and nil in all other cases.
+func RejectDynamic(ctx context.Context, c *client.Client, text string) error {
+	query := url.Values{"q": {"group:" + search.Quote(text)}, "pageSize": {"1"}}
+	err := Request{Method: http.MethodGet, Path: platform.DevicesPath + "?" + query.Encode()}.send(ctx, c)
+	if client.StatusCode(err) != http.StatusUnprocessableEntity {
+		return nil
+	}
+	return err
 }
 
 func normalizePath(path string) string { return strings.Join(provision.GroupNames(path), "/") }

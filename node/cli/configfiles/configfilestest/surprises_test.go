@@ -53,14 +53,12 @@ func TestLikelyMistakesArePointedOut(t *testing.T) {
 	suite.Integration(t)
 	u := startNode(t)
 	u.run(0, "apply DIR")
-	for _, c := range [][4]string{
-		{"groups/a.yaml", "", "path: north", "differs only in case"},
-		{"types/valve.xml", "<Type>String", "<Type>Strin", "Strin is unknown"},
-	} {
-		u.edit(c[0], c[1], c[2])
-		u.run(1, "diff DIR", c[3])
-		u.resetFolder()
-	}
+	u.write("groups/a.yaml", "path: north")
+	u.run(2, "diff DIR", "differs only in letter case")
+	u.resetFolder()
+	u.edit("types/valve.xml", "<Type>String", "<Type>Strin")
+	u.run(1, "diff DIR", "Strin is unknown")
+	u.resetFolder()
 	u.write("types/alone.xml", "")
 	u.run(0, "diff DIR", "alone.xml is ignored")
 

@@ -45,3 +45,6 @@ func (Groups) Find(context.Context, search.Search, api.Page) (api.Found, error) 
 
 // Successors implements selections.Fleet.
 func (Groups) Successors(context.Context, string) ([]string, error) { return nil, nil }
+
+// RejectDynamicGroups accepts everything, because there are no dynamic groups.
+func (Groups) RejectDynamicGroups(context.Context, ...search.Value) error { return nil }

@@ -2,6 +2,7 @@ package fleetview
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
@@ -47,7 +48,15 @@ type invalidTerm struct {
 
 // LoadFilterField returns the field for a filter. It names the filter's groups, and notices missing quotes.
 func LoadFilterField(v *web.Visit, typed string, parsed search.Search) FilterField {
-	f := newFilterField(NameGroups(v, typed), parsed.Unknown)
+	unknown := parsed.Unknown
+	if len(parsed.Doubtful) > 0 { // only the server knows whether a device has such a text
+		found, err := FindDevices(v, typed, "", 1)
+		if err == nil {
+			unknown = found.Unknown
+		}
+		slices.SortStableFunc(unknown, func(a, b search.Unknown) int { return strings.Index(typed, a.Word) - strings.Index(typed, b.Word) })
+	}
+	f := newFilterField(NameGroups(v, typed), unknown)
 	f.Quoted = quoteGroup(parsed, sync.OnceValue(func() []groups.Location { return loadLocations(v) }))
 	return f
 }
