@@ -75,7 +75,7 @@ func expectStoredGroupTree(t *testing.T, n *node, tenant string) int {
 	noFault(t, err)
 	want := groupTree{}
 	for _, m := range stored {
-		want[m.ID] = groupNode{Name: m.Name, Parents: parentGroupIDs(&m)}
+		want[m.ID] = groupNode{Name: m.Name, Parents: parentGroupIDs(&m), Created: m.Created.UnixMilli()}
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("the tree of %q has %d groups, and differs from the %d stored ones", tenant, len(got), len(want))
