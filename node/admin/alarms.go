@@ -47,22 +47,21 @@ func (s *site) alarmRoutes() []route {
 		return nil
 	}
 	statusAndSources := append(slices.Clone(alarmStatus), sourcesParameter)
-	statusAndGroup := append(slices.Clone(statusAndSources), alarmGroupParameter)
 	return inArea("alarm", []route{
-		{id: "listAlarms", method: "GET", path: platform.AlarmsPath, serve: need(access.DataRead, s.listAlarms), scope: filtered,
+		{id: "listAlarms", method: "GET", path: platform.AlarmsPath, serve: need(access.DataRead, s.listAlarms), scope: filtered, selects: bySet,
 			summary: "List alarms, newest first; with the parameter format, export them as a table", query: pagingParams + alarmParams + "format timeZone",
-			parameters: statusAndGroup, answer: pageSchema("alarms", shared("Alarm")), text: mediaCSV + " " + mediaExcel, wholeTables: true},
+			parameters: statusAndSources, answer: pageSchema("alarms", shared("Alarm")), text: mediaCSV + " " + mediaExcel, wholeTables: true},
 		{id: "createAlarm", method: "POST", path: platform.AlarmsPath, serve: need(access.DataWrite, withParsedBody(platform.ParseAlarm, s.createAlarm)), scope: denied,
 			summary: "Raise an alarm; if an uncleared alarm has the same source and type, its count is incremented instead", body: shared("NewAlarm"),
 			example: `{"source":{"id":"1099511627777"},"time":"2026-12-01T12:00:00.000Z","type":"c8y_SmokeAlarm","text":"Smoke","severity":"MAJOR"}`,
 			status:  http.StatusCreated, answer: shared("Alarm"), transient: true},
-		{id: "updateAlarms", method: "PUT", path: platform.AlarmsPath, serve: need(access.DataWrite, withBody(s.updateAlarms)), scope: filtered,
-			summary: "Change the status of all alarms that match a filter; cleared alarms change only if status or resolved selects them", query: alarmParams, parameters: statusAndGroup, body: shared("AlarmChange"), example: `{"status":"ACKNOWLEDGED"}`,
+		{id: "updateAlarms", method: "PUT", path: platform.AlarmsPath, serve: need(access.DataWrite, withBody(s.updateAlarms)), scope: filtered, selects: bySet,
+			summary: "Change the status of all alarms that match a filter; cleared alarms change only if status or resolved selects them", query: alarmParams, parameters: statusAndSources, body: shared("AlarmChange"), example: `{"status":"ACKNOWLEDGED"}`,
 			answer: shared("Empty"), changesMany: true, audit: "alarms.changed", quotaFree: true},
 		{id: "deleteAlarms", method: "DELETE", path: platform.AlarmsPath, serve: need(access.DataWrite, s.deleteAlarms), scope: denied,
 			summary: "Delete the alarms of a source or in a time range", query: alarmParams, parameters: statusAndSources, changesMany: true, audit: "alarms.removed"},
-		{id: "countAlarms", method: "GET", path: platform.AlarmsPath + "/count", serve: need(access.DataRead, s.countAlarms), scope: filtered,
-			summary: "Count alarms", query: alarmParams, parameters: statusAndGroup, answer: shared("Count"), anyAccept: true},
+		{id: "countAlarms", method: "GET", path: platform.AlarmsPath + "/count", serve: need(access.DataRead, s.countAlarms), scope: filtered, selects: bySet,
+			summary: "Count alarms", query: alarmParams, parameters: statusAndSources, answer: shared("Count"), anyAccept: true},
 		{id: "getAlarm", method: "GET", path: platform.AlarmsPath + "/{id}", serve: need(access.DataRead, s.getAlarm), scope: filtered,
 			summary: "Show an alarm", answer: shared("Alarm")},
 		{id: "updateAlarm", method: "PUT", path: platform.AlarmsPath + "/{id}", serve: need(access.DataWrite, withBody(s.updateAlarm)), scope: filtered,
@@ -134,13 +133,24 @@ func (p *parameters) addSources(f *api.ReportFilter) {
 	}
 }
 
+// addSelectedDevices adds a request's selection to a filter for alarms. A group on its own also selects the alarms of its
+// members that are not LwM2M devices, and may have any size.
+func (s *site) addSelectedDevices(r *http.Request, q *parameters, f *api.ReportFilter) {
+	selection := s.readSelection(r, q, "filter", "q")
+	if selection.isOnlyGroup() {
+		f.Groups = s.withSubgroups(r, q, selection.group)
+	} else {
+		f.Devices = s.devicesOf(r, q, selection, r.Method == http.MethodPut)
+	}
+}
+
 // alarmFilter parses the query parameters that select alarms. It records any error in q.
 func (s *site) alarmFilter(r *http.Request, q *parameters) api.AlarmFilter {
 	f := api.AlarmFilter{ReportFilter: q.reportFilter()}
 	s.addDescendants(r, q, &f.ReportFilter)
 	q.addSources(&f.ReportFilter)
 	if r.Method != http.MethodDelete {
-		f.Groups = s.selectedGroups(r, q)
+		s.addSelectedDevices(r, q, &f.ReportFilter)
 	}
 	for _, name := range q.list("severity") {
 		severity, ok := series.ParseSeverity(strings.ToUpper(name))
@@ -265,9 +275,9 @@ func (s *site) updateAlarms(w http.ResponseWriter, r *http.Request, body []byte)
 	f := s.alarmFilter(r, q)
 	var anyTime api.Span
 	hasDates := f.At != anyTime || f.Created != anyTime || f.Updated != anyTime
-	hasValues := len(f.Sources)+len(f.Groups)+len(f.Types)+len(f.Severities)+len(f.Statuses) > 0
+	hasValues := len(f.Sources)+len(f.Groups)+len(f.Types)+len(f.Severities)+len(f.Statuses) > 0 || f.Devices != nil
 	if !hasDates && !hasValues {
-		q.unprocessable("No alarms were changed because the request has no filter. Specify a source, group, type, severity, status or time range.")
+		q.unprocessable("No alarms were changed because the request has no filter. Specify a source, device, group, filter, type, severity, status or time range.")
 	}
 	if q.err != nil {
 		return answer{}, q.err

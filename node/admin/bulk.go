@@ -39,8 +39,8 @@ func (s *site) bulkRoutes() []route {
 	return inArea("lwm2m", []route{
 		{id: "getConnector", method: "GET", path: api.ConnectorPath, serve: need(access.InventoryRead, s.getConnector), scope: denied,
 			summary: "Show the ID of the tenant's connector device", answer: shared("ObjectLink")},
-		{id: "exportDevices", method: "GET", path: api.BulkPath, serve: needRaw(access.InventoryRead, http.HandlerFunc(s.exportDevices)), scope: denied,
-			summary: "Export all devices, or those with the given IDs, as a CSV file that can be imported again; a platform-admin can include the devices' keys",
+		{id: "exportDevices", method: "GET", path: api.BulkPath, serve: needRaw(access.InventoryRead, http.HandlerFunc(s.exportDevices)), scope: denied, selects: bySet,
+			summary: "Export all devices, or the selected ones, as a CSV file that can be imported again; a platform-admin can include the devices' keys",
 			query:   "keys ids", text: mediaCSV,
 			limit: noTimeout},
 		{id: "importDevices", method: "POST", path: api.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices), scope: denied,
@@ -189,6 +189,11 @@ func (s *site) exportDevices(w http.ResponseWriter, r *http.Request) {
 	q, by := parseQuery(r.URL.RawQuery), callerOf(r)
 	keys := q.bool("keys")
 	only := q.objectIDs("ids")
+	selection := s.readSelection(r, q, "filter", "q")
+	selected := s.devicesOf(r, q, selection, keys)
+	if selected != nil {
+		only = append([]ids.Object{}, selected.Among(only)...) // nil would export all devices
+	}
 	what := "keys of all devices"
 	if only != nil {
 		what = "keys of " + human.Count(int64(len(only)), "device")

@@ -28,18 +28,18 @@ func ConsumptionRoutes(of func(tenant string) *consumption.Service) RouteSet {
 func (c consumptionRoutes) routes() []route {
 	const needs = access.InventoryRead | access.DataRead
 	return inArea("lwm2m", []route{
-		{id: "getConsumption", method: "GET", path: consumption.Path, serve: need(needs, c.get), scope: filtered,
+		{id: "getConsumption", method: "GET", path: consumption.Path, serve: need(needs, c.get), scope: filtered, selects: byQ,
 			required: "series unit kind dateFrom dateTo",
 			summary: fmt.Sprintf("Compute the consumption per day or month of at most %d devices, for each device or "+
 				"summed by group", consumption.MaxDevices),
 			query: "q timeZone", parameters: consumptionParameters, answer: consumptionSchema},
 		{id: "exportConsumption", method: "GET", path: consumption.ExportPath,
 			required: "series unit kind dateFrom dateTo",
-			serve:    needRaw(needs, http.HandlerFunc(c.export)), scope: filtered,
+			serve:    needRaw(needs, http.HandlerFunc(c.export)), scope: filtered, selects: byQ,
 			summary: "Stream the consumption as CSV or Excel, with the devices' attributes. " +
 				"If the export fails midway, the connection is aborted",
 			query: "q timeZone format", parameters: consumptionParameters, text: mediaCSV + " " + mediaExcel, limit: fileTransfer},
-		{id: "listConsumptionSeries", method: "GET", path: consumption.SeriesPath, serve: need(needs, c.propose), scope: filtered,
+		{id: "listConsumptionSeries", method: "GET", path: consumption.SeriesPath, serve: need(needs, c.propose), scope: filtered, selects: byQ,
 			summary: "Propose the series, unit, kind and interval of a consumption query from the stored measurements",
 			query:   "q", parameters: []parameter{meterParameter}, answer: proposalsSchema},
 	})

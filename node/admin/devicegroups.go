@@ -77,9 +77,6 @@ var (
 		"path":   "Up to 16 names, separated by slashes.",
 		"parent": "The ID of the group below which the path begins. By default, it begins at the top level.",
 	})
-	// alarmGroupParameter is the query parameter that selects the alarms of a device group.
-	alarmGroupParameter = parameter{name: "group", schema: tree{"type": "string"}, filter: true,
-		description: "The ID of a device group. Selects the alarms of its devices, including those in subgroups."}
 )
 
 var errNoDeviceGroups = api.Refuse(api.ErrNotFound, "This server does not support device groups.")
@@ -102,10 +99,8 @@ func (p *parameters) deviceGroupID(name string) ids.Object {
 	return id
 }
 
-// selectedGroups returns the IDs of the device group that the query parameter "group" names and of its subgroups, or
-// nil if the parameter is absent. It records any error in q.
-func (s *site) selectedGroups(r *http.Request, q *parameters) (groups []ids.Object) {
-	id := q.deviceGroupID("group")
+// withSubgroups returns the IDs of a device group and of its subgroups, or nil for the ID 0. It records any error in q.
+func (s *site) withSubgroups(r *http.Request, q *parameters, id ids.Object) (groups []ids.Object) {
 	if id == 0 || q.err != nil {
 		return nil
 	}

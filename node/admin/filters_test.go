@@ -61,7 +61,7 @@ func TestParametersNeverWidenInSilence(t *testing.T) {
 		{"GET /devicecontrol/operations?" + source, 400, ""},
 		{"GET /inventory/managedObjects?dateFrom=2100-01-01", 400, ""},
 		{"GET /retention/retentions?type=a", 400, ""},
-		{"GET /service/lwm2m-agent/deviceRegistration/bulk?q=a", 400, ""},
+		{"GET /service/lwm2m-agent/deviceRegistration/bulk?query=a", 400, ""},
 		{"GET /audit/auditRecords?type=a;b", 400, ""},
 		{"GET /event/events?colour=red&_=1&pagesize=9", 200, "_, colour, pagesize"},
 		{"GET /devicecontrol/operations?status=&source=", 200, "source, status"},

@@ -30,9 +30,9 @@ func FleetSeriesRoutes(of func(tenant string) *fleetseries.Service) RouteSet {
 func (f fleetSeries) routes(*site) []route {
 	const needs = access.InventoryRead | access.DataRead
 	return inArea("lwm2m", []route{
-		{id: "listSeriesOfDevices", method: "GET", path: fleetseries.SeriesPath, serve: need(needs, f.listSeries), scope: filtered,
+		{id: "listSeriesOfDevices", method: "GET", path: fleetseries.SeriesPath, serve: need(needs, f.listSeries), scope: filtered, selects: byQ,
 			summary: "List the measurement series of the devices that match a search filter, most common first", query: "q", answer: seriesListSchema},
-		{id: "chartDevices", method: "GET", path: fleetseries.ChartPath, serve: need(needs, f.chart), scope: filtered,
+		{id: "chartDevices", method: "GET", path: fleetseries.ChartPath, serve: need(needs, f.chart), scope: filtered, selects: byQ,
 			required: "series dateFrom dateTo",
 			summary: fmt.Sprintf("Chart one series across at most %d devices: minimum, mean, maximum, "+
 				"individual lines and outliers. Also available as CSV or Excel", fleetseries.MaxDevices),

@@ -20,7 +20,7 @@ func KeyRoutes(of func(tenant string) credentials.RotationService) RouteSet {
 		h := keyHandlers{s, of}
 		return inArea("lwm2m", []route{
 			{id: "getKeyStatus", method: "GET", path: credentials.RotationStatusPath, serve: need(access.CredentialsRead|access.InventoryRead, h.status),
-				scope: denied, summary: "Count devices by the state of their pre-shared keys", query: "q", answer: keyStatusSchema,
+				scope: denied, selects: byQ, summary: "Count devices by the state of their pre-shared keys", query: "q", answer: keyStatusSchema,
 				parameters: []parameter{{name: "endpointId", schema: tree{"type": "string"}, description: "Counts only this device."}}},
 			{id: "rotateKeys", method: "POST", path: credentials.RotatePath, serve: need(changes|access.OperationCreate, h.rotate), scope: denied,
 				summary: "Generate new keys for up to 2000 devices; the command deliverkeys then brings them to the devices",

@@ -22,7 +22,7 @@ type mapSource func(tenant string) geo.Source
 func MapRoutes(of func(tenant string) geo.Source) RouteSet {
 	return RouteSet{func(*site) []route {
 		return inArea("lwm2m", []route{
-			{id: "mapDevices", method: "GET", path: geo.MapPath, serve: need(access.InventoryRead, mapSource(of).get), scope: filtered,
+			{id: "mapDevices", method: "GET", path: geo.MapPath, serve: need(access.InventoryRead, mapSource(of).get), scope: filtered, selects: byQ,
 				summary: "Group the devices that match a search filter into clusters by position, for display on a map", query: "q cursor",
 				parameters: mapParameters, answer: mapSchema},
 		})

@@ -43,7 +43,7 @@ func (s *site) measurementExportRoute() route {
 				"series and period. The periods are aligned to timeZone."},
 	)
 	return route{id: "exportMeasurements", method: "GET", path: api.MeasurementExportPath,
-		serve: needRaw(access.DataRead, http.HandlerFunc(s.exportMeasurements)), scope: filtered,
+		serve: needRaw(access.DataRead, http.HandlerFunc(s.exportMeasurements)), scope: filtered, selects: byQ,
 		summary: "Stream all matching measurements or their summaries, oldest first, as CSV, Parquet or lines of JSON. " +
 			"If the export fails midway, the connection is aborted",
 		query: measurementParams + "timeZone", text: mediaCSV + " " + mediaJSONLines + " " + readingfile.MediaType, limit: noTimeout,

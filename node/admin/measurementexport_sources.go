@@ -23,7 +23,7 @@ func (s *site) exportFilters(r *http.Request, p *parameters) (filters iter.Seq2[
 	sources := p.objectIDs("sources")
 	isSearch := strings.TrimSpace(p.text("q")) != ""
 	if f.HasSource && (sources != nil || isSearch) || sources != nil && isSearch {
-		p.fault("only one of the query parameters \"source\", \"sources\" and \"q\" can be used")
+		p.fault("only one of the query parameters \"source\", \"sources\" and \"q\" can be used; \"device\", \"group\" and \"filter\" count as \"q\"")
 	}
 	if isSearch {
 		return s.filtersOfDevices(r, f, p.exportSearch(r)), true

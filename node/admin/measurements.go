@@ -30,7 +30,7 @@ func (s *site) measurementRoutes() []route {
 			area: "inventory"},
 		{id: "listSupportedSeries", method: "GET", path: platform.ObjectsPath + "/{id}/supportedSeries", serve: need(access.InventoryRead|access.DataRead, names), scope: filtered,
 			summary: "List the measurement series that a source has reported", answer: listSchema("SupportedSeries", "c8y_SupportedSeries", text), area: "inventory"},
-		{id: "listMeasurements", method: "GET", path: platform.MeasurementsPath, serve: need(access.DataRead, s.listMeasurements), scope: filtered,
+		{id: "listMeasurements", method: "GET", path: platform.MeasurementsPath, serve: need(access.DataRead, s.listMeasurements), scope: filtered, selects: bySet,
 			summary: "List measurements, oldest first; with Accept: text/csv or " +
 				"application/xlsx, or the parameter format, export them as a table",
 			query: pagingParams + measurementParams + "format timeZone", answer: pageSchema("measurements", shared("Measurement")),
@@ -105,6 +105,7 @@ func (s *site) listMeasurements(w http.ResponseWriter, r *http.Request) (answer,
 	q := parseQuery(r.URL.RawQuery)
 	zone := q.zone()
 	f := q.measurementFilter()
+	f.Devices = s.selectedDevices(r, q)
 	g := q.paging(platform.DefaultPageSize)
 	form := q.format(r)
 	if q.err != nil {

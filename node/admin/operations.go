@@ -21,7 +21,7 @@ var operationSchema = &schema{name: "Operation", parts: []*schema{
 // operationRoutes keep the operations.
 func (s *site) operationRoutes() []route {
 	return inArea("devicecontrol", []route{
-		{id: "listOperations", method: "GET", path: platform.OperationsPath, serve: need(access.OperationRead, s.listOperations), scope: filtered,
+		{id: "listOperations", method: "GET", path: platform.OperationsPath, serve: need(access.OperationRead, s.listOperations), scope: filtered, selects: bySet,
 			summary: "List operations", query: pagingParams + operationParams + "bulkOperationId withTextDetails", parameters: operationStatus,
 			answer: pageSchema("operations", operationSchema)},
 		{id: "createOperation", method: "POST", path: platform.OperationsPath, serve: need(access.OperationCreate, withBody(s.createOperation)), scope: filtered,
@@ -66,6 +66,7 @@ func (s *site) listOperations(_ http.ResponseWriter, r *http.Request) (answer, e
 	q := parseQuery(r.URL.RawQuery)
 	filter, g := q.operationFilter(), q.paging(platform.DefaultPageSize)
 	filter.Bulk = q.integer("bulkOperationId", 0, 1, math.MaxInt64)
+	filter.Devices = s.selectedDevices(r, q)
 	appendOperation := q.operationEncoder()
 	if q.err != nil {
 		return answer{}, q.err

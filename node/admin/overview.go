@@ -38,7 +38,7 @@ func (s *site) overviewRoutes(upkeep api.Upkeep) []route {
 	}
 	if s.Telemetry != nil {
 		routes = append(routes, route{id: "listAlarmGroups", method: "GET", path: api.AlarmGroupsPath, serve: need(access.DataRead, o.getAlarmGroups), scope: filtered,
-			summary: "Count the alarms that are not cleared, by severity and type", parameters: []parameter{alarmGroupParameter}, answer: alarmGroupsSchema})
+			summary: "Count the alarms that are not cleared, by severity and type", parameters: []parameter{groupParameter}, answer: alarmGroupsSchema})
 	}
 	return inArea("lwm2m", routes)
 }
@@ -114,7 +114,7 @@ func (o overview) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
 
 func (o overview) getAlarmGroups(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	selected := o.selectedGroups(r, q)
+	selected := o.withSubgroups(r, q, o.readGroup(r, q))
 	if q.err != nil {
 		return answer{}, q.err
 	}

@@ -73,6 +73,15 @@ func (p *parameters) list(name string) []string {
 	return filter.List(p.values, name)
 }
 
+// repeated returns the values of a parameter that is repeated instead of being split at commas. It is nil if all are blank.
+func (p *parameters) repeated(name string) []string {
+	heard(name)
+	if allBlank(p.values[name]) {
+		return nil
+	}
+	return p.values[name]
+}
+
 func (p *parameters) bool(name string) bool {
 	switch s := p.text(name); strings.ToLower(s) {
 	case "", "false":

@@ -20,7 +20,7 @@ func (s *site) eventRoutes() []route {
 		get = s.getEvent
 	}
 	routes := inArea("event", []route{
-		{id: "listEvents", method: "GET", path: platform.EventsPath, serve: need(access.DataRead, list), scope: filtered,
+		{id: "listEvents", method: "GET", path: platform.EventsPath, serve: need(access.DataRead, list), scope: filtered, selects: bySet,
 			summary: "List events, newest first", query: pagingParams + eventParams,
 			answer: pageSchema("events", shared("Event"))},
 		{id: "createEvent", method: "POST", path: platform.EventsPath, serve: need(access.DataWrite, withParsedBody(platform.ParseNewEvent, s.createEvent)), scope: denied,
@@ -37,6 +37,9 @@ func (s *site) eventRoutes() []route {
 		{id: "deleteEvent", method: "DELETE", path: platform.EventsPath + "/{id}", serve: need(access.DataWrite, s.deleteEvent), scope: denied,
 			summary: "Delete an event", audit: "event.removed", before: s.getReportedEvent},
 	})
+	if s.Telemetry == nil {
+		routes[0].selects = 0
+	}
 	return slices.DeleteFunc(routes, func(r route) bool { return s.Telemetry == nil && r.method != "GET" })
 }
 
@@ -57,6 +60,7 @@ func (s *site) eventFilter(r *http.Request, q *parameters) api.ReportFilter {
 func (s *site) listReportedEvents(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	f := s.eventFilter(r, q)
+	f.Devices = s.selectedDevices(r, q)
 	g := q.paging(platform.DefaultPageSize)
 	if q.err != nil {
 		return answer{}, q.err

@@ -33,7 +33,7 @@ func ResourceRoutes(of func(tenant string) api.ResourceFinder) RouteSet {
 	}
 	return RouteSet{func(*site) []route {
 		return inArea("lwm2m", []route{
-			{id: "findResources", method: "GET", path: api.ResourcesPath, serve: need(access.InventoryRead|access.DataRead, find), scope: filtered,
+			{id: "findResources", method: "GET", path: api.ResourcesPath, serve: need(access.InventoryRead|access.DataRead, find), scope: filtered, selects: byQ,
 				summary: "List the resources whose last known values can be shown and sorted in a device list", query: "q",
 				parameters: []parameter{resourceNameParameter}, answer: resourcesSchema},
 		})

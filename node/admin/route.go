@@ -24,6 +24,8 @@ type route struct {
 	serve  guarded
 	scope  scopeClass // how the route treats users who are limited to device groups
 
+	selects selecting // gives the route the query parameters device, group and filter
+
 	summary      string      // a sentence without its full stop
 	query        string      // names of parameters of openapi.json, with blanks between them
 	parameters   []parameter // query parameters that openapi.json does not have
@@ -129,6 +131,9 @@ func (s *site) add(r *route) {
 		panic(name + " is declared twice")
 	case res.area != r.area || res.limit != r.limit:
 		panic(name + " must have the same area and limit as the other routes with the same path")
+	}
+	if r.selects != 0 {
+		s.addSelection(r)
 	}
 	res.methods[r.method] = r
 	for _, p := range r.parameters {

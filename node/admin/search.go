@@ -20,11 +20,11 @@ const defaultDevicePageSize = 50
 // searchRoutes returns the API routes that find and count the devices that match a search filter.
 func (s *site) searchRoutes() []route {
 	return inArea("lwm2m", []route{
-		{id: "findDevices", method: "GET", path: platform.DevicesPath, serve: need(access.InventoryRead, s.findDevices), scope: filtered,
+		{id: "findDevices", method: "GET", path: platform.DevicesPath, serve: need(access.InventoryRead, s.findDevices), scope: filtered, selects: byQ,
 			summary: "Find and sort devices with a search filter; by default, late devices come " +
 				"first, followed by the others in order of their next check-in", query: "q pageSize cursor withGroups",
 			parameters: []parameter{valuesParameter, withAttributesParameter, strictParameter, forActionParameter, looseParameter}, answer: foundDevicesSchema},
-		{id: "countDevices", method: "GET", path: platform.DevicesPath + "/count", serve: need(access.InventoryRead, s.countDevices), scope: filtered,
+		{id: "countDevices", method: "GET", path: platform.DevicesPath + "/count", serve: need(access.InventoryRead, s.countDevices), scope: filtered, selects: byQ,
 			summary: "Count devices by state, type, firmware, hardware, cell and group", query: "q", answer: deviceCountSchema},
 	})
 }

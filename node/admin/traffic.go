@@ -20,7 +20,7 @@ type trafficSource func(tenant string) traffic.Source
 func TrafficRoutes(of func(tenant string) traffic.Source) RouteSet {
 	return RouteSet{func(*site) []route {
 		return inArea("lwm2m", []route{
-			{id: "rankTraffic", method: "GET", path: platform.TrafficPath, serve: need(access.InventoryRead, trafficSource(of).get), scope: filtered,
+			{id: "rankTraffic", method: "GET", path: platform.TrafficPath, serve: need(access.InventoryRead, trafficSource(of).get), scope: filtered, selects: byQ,
 				summary: "Rank the devices that match a search filter by their traffic", query: "q",
 				parameters: trafficParameters, answer: trafficSchema},
 		})

@@ -151,6 +151,9 @@ type OperationFilter struct {
 	// of these child devices, or the result is ErrBadRequest.
 	Agent    ids.Object `json:"-"`
 	HasAgent bool       `json:"-"`
+
+	// Devices restricts the devices further. Nodes send it to each other from format level 9 on. DeleteOperations takes none.
+	Devices *DeviceSet `json:"devices,omitempty"`
 }
 
 // With returns a copy of the filter with s added to the operation statuses that it accepts.

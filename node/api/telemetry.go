@@ -125,6 +125,8 @@ type ReportFilter struct {
 	// Groups restricts the sources to these device groups and their direct members, so the caller must
 	// list subgroups too. Nil means no restriction, and an empty list selects nothing.
 	Groups []ids.Object
+	// Devices restricts the sources further.
+	Devices *DeviceSet
 }
 
 // AlarmFilter selects alarms. It extends ReportFilter with conditions on severity and status.
@@ -142,6 +144,8 @@ type MeasurementFilter struct {
 	Fragment, Series string    // must match one of the measurement's values
 	From, To         time.Time // From ≤ t < To; a zero time means no limit
 	Revert           bool      // newest first
+
+	Devices *DeviceSet // restricts the sources; DeleteMeasurements takes none
 }
 
 // Empty reports whether the filter has no conditions, so that it matches every measurement.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/node/admin"
 	"dormouse/node/api"
@@ -43,7 +44,9 @@ func (a *App) newReports() (*mail.Reports, serviceEntry) {
 				},
 			},
 			mail.TypeAlarms: mail.AlarmExporter{
-				Source: func(tenant string) mail.AlarmSource { return a.reported(tenant) },
+				Source:      func(tenant string) mail.AlarmSource { return a.reported(tenant) },
+				Devices:     func(tenant string) api.DeviceSelector { return a.fleet.In(access.Stored(tenant)) },
+				FormatLevel: func() format.Level { return a.env.FormatLevel() },
 				WithSubgroups: func(ctx context.Context, tenant string, group ids.Object) ([]ids.Object, error) {
 					return a.fleet.In(access.Stored(tenant)).GroupWithSubgroups(ctx, group)
 				},

@@ -106,6 +106,21 @@ var scopeFixtures = map[string][]string{
 	"updateOperation": {`/devicecontrol/operations/{operation} {"status":"FAILED","failureReason":"cancelled"}`},
 }
 
+// Each of these requests is also sent with the parameters that select devices.
+func init() {
+	for id, request := range map[string]string{
+		"findDevices": "~/devices?", "countDevices": "~/devices/count?", "rankTraffic": "~/devices/traffic?",
+		"listMeasurements": "/measurement/measurements?withTotalElements=true&", "exportMeasurements": "/measurement/measurements/export?",
+		"listEvents": "/event/events?withTotalElements=true&",
+		"listAlarms": "/alarm/alarms?withTotalElements=true&", "countAlarms": "/alarm/alarms/count?",
+		"listOperations": "/devicecontrol/operations?withTotalElements=true&",
+	} {
+		for _, selection := range []string{"device={device}", "device={endpoint}", "group={group}", "group={groupName}", "filter=*", "filter=-group:{groupName}"} {
+			scopeFixtures[id] = append(scopeFixtures[id], request+selection)
+		}
+	}
+}
+
 // waterUse selects the planted readings for a computation of consumption.
 const waterUse = "?series=W.use&unit=l&kind=interval&interval=1h&period=day"
 
@@ -191,6 +206,7 @@ type documentedRoute struct {
 	ID           string `json:"operationId"`
 	Scope        string `json:"x-scope"`
 	Security     []any  // empty but not nil for a route that needs no login
+	Parameters   []struct{ Name string }
 	method, path string
 }
 

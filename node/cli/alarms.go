@@ -22,7 +22,6 @@ import (
 type alarmsCommand struct {
 	dataFilter
 	severity, status string
-	group            string
 	output, format   string
 	all, attributes  bool
 }
@@ -38,7 +37,6 @@ func declareAlarms(inv *invocation) command {
 		a.filterFlags(f, typesHelp)
 		f.StringVar(&a.severity, "severity", "", "select only alarms with these comma-separated `SEVERITIES`: critical, major, minor, warning")
 		f.StringVar(&a.status, "status", "", statusHelp)
-		f.StringVar(&a.group, "group", "", "select only the alarms of the devices in this `GROUP` or in its subgroups")
 	}
 	changeFlags := func(statusHelp string) func(*flagSet) {
 		return func(f *flagSet) {
@@ -47,7 +45,7 @@ func declareAlarms(inv *invocation) command {
 		}
 	}
 	return command{
-		Use: "alarms", Short: "list, export, acknowledge and clear alarms", Topic: cmdtree.Devices, Once: dataFilterOnce + " group", DashedIDs: true,
+		Use: "alarms", Short: "list, export, acknowledge and clear alarms", Topic: cmdtree.Devices, Once: dataFilterOnce, DashedIDs: true,
 		Long: `A new alarm has the status active. It becomes acknowledged when a user confirms having seen it, and cleared when its cause
 no longer exists. Active and acknowledged alarms are called open. The time of an alarm is the time at which it last occurred.
 
@@ -105,19 +103,18 @@ func (a *alarmsCommand) alarmQuery(allowed, usual []string) (q url.Values, err e
 	if err != nil {
 		return nil, err
 	}
-	if q, err = a.query(); err != nil {
+	if q, err = a.entryQuery(); err != nil {
 		return nil, err
 	}
 	q["status"] = statuses
 	q["severity"] = severities
-	if a.group != "" {
-		_, group, err := a.loadGroup(a.group)
-		if err != nil {
-			return nil, err
-		}
-		q.Set("group", group.ID)
+	found, err := a.selected.lookUp(a.invocation)
+	if found.group != 0 { // this parameter also covers the members that are not LwM2M devices
+		q.Set("group", found.group.String())
+		found.group = 0
 	}
-	return q, nil
+	found.addTo(q, "source")
+	return q, err
 }
 
 func (a *alarmsCommand) list() error {
@@ -151,7 +148,7 @@ func (a *alarmsCommand) list() error {
 // never reopens a cleared alarm.
 func (a *alarmsCommand) change(to series.Status, from []string) error {
 	hasIDs := len(a.arguments) > 0
-	hasFilter := a.device+a.group+a.dataType+a.severity+a.status+a.since+a.until != ""
+	hasFilter := a.selected.isSet() || a.dataType+a.severity+a.status+a.since+a.until != ""
 	switch {
 	case !hasIDs && !hasFilter && !a.all:
 		return wrong("no alarms are selected: specify alarm IDs, a filter flag such as --device, or --all")
@@ -163,6 +160,12 @@ func (a *alarmsCommand) change(to series.Status, from []string) error {
 	query, err := a.alarmQuery(from, from)
 	if err != nil {
 		return err
+	}
+	if a.selected.filter != "" {
+		err = a.confirmFilter(query.Get("q"))
+		if err != nil {
+			return err
+		}
 	}
 	changed, err := a.changeMatching(to, query)
 	if changed > 0 || err == nil {

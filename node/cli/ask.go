@@ -21,7 +21,7 @@ const askTimeout = 10 * time.Minute
 // askCommand holds the flags and the state of `dormouse ask`.
 type askCommand struct {
 	*invocation
-	group        string
+	selected     selection
 	json, noWait bool
 	timeout      time.Duration // 0 if --timeout was not given
 	text         string        // the commands of the operation
@@ -38,7 +38,7 @@ func declareAsk(inv *invocation) command {
 	a := &askCommand{invocation: inv, requestSlots: make(chan struct{}, maxConcurrentRequests)}
 	return command{
 		Use: "ask [DEVICE] COMMAND...", Short: "send a command to a device, and print the response", Topic: cmdtree.Operations,
-		Long: `DEVICE is the endpoint name or the ID of the device. Omit DEVICE if you use --group.
+		Long: `DEVICE is the endpoint name or the ID of the device. Omit DEVICE if you use --device, --group or --filter.
 COMMAND is a device command such as read or write; docs/commands.md lists all device commands.
 
   dormouse ask meter-1 read /3/0/9
@@ -55,7 +55,7 @@ The exit status is 0 if the device responded successfully to all commands, 1 if 
 3 if an operation has not finished yet, and 130 if you pressed Ctrl-C.`,
 		Run: a.run, DashedWords: true,
 		Flags: func(f *flagSet) {
-			f.StringVar(&a.group, "group", "", "send the command to all devices"+groupFlagHelp)
+			a.selected.commandFlags(f)
 			f.Func("timeout", "wait up to this `DURATION` for the response, such as 30s or 2h; the default is 10m if the "+
 				"device is awake", a.setTimeout)
 			f.BoolVar(&a.noWait, "no-wait", false, "print the ID of the operation, and exit without waiting for the response")
@@ -66,9 +66,6 @@ The exit status is 0 if the device responded successfully to all commands, 1 if 
 		},
 	}
 }
-
-// groupFlagHelp is the common ending of the help text of every --group flag.
-const groupFlagHelp = " in this `GROUP` and its subgroups; specify the group's name, path or ID"
 
 func (a *askCommand) setTimeout(text string) (err error) {
 	a.timeout, err = human.ParseDuration(text)
@@ -82,14 +79,14 @@ func (a *askCommand) setTimeout(text string) (err error) {
 // expires or a signal arrives.
 func (a *askCommand) run() error {
 	words := a.arguments
-	if a.group == "" {
+	if !a.selected.isSet() {
 		words = words[1:]
 	}
 	if a.noWait && a.timeout > 0 {
 		return wrong("--no-wait cannot be combined with --timeout")
 	}
-	if a.wake && a.group != "" { // a bulk operation says how many calls it may cause
-		return wrong("--wake cannot be combined with --group; use dormouse bulk run --group GROUP --wake")
+	if a.wake && a.selected.isSet() { // a bulk operation says how many calls it may cause
+		return wrong("--wake cannot be combined with --group, --filter or --device; use dormouse bulk run --group GROUP --wake")
 	}
 	var err error
 	if a.text, err = a.operationText(words); err != nil {
@@ -103,14 +100,14 @@ func (a *askCommand) run() error {
 		return err
 	}
 	a.fragments = a.fragments.WithWake(a.wake)
-	a.warnOfHazards(a.text, a.group != "")
+	a.warnOfHazards(a.text, a.selected.isSet())
 	ctx, stop := untilSignal()
 	defer stop()
 	a.signalled = ctx
 	limit := cmp.Or(a.timeout, askTimeout)
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	if a.group != "" {
+	if a.selected.isSet() {
 		return a.askGroup(ctx)
 	}
 	t, err := a.findDevice(a.arguments[0])

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -18,19 +19,37 @@ import (
 // once.
 const maxConcurrentRequests = 16
 
-// askGroup sends the commands to all devices of a group concurrently, and prints the results sorted by
-// endpoint name.
+// selectedTargets returns the selected devices, except for replaced ones. It fails if there are none.
+func (a *askCommand) selectedTargets() (devices []target, err error) {
+	if a.selected.isOnlyGroup() {
+		group, err := a.findGroup(a.selected.group)
+		if err == nil {
+			devices, err = a.groupMembers(group)
+		}
+		if err == nil && len(devices) == 0 {
+			err = fmt.Errorf("the group %s does not contain any devices", shown(a.selected.group))
+		}
+		return devices, err
+	}
+	found, err := a.selected.list(a.invocation, true)
+	for _, device := range found {
+		id, idErr := ids.ParseObject(device.ID)
+		err = cmp.Or(err, idErr)
+		if device.ReplacedAt.IsZero() {
+			devices = append(devices, target{id, device.Endpoint})
+		}
+	}
+	if err == nil && len(devices) == 0 {
+		err = errNoneSelected
+	}
+	return devices, err
+}
+
+// askGroup sends the commands to the selected devices concurrently, and prints the results in the order of the devices.
 func (a *askCommand) askGroup(ctx context.Context) error {
-	group, err := a.findGroup(a.group)
+	devices, err := a.selectedTargets()
 	if err != nil {
 		return err
-	}
-	devices, err := a.groupMembers(group)
-	switch {
-	case err != nil:
-		return err
-	case len(devices) == 0:
-		return fmt.Errorf("the group %s does not contain any devices", shown(a.group))
 	}
 	operations := make([]deviceOperation, len(devices))
 	done := make([]chan struct{}, len(devices))

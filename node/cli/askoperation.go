@@ -63,7 +63,7 @@ func (a *askCommand) awaitOperation(ctx context.Context, q *deviceOperation) {
 				return
 			}
 			announced = q.absent != ""
-			if announced && a.group == "" {
+			if announced && !a.selected.isSet() {
 				_ = a.say("%s %s; waiting for up to %s.", shown(q.endpoint), q.absent, a.timeout)
 			}
 		}

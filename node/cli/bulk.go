@@ -22,13 +22,12 @@ import (
 // bulkCommand holds the flags of `dormouse bulk`.
 type bulkCommand struct {
 	*invocation
-	body    platform.BulkRequestJSON // the request body, which the flags fill in
-	group   string
-	devices []string
-	wait    time.Duration
-	json    bool
-	expires expiryFlag
-	wake    bool
+	body     platform.BulkRequestJSON // the request body, which the flags fill in
+	selected selection
+	wait     time.Duration
+	json     bool
+	expires  expiryFlag
+	wake     bool
 }
 
 func init() { register(declareBulk) }
@@ -75,12 +74,7 @@ It runs in the cluster, so it continues after this command has exited.
 }
 
 func (b *bulkCommand) startFlags(f *flagSet) {
-	f.Func("filter", "select the devices that match this search `FILTER`, such as 'state:late'; '*' selects all devices", setOnce(func(text string) error {
-		b.body.Filter = text
-		return nil
-	}))
-	f.StringVar(&b.group, "group", "", "select the devices"+groupFlagHelp)
-	f.StringArrayVar(&b.devices, "device", nil, "select this `DEVICE`, by endpoint name or ID; may be repeated")
+	b.selected.commandFlags(f)
 	f.BoolVar(&b.wake, "wake", false, wakeFlagHelp)
 	b.scheduleFlags(f)
 }
@@ -134,33 +128,16 @@ func (b *bulkCommand) updateFirmware() error {
 	return b.start(platform.NewOperationJSON{Firmware: &platform.FirmwareUpdate{Name: b.arguments[0], Version: b.arguments[1]}})
 }
 
-// countDeviceFlags returns how many of --filter, --group and --device were given.
-func (b *bulkCommand) countDeviceFlags() (n int) {
-	for _, given := range []bool{b.flags.Changed("filter"), b.group != "", b.devices != nil} {
-		if given {
-			n++
-		}
-	}
-	return n
-}
-
 // start creates a bulk operation for the devices that the flags select. Each device gets the given operation.
 func (b *bulkCommand) start(prototype platform.NewOperationJSON) error {
-	if b.countDeviceFlags() != 1 {
-		return wrong("select the devices with exactly one of --filter, --group and --device")
+	if !b.selected.isSet() {
+		return errNoSelection
 	}
-	if b.group != "" {
-		group, err := b.findGroup(b.group)
-		if err != nil {
-			return err
-		}
-		b.body.GroupID = group.ID
-	}
-	devices, err := b.findDeviceIDs(b.devices)
+	found, err := b.selected.lookUp(b.invocation)
 	if err != nil {
 		return err
 	}
-	b.body.DeviceIDs = devices
+	b.body.DeviceIDs, b.body.GroupID, b.body.Filter = found.targets()
 	if err := b.checkWakeFlag(b.wake); err != nil {
 		return err
 	}

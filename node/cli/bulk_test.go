@@ -30,7 +30,6 @@ func TestBulk(t *testing.T) {
 		says   string
 	}{
 		{"run read /3", Usage, "one of --filter"},
-		{"run --filter a --group hall read /3", Usage, "one of --filter"},
 		{"run --filter a --filter b read /3", Usage, "only once"},
 		{"run --filter batery:<5 read /3", Failed, "battery"},
 		{"run --group hall --every 5 read /3", Usage, "needs a unit"},

@@ -17,13 +17,13 @@ import (
 // campaignsCommand holds the flags of `dormouse campaigns`.
 type campaignsCommand struct {
 	*invocation
-	plan planFlags
-	id   int64 // the campaign ID given as the first argument
+	excluded selection
+	plan     planFlags
+	id       int64 // the campaign ID given as the first argument
 
 	json, csv, dryRun, start bool
 	states                   []string
 	reason, wave, cause      string
-	filter                   string // the --filter flag of the exclude subcommand
 	wait, rerun              bool
 	waitLimit                time.Duration // 0 means no limit
 
@@ -79,7 +79,8 @@ With --wait, the exit status is 0 if the campaign completed and no device failed
 				"print its ID", Run: withID(c.retry), Flags: c.draftFlags},
 			{Use: "next ID [WAVE]", Short: "open the wave that is waiting for approval; if you specify its number as WAVE, the wave " +
 				"opens even if its conditions are not met", Run: withID(c.openWave), Flags: c.jsonFlag},
-			{Use: "exclude ID [DEVICE...]", Short: "exclude devices from a campaign", Run: withID(c.exclude), Flags: c.excludeFlags},
+			{Use: "exclude ID [DEVICE...]", Short: "exclude devices from a campaign", Run: withID(c.exclude), Flags: c.excludeFlags,
+				Long: "--filter and --group also exclude the devices that join the campaign later."},
 			{Use: "devices ID [STATE...]", Short: "list the devices of a campaign, optionally only the devices in a STATE " +
 				"such as failed", Run: withID(c.listDevices), Flags: c.deviceFlags},
 			{Use: "remove ID", Short: "remove a draft, or a campaign that has ended", Run: withID(c.remove)},
@@ -117,7 +118,7 @@ func (c *campaignsCommand) setFlags(f *flagSet) {
 }
 
 func (c *campaignsCommand) excludeFlags(f *flagSet) {
-	f.StringVar(&c.filter, "filter", "", "exclude the devices that match this search `FILTER`, including devices that join the campaign later")
+	c.excluded.commandFlags(f)
 	c.jsonFlag(f)
 }
 
@@ -172,7 +173,7 @@ func (c *campaignsCommand) create() error {
 	case len(c.arguments) == 0 && plan["firmware"] == nil && plan["operationPrototype"] == nil && plan["profile"] == nil:
 		return wrong("the campaign has nothing to send to the devices: pass a plan file, or one of --firmware, --command and --profile")
 	case len(c.arguments) == 0 && plan["targets"] == nil:
-		return wrong("select the devices with one of --filter, --group and --device")
+		return wrong("select the devices with at least one of --filter, --group and --device")
 	case c.dryRun:
 		return c.preview(plan)
 	}
@@ -282,15 +283,20 @@ func (c *campaignsCommand) waitingWave() (int, error) {
 }
 
 func (c *campaignsCommand) exclude() error {
-	names := c.arguments[1:]
-	if (c.filter == "") == (len(names) == 0) {
-		return wrong("specify the devices to exclude either as arguments or with --filter, but not both")
+	if c.excluded.isSet() == (len(c.arguments) > 1) {
+		return wrong("specify the devices to exclude either as arguments or with --device, --group and --filter, but not both")
 	}
-	found, err := c.findDeviceIDs(names)
+	c.excluded.devices = append(c.excluded.devices, c.arguments[1:]...)
+	found, err := c.excluded.lookUp(c.invocation)
 	if err != nil {
 		return err
 	}
-	got, err := c.call(http.MethodPost, c.path("/exclude"), client.CampaignExclusion{Filter: c.filter, DeviceIDs: found})
+	var exclusion client.CampaignExclusion
+	exclusion.DeviceIDs, _, _ = found.targets()
+	if exclusion.DeviceIDs == nil {
+		exclusion.Filter = found.text()
+	}
+	got, err := c.call(http.MethodPost, c.path("/exclude"), exclusion)
 	if err == nil && !c.json { // the campaign's text may still advise excluding these very devices
 		err = c.say("The exclusion was added to campaign %d.", c.id)
 	}

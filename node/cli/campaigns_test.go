@@ -78,7 +78,7 @@ func TestCampaignCommandsRefuseBeforeTheySend(t *testing.T) {
 	}{
 		{"", "create|--filter|*", Usage, "one of --firmware"},
 		{"", "create|--profile|a", Usage, "one of --filter"},
-		{"", "create|--profile|a|--filter|a|--filter|b", Usage, "sets the same field"},
+		{"", "create|--profile|a|--filter|a|--filter|b", Usage, "only once"},
 		{"", "create|--profile|a|--filter|a|--requires| ", Usage, "must not be empty"},
 		{"", "create|--profile|a|--filter|a|--group|", Usage, "must not be empty"},
 		{"", "create|--profile|a|--filter|a|--start|2100-01-01", Failed, "cannot read the input file"},
@@ -137,7 +137,9 @@ func TestStartOfACampaignWarnsOfItsCommand(t *testing.T) {
 func TestGroupAndDeviceFlagsReplaceTheTargetsOfAFile(t *testing.T) {
 	t.Parallel()
 	file := rollout.Plan{Targets: rollout.Targets{Filter: "a", Dynamic: true, Every: 5}}
-	for flags, want := range map[*planFlags]rollout.Targets{{group: "North"}: {Dynamic: true, Every: 5}, {devices: []string{"m"}}: {}} {
+	for flags, want := range map[*planFlags]rollout.Targets{
+		{selected: selection{group: "North"}}: {Dynamic: true, Every: 5}, {selected: selection{devices: []string{"m"}}}: {},
+	} {
 		got, err := flags.appliedTo(file)
 		if err != nil || !reflect.DeepEqual(got.Targets, want) {
 			t.Errorf("got %+v, %v; want %+v", got.Targets, err, want)

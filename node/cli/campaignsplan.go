@@ -26,8 +26,7 @@ type planFlags struct {
 
 	hours    string // the value of --window
 	commands []string
-	group    string
-	devices  []string
+	selected selection
 }
 
 // planTexts lists the fields of a campaign plan that are always strings, even if YAML would parse their
@@ -45,10 +44,7 @@ func (p *planFlags) declareChange(f *flagSet) {
 }
 
 func (p *planFlags) declareTargets(f *flagSet) {
-	declareField(f, &p.edits, "filter", &p.Targets.Filter, asText,
-		"select the devices that match this search `FILTER`, such as 'fw:<4.2'; '*' selects all devices")
-	f.StringVar(&p.group, "group", "", "select the devices"+groupFlagHelp)
-	f.StringArrayVar(&p.devices, "device", nil, "select this `DEVICE`, by endpoint name or ID; may be repeated")
+	p.selected.commandFlags(f)
 	declareSwitch(f, &p.edits, "dynamic", &p.Targets.Dynamic, "keep looking for matching devices, and add them to the campaign until it ends")
 	declareField(f, &p.edits, "requires", &p.Requires, asText, "skip each device that does not match this search `FILTER` when its turn comes")
 }
@@ -154,7 +150,7 @@ func (p *planFlags) changes(inv *invocation, base rollout.Plan, file []byte) (pl
 	return plan.ChangesFrom(base), err
 }
 
-// appliedTo returns a plan with the values of the flags, except for --group and --device.
+// appliedTo returns a plan with the values of the flags, except for those that select devices.
 func (p *planFlags) appliedTo(plan rollout.Plan) (rollout.Plan, error) {
 	p.Plan = plan
 	p.dropReplaced()
@@ -195,9 +191,9 @@ func (p *planFlags) dropReplaced() {
 	if firmware || profile {
 		p.Prototype = nil
 	}
-	if p.devices != nil {
+	if p.selected.isOnlyDevices() {
 		p.Targets = rollout.Targets{} // a list of devices cannot be dynamic
-	} else if p.group != "" || p.edits.sets(&p.Targets.Filter) {
+	} else if p.selected.isSet() {
 		p.Targets = rollout.Targets{Dynamic: p.Targets.Dynamic, Every: p.Targets.Every}
 	}
 }
@@ -221,18 +217,16 @@ func (p *planFlags) applyWindow() error {
 	return nil
 }
 
-// lookUpTargets resolves the names given by --group and --device to IDs, and stores the IDs in the targets.
+// lookUpTargets stores the devices that the flags select in the targets.
 func (p *planFlags) lookUpTargets(inv *invocation, targets *rollout.Targets) error {
-	if p.group != "" {
-		group, err := inv.findGroup(p.group)
-		if err != nil {
-			return err
-		}
-		targets.Group = rollout.ParseIDs(group.ID)[0]
-	}
-	found, err := inv.findDeviceIDs(p.devices)
-	if found != nil {
-		targets.Devices = rollout.ParseIDs(found...)
+	found, err := p.selected.lookUp(inv)
+	switch devices, group, filter := found.targets(); {
+	case devices != nil:
+		targets.Devices = rollout.ParseIDs(devices...)
+	case group != "":
+		targets.Group = rollout.ParseIDs(group)[0]
+	case filter != "":
+		targets.Filter = filter
 	}
 	return err
 }

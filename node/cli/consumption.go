@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"dormouse/internal/domain/metering"
-	"dormouse/internal/domain/search"
 	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
 	"dormouse/node/service/consumption"
@@ -21,7 +20,7 @@ import (
 // consumptionCommand holds the flags of `dormouse consumption`.
 type consumptionCommand struct {
 	*invocation
-	filter, group, device                             string
+	selected                                          selection
 	series, unit, kind, interval, tolerance, rollover string
 	month, since, until, period, zone                 string
 	by, output                                        string
@@ -52,9 +51,7 @@ If an export fails, the exit status is 1, and no file is written. On standard ou
 }
 
 func (c *consumptionCommand) flags(f *flagSet) {
-	f.StringVar(&c.filter, "filter", "", "select the devices that match this search `FILTER`")
-	f.StringVar(&c.group, "group", "", "select the devices in this `GROUP` and its subgroups")
-	f.StringVar(&c.device, "device", "", "select only this `DEVICE`")
+	c.selected.flags(f)
 	f.StringVar(&c.series, "series", "", "use the readings of this `SERIES`, such as Water.use")
 	f.StringVar(&c.unit, "unit", "", "use only readings in this `UNIT`, such as l; none selects readings without a unit")
 	f.StringVar(&c.kind, "kind", "", "the `KIND` of the readings: interval for the consumption since the previous "+
@@ -195,29 +192,12 @@ func (c *consumptionCommand) selectDevices(query url.Values) error {
 		c.sumPeriods = c.sumPeriods || !c.invocation.flags.Changed("sum-periods")
 	}
 	query.Set("sumPeriods", strconv.FormatBool(c.sumPeriods))
-	filter := c.filter
-	if c.group != "" {
-		_, group, err := c.loadGroup(c.group)
-		if err != nil {
-			return err
-		}
-		filter = search.GroupIDKey + ":" + group.ID + " " + filter
-		if c.by == "group" {
-			query.Set("parent", group.ID)
-		}
+	found, err := c.selected.lookUp(c.invocation)
+	if found.group != 0 && c.by == "group" {
+		query.Set("parent", found.group.String())
 	}
-	filter = strings.TrimSpace(filter)
-	if filter != "" {
-		query.Set("q", filter)
-	}
-	if c.device != "" {
-		device, err := c.findDevice(c.device)
-		if err != nil {
-			return err
-		}
-		query.Set("source", device.id.String())
-	}
-	return nil
+	found.addTo(query, "source")
+	return err
 }
 
 // proposals asks the node which series the selected devices have.

@@ -52,7 +52,7 @@ func (c *consumptionCommand) printDevices(address string) error {
 	if err := c.ask(http.MethodGet, address, nil, &result); err != nil {
 		return err
 	}
-	if len(result.Rows) == 0 && c.device != "" {
+	if len(result.Rows) == 0 && len(c.selected.devices) == 1 {
 		return c.say("The device was not in service during this range.")
 	}
 	if len(result.Rows) == 0 {
@@ -123,7 +123,7 @@ func (c *consumptionCommand) printGroups(address string) error {
 // printWithTotals prints a table, and the totals as a second table unless a single device is selected. The total of
 // the whole range may be nil.
 func (c *consumptionCommand) printWithTotals(rows [][]string, totals []consumption.Total, whole *consumption.Total) error {
-	if err := c.printRows(rows); err != nil || c.device != "" {
+	if err := c.printRows(rows); err != nil || len(c.selected.devices) == 1 {
 		return err
 	}
 	rows = [][]string{totalHeader}

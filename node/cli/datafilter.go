@@ -16,9 +16,10 @@ import (
 // dataFilter holds the flags that the commands alarms, events and measurements share.
 type dataFilter struct {
 	*invocation
-	device, dataType, since, until, zoneName string
-	last                                     int
-	json                                     bool
+	selected                         selection
+	dataType, since, until, zoneName string
+	last                             int
+	json                             bool
 
 	zone *time.Location // set by query
 }
@@ -37,7 +38,7 @@ Times are interpreted and printed in UTC, unless you specify another time zone w
 // filterFlags declares the flags that select data by device, type and time. The parameter typeHelp is
 // the help text of --type.
 func (d *dataFilter) filterFlags(f *flagSet, typeHelp string) {
-	f.StringVar(&d.device, "device", "", "select only the entries of this `DEVICE`")
+	d.selected.flags(f)
 	f.StringVar(&d.dataType, "type", "", typeHelp)
 	f.StringVar(&d.since, "since", "", "select only entries at or after this `TIME`")
 	f.StringVar(&d.until, "until", "", "select only entries before this `TIME`")
@@ -56,16 +57,27 @@ func (d *dataFilter) deviceFromArgument() error {
 	if len(d.arguments) == 0 {
 		return nil
 	}
-	if d.device != "" && d.device != d.arguments[0] {
+	if slices.ContainsFunc(d.selected.devices, func(name string) bool { return name != d.arguments[0] }) {
 		return wrong("the DEVICE argument and --device name different devices: specify only one device")
 	}
-	d.device = d.arguments[0]
+	d.selected.devices = d.arguments[:1]
 	return nil
 }
 
-// query converts the filter flags into the query parameters of an API list. It resolves the device's
-// name through the node.
-func (d *dataFilter) query() (q url.Values, err error) {
+// query converts the filter flags into the query parameters of an API list. It resolves the names of devices and groups
+// through the node.
+func (d *dataFilter) query() (url.Values, error) {
+	q, err := d.entryQuery()
+	if err != nil {
+		return nil, err
+	}
+	found, err := d.selected.lookUp(d.invocation)
+	found.addTo(q, "source")
+	return q, err
+}
+
+// entryQuery is query without the selection of devices.
+func (d *dataFilter) entryQuery() (q url.Values, err error) {
 	if d.last < 0 {
 		return nil, wrong("--last must be 0 or more")
 	}
@@ -78,13 +90,6 @@ func (d *dataFilter) query() (q url.Values, err error) {
 			return nil, wrong("--type must not be empty or contain an empty item")
 		}
 		q.Set("type", d.dataType)
-	}
-	if d.device != "" {
-		t, err := d.findDevice(d.device)
-		if err != nil {
-			return nil, err
-		}
-		q.Set("source", t.id.String())
 	}
 	return q, nil
 }

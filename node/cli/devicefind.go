@@ -16,8 +16,9 @@ import (
 
 // deviceSearch holds the flags of `dormouse devices find`.
 type deviceSearch struct {
-	columns string
-	json    bool
+	selected selection
+	columns  string
+	json     bool
 }
 
 const deviceSearchHelp = `The WORD arguments form a search filter, with the same syntax as in the web interface. Examples are state:late,
@@ -25,6 +26,7 @@ attr.customer:0047*, battery:<10, signal:<-100, sort:-alarms and sort:/3303/0/57
 Put the filter in quotes. If it begins with a dash, put -- before it. By default, the devices are sorted by name.`
 
 func (s *deviceSearch) flags(f *flagSet) {
+	s.selected.flags(f)
 	f.StringVar(&s.columns, "columns", "state,seen", "the comma-separated `COLUMNS` to print after the name, endpoint and ID: "+
 		strings.Join(view.Columns(view.StandardColumns).Names(), ", ")+", attributes such as attr.address, or resource paths such as /3303/0/5700")
 	f.BoolVar(&s.json, "json", false, "print each device as a line of JSON")
@@ -33,7 +35,11 @@ func (s *deviceSearch) flags(f *flagSet) {
 // find prints all devices that match the search filter in the arguments. They are sorted as the filter
 // specifies, and by name by default.
 func (s *deviceSearch) find(p *people) error {
-	parsed, err := search.Parse(strings.Join(p.arguments, " "))
+	filter, _, err := s.selected.review(p)
+	if err != nil {
+		return err
+	}
+	parsed, err := search.Parse(strings.TrimSpace(filter + " " + strings.Join(p.arguments, " ")))
 	if err != nil {
 		return wrong("the search filter is too long: it may have at most %d terms, %d resource paths "+
 			"and %d bytes", search.MaxWords, search.MaxResources, search.MaxLength)

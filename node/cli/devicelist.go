@@ -19,12 +19,13 @@ import (
 
 // deviceList holds the flags of `dormouse devices list`.
 type deviceList struct {
-	group, state, silent string
-	json                 bool
+	selected      selection
+	state, silent string
+	json          bool
 }
 
 func (l *deviceList) flags(f *flagSet) {
-	f.StringVar(&l.group, "group", "", "list only devices"+groupFlagHelp)
+	l.selected.flags(f)
 	f.StringVar(&l.state, "state", "", "list only devices in this `STATE`: active or suspended")
 	f.StringVar(&l.silent, "silent", "", "list only devices that have sent no message for this `DURATION`, such as 36h or 7d")
 	f.BoolVar(&l.json, "json", false, "print each device as a line of JSON")
@@ -96,7 +97,7 @@ func (l *deviceList) list(inv *invocation) error {
 		return err
 	}
 	modes := securityModes{invocation: inv, lookupsLeft: maxSingleLookups}
-	if l.group != "" && len(devices) <= maxGroupLookups {
+	if l.selected.isSet() && len(devices) <= maxGroupLookups {
 		modes.lookupsLeft = len(devices)
 	}
 	out := columns{out: inv.Out}
@@ -124,16 +125,38 @@ func (l *deviceList) sortedDevices(inv *invocation, condition string) (devices [
 	return devices, err
 }
 
-// eachDevice visits the matching devices of the fleet, or of the group and its subgroups.
+// idsPerRequest is the number of device IDs that a list puts into one URL.
+const idsPerRequest = 300
+
+// eachDevice visits those of the selected devices that meet the condition.
 func (l *deviceList) eachDevice(inv *invocation, condition string, visit func(ids.Object, *listedObject)) error {
-	if l.group != "" {
-		group, err := inv.findGroup(l.group)
+	query := url.Values{"query": {"$filter=(" + condition + ")"}, "withChildren": {"false"}}
+	switch {
+	case !l.selected.isSet():
+		return inv.eachListedObject(query, visit)
+	case l.selected.isOnlyGroup():
+		group, err := inv.findGroup(l.selected.group)
 		if err != nil {
 			return err
 		}
 		return inv.eachGroupMember(group, condition, visit)
 	}
-	query := url.Values{"query": {"$filter=(" + condition + ")"}, "withChildren": {"false"}}
+	devices, err := l.selected.list(inv, false)
+	for part := range slices.Chunk(devices, idsPerRequest) {
+		var wanted []string
+		for _, device := range part {
+			wanted = append(wanted, device.ID)
+		}
+		query.Set("ids", strings.Join(wanted, ","))
+		err = inv.eachListedObject(query, visit)
+		if err != nil {
+			break
+		}
+	}
+	return err
+}
+
+func (inv *invocation) eachListedObject(query url.Values, visit func(ids.Object, *listedObject)) error {
 	for d, err := range listed[listedObject](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, all) {
 		id, idErr := ids.ParseObject(d.id)
 		if err != nil || idErr != nil {

@@ -21,7 +21,7 @@ func declareDevices(p *people) command {
 	var list deviceList
 	var search deviceSearch
 	var fromArchive bool
-	var selected exportSelection
+	var selected selection
 	return command{
 		Use: "devices", Short: "list, add, import, export and remove devices", Topic: cmdtree.Devices,
 		Long: `DEVICE is the endpoint name or the ID of a device. A device behind an LwM2M gateway (an end device) has the endpoint name
@@ -74,11 +74,13 @@ To read a certificate or key from a file, write @FILE as the value, for example 
 					f.BoolVar(&file.update, "update", false, "also update devices that already exist; an empty cell leaves the "+
 						"existing value unchanged")
 				}},
-			{Use: "export", Short: "print the configuration of all added devices as CSV", Run: func() error { return selected.exportDevices(p, file.keys) }, Once: "group filter", Flags: func(f *flagSet) {
-				selected.flags(f)
-				f.BoolVar(&file.keys, "keys", false, "include the devices' keys; this requires the role platform-admin, and is "+
-					"recorded in the audit log")
-			}},
+			{Use: "export", Short: "print the configuration of the added devices as CSV",
+				Long: "Devices without a configuration of their own, such as the end devices of gateways, are not in the file.",
+				Run:  func() error { return p.export(&selected, file.keys) }, Flags: func(f *flagSet) {
+					selected.flags(f)
+					f.BoolVar(&file.keys, "keys", false, "include the devices' keys; this requires the role platform-admin, and is "+
+						"recorded in the audit log")
+				}},
 			{Use: "remove-all FILE", Short: "delete the devices that are listed in a CSV or .xlsx file", Long: "If FILE is a dash (-), the list " +
 				"is read from standard input.",
 				Run: func() error {

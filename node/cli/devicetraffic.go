@@ -18,7 +18,7 @@ import (
 // trafficCommand holds the flags of `dormouse devices traffic`.
 type trafficCommand struct {
 	*invocation
-	selected       exportSelection
+	selected       selection
 	by, month      string
 	limit          int
 	all, csv, json bool
@@ -27,12 +27,11 @@ type trafficCommand struct {
 func trafficVerbs(inv *invocation) []command {
 	t := &trafficCommand{invocation: inv}
 	return []command{{
-		Use: "traffic", Short: "rank devices by their bytes, datagrams, handshakes, Registers or retransmissions", Run: t.run, Once: "group filter",
+		Use: "traffic", Short: "rank devices by their bytes, datagrams, handshakes, Registers or retransmissions", Run: t.run,
 		Long: "The counts are those of a calendar month in UTC. UP is the direction from the device to the server. " +
 			"docs/cellular.md says what is counted.",
 		Flags: func(f *flagSet) {
-			f.StringVar(&t.selected.group, "group", "", "rank only the devices"+groupFlagHelp)
-			f.StringVar(&t.selected.filter, "filter", "", "rank only the devices that match this search `FILTER`, such as type:water")
+			t.selected.flags(f)
 			f.StringVar(&t.by, "by", "bytes", "rank by this `COUNTER`: "+strings.Join(traffic.CounterNames(), ", "))
 			f.StringVar(&t.month, "month", "this", "the `MONTH`: this or last")
 			f.IntVar(&t.limit, "limit", 20, "print this `NUMBER` of devices, at most 2000")
@@ -80,12 +79,12 @@ func (t *trafficCommand) run() error {
 
 // read passes the ranking to visit, or with --all each page of the selected devices.
 func (t *trafficCommand) read(visit func([]traffic.Device) error) error {
-	search, err := t.selected.search(t.invocation)
+	filter, _, err := t.selected.review(t.invocation)
 	if err != nil {
 		return err
 	}
 	query := url.Values{"by": {t.by}, "month": {t.month}, "pageSize": {strconv.Itoa(t.limit)}}
-	if filter := search.String(); filter != "" {
+	if filter != "" {
 		query.Set("q", filter)
 	}
 

@@ -1,7 +1,10 @@
 package cli
 
 import (
+	"slices"
 	"strings"
+
+	"github.com/spf13/pflag"
 )
 
 // restrictingFlags lists the command-line flags for which an empty value is an error. Each flag either
@@ -15,12 +18,19 @@ var restrictingFlags = strings.Fields(`device filter group silent since state st
 // than intended, or add a device without a key.
 func refuseEmptyFlags(flags *flagSet) error {
 	for _, name := range restrictingFlags {
-		value, err := flags.GetString(name)
-		if err != nil || !flags.Changed(name) {
+		if !flags.Changed(name) {
 			continue
 		}
+		var values []string
+		if list, isList := flags.Lookup(name).Value.(pflag.SliceValue); isList {
+			values = list.GetSlice()
+		}
+		value, err := flags.GetString(name)
+		if err == nil {
+			values = []string{value}
+		}
 		ofSiblingVerb := flags.Lookup(name).Hidden // a flag of another subcommand only causes a warning
-		if !ofSiblingVerb && strings.TrimSpace(value) == "" {
+		if !ofSiblingVerb && slices.ContainsFunc(values, func(value string) bool { return strings.TrimSpace(value) == "" }) {
 			return wrong("--%s must not be empty", name)
 		}
 	}

@@ -241,8 +241,22 @@ func (p *people) tellOtherGroups(devices []string) {
 	_ = p.say("These devices have joined the group in PATH, and also remain in other groups: %s.", list)
 }
 
-func (p *people) export(keys bool) error {
-	return p.printCSV(bulkPath + "?keys=" + strconv.FormatBool(keys))
+func (p *people) export(selected *selection, keys bool) error {
+	filter, err := selected.reviewForExport(p)
+	if err == nil && keys && selected.filter != "" {
+		err = p.confirmFilter(filter)
+	}
+	if err != nil {
+		return err
+	}
+	if keys {
+		p.warnOfMissingKeys(filter)
+	}
+	query := url.Values{"keys": {strconv.FormatBool(keys)}}
+	if filter != "" {
+		query.Set("q", filter)
+	}
+	return p.printCSV(bulkPath + "?" + query.Encode())
 }
 
 // part is a piece of a CSV file with its header.

@@ -26,7 +26,7 @@ import (
 // keysCommand holds the flags of `dormouse credentials rotate`, `status` and `retire`.
 type keysCommand struct {
 	*invocation
-	selected                   exportSelection
+	selected                   selection
 	plan                       planFlags
 	bootstrapKey, dryRun, json bool
 	withoutBackup              bool
@@ -40,24 +40,24 @@ func keyVerbs(inv *invocation) []command {
 			Long: "The command replaces the key for the LwM2M server and the bootstrap key. A device with a bootstrap key gets its new keys " +
 				"only after a successful backup contains them. The campaign begins with a few devices, and pauses if they do not come back. " +
 				"A device's old key stays valid until the device uses the new one. See docs/leaked-keys.md.",
-			Run: k.rotate, Flags: k.rotateFlags, Once: "group filter"},
-		{Use: "status [DEVICE...]", Short: "count the devices for which an older key is still valid, by cause", Run: k.status, Once: "group filter",
+			Run: k.rotate, Flags: k.rotateFlags},
+		{Use: "status [DEVICE...]", Short: "count the devices for which an older key is still valid, by cause", Run: k.status,
 			Flags: func(f *flagSet) {
-				k.selectionFlags(f)
+				k.selected.flags(f)
 				f.BoolVar(&k.json, "json", false, "print the counts as JSON")
 			}},
-		{Use: "retire [DEVICE...]", Short: "end the older keys of devices, including older bootstrap keys", Run: k.retire, Once: "group filter",
+		{Use: "retire [DEVICE...]", Short: "end the older keys of devices, including older bootstrap keys", Run: k.retire,
 			Long: "The command first says how many devices it will lock out. If there are any, it changes nothing until you confirm that.",
 			Flags: func(f *flagSet) {
-				k.selectionFlags(f)
+				k.selected.flags(f)
 				f.BoolVar(&k.dryRun, "dry-run", false, "only say how many devices would be locked out")
 				f.BoolVar(&k.yes, "yes", false, "end the keys even if devices still need them; the same as --confirm "+credentials.LockOutCode)
 			}},
-		{Use: "allow-bootstrap [DEVICE...]", Short: "let devices fetch their keys by unencrypted bootstrap again", Run: k.allowBootstrap, Once: "group filter",
+		{Use: "allow-bootstrap [DEVICE...]", Short: "let devices fetch their keys by unencrypted bootstrap again", Run: k.allowBootstrap,
 			Long: "The unencrypted bootstrap closes a minute after a device has first used its key. The command opens it for one bootstrap " +
 				"within 24 hours. While it is open, anybody who knows the endpoint name can obtain the key. See docs/leaked-keys.md.",
 			Flags: func(f *flagSet) {
-				k.selectionFlags(f)
+				k.selected.flags(f)
 				f.BoolVar(&k.always, "always", false, "keep it open, for devices that bootstrap at every start")
 				f.BoolVar(&k.unused, "unused", false, "after a restore, open the bootstrap of devices that have not used their key yet, until they do")
 				f.BoolVar(&k.revoke, "revoke", false, "take an earlier permission back")
@@ -65,13 +65,8 @@ func keyVerbs(inv *invocation) []command {
 	}
 }
 
-func (k *keysCommand) selectionFlags(f *flagSet) {
-	f.StringVar(&k.selected.group, "group", "", "select the devices"+groupFlagHelp)
-	f.StringVar(&k.selected.filter, "filter", "", "select the devices that match this search `FILTER`; '*' selects all devices")
-}
-
 func (k *keysCommand) rotateFlags(f *flagSet) {
-	k.selectionFlags(f)
+	k.selected.flags(f)
 	f.BoolVar(&k.bootstrapKey, "bootstrap-key", true, "replace the bootstrap key too; with --bootstrap-key=false, whoever has that key can obtain the new one")
 	f.BoolVar(&k.withoutBackup, "without-backup", false, "deliver new bootstrap keys without waiting for a backup, after a confirmation")
 	declareField(f, &k.plan.edits, "canary", &k.plan.Canary.Devices, asOptionalCount, "start with `N` devices (default 1% of the devices, at least 3 and at most 50)")
@@ -81,14 +76,14 @@ func (k *keysCommand) rotateFlags(f *flagSet) {
 
 // selections converts the arguments and flags. Without any, the result selects all devices.
 func (k *keysCommand) selections() (list []credentials.RotationSelection, err error) {
-	if len(k.arguments) == 0 {
-		search, err := k.selected.search(k.invocation)
-		return []credentials.RotationSelection{{Filter: cmp.Or(search.String(), platform.AllDevices)}}, err
+	if len(k.arguments) == 0 && !k.selected.isOnlyDevices() {
+		filter, _, err := k.selected.review(k.invocation)
+		return []credentials.RotationSelection{{Filter: cmp.Or(filter, platform.AllDevices)}}, err
 	}
-	if k.selected.isSet() {
-		return nil, wrong("DEVICE cannot be combined with --group or --filter")
+	if k.selected.isSet() && !k.selected.isOnlyDevices() {
+		return nil, wrong("DEVICE cannot be combined with --group or --filter; use --device instead")
 	}
-	for _, argument := range k.arguments {
+	for _, argument := range slices.Concat(k.arguments, k.selected.devices) {
 		name, err := k.endpointOf(argument)
 		if err != nil {
 			return nil, err
@@ -312,12 +307,8 @@ func (k *keysCommand) reportRejected(outcome credentials.RotationOutcome) error 
 }
 
 // warnOfMissingKeys says how many of the selected devices may hold a key that an export of their newest keys lacks.
-func (s exportSelection) warnOfMissingKeys(inv *invocation) {
-	search, err := s.search(inv)
-	if err != nil { // the export reports it
-		return
-	}
-	selection := credentials.RotationSelection{Filter: cmp.Or(search.String(), platform.AllDevices)}
+func (inv *invocation) warnOfMissingKeys(filter string) {
+	selection := credentials.RotationSelection{Filter: cmp.Or(filter, platform.AllDevices)}
 	c := credentials.RotationClient{API: inv.api.client(), Selections: []credentials.RotationSelection{selection}}
 	status, err := c.Status(context.Background())
 	if err == nil && status.Harms() > 0 {

@@ -26,15 +26,11 @@ func (m *measurementsCommand) export() error {
 	if err != nil {
 		return err
 	}
-	query, err := m.measurementQuery()
+	query, err := m.selectionQuery()
 	if err != nil {
 		return err
 	}
 	x := measurementExport{measurementsCommand: m, node: m.api.withoutTimeout(), fileFormat: format}
-	x.selection, err = m.selectionFilter(query)
-	if err != nil {
-		return err
-	}
 	return m.exportTo(m.output, func(ctx context.Context, to io.Writer, isFile bool) error {
 		stdout, isTerminal := m.fileOutput()
 		x.to = to
@@ -100,21 +96,23 @@ func (inv *invocation) exportTo(path string, write func(ctx context.Context, to 
 	return err
 }
 
-// selectionFilter returns the search filter that --group and --filter make, or "" without these flags. It fails if they
-// select no device.
-func (m *measurementsCommand) selectionFilter(query url.Values) (string, error) {
-	if !m.selected.isSet() {
-		return "", nil
-	}
-	if query.Has("source") {
-		return "", wrong("specify either one device, or --group and --filter")
-	}
-	_, _, err := m.selected.devices(m.invocation)
+// selectionQuery returns the query parameters that select the measurements, except for --series. It fails if no device is
+// selected.
+func (m *measurementsCommand) selectionQuery() (url.Values, error) {
+	err := m.checkArguments()
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	parsed, err := m.selected.parse(m.invocation)
-	return parsed.String(), err
+	if !m.selected.isSet() || m.selected.isOnlyDevices() {
+		return m.query()
+	}
+	query, err := m.entryQuery()
+	if err != nil {
+		return nil, err
+	}
+	filter, err := m.selected.reviewForExport(m.invocation)
+	query.Set("q", filter)
+	return query, err
 }
 
 // untilSignal returns a context that is cancelled by Ctrl-C or SIGTERM. It prompts for the password

@@ -29,7 +29,6 @@ type measurementExport struct {
 	*measurementsCommand
 	node       *nodeAPI // without a time limit
 	fileFormat string   // a value of the route's parameter format
-	selection  string   // the search filter for the devices, if there is one
 
 	to       io.Writer
 	forExcel bool          // CSV begins with a byte order mark, and uses CR LF line endings
@@ -63,7 +62,7 @@ func adviseSelection(err error) error {
 func (x *measurementExport) exportQuery(query url.Values) url.Values {
 	query = maps.Clone(query)
 	query.Set("format", x.fileFormat)
-	for name, value := range map[string]string{"q": x.selection, "series": x.series, "every": x.every} {
+	for name, value := range map[string]string{"series": x.series, "every": x.every} {
 		if value != "" {
 			query.Set(name, value)
 		}

@@ -17,7 +17,6 @@ type measurementsCommand struct {
 	dataFilter
 	series, output string
 	format, every  string
-	selected       exportSelection
 }
 
 func init() { register(declareMeasurements) }
@@ -44,14 +43,13 @@ With --json, each matching measurement is printed with all of its series, even i
 				m.listFlags(f)
 			}},
 			{Use: "export [DEVICE]", Short: "export all matching measurements or their summaries as CSV or Parquet, oldest first",
-				Run: m.export, Once: "group filter format every",
+				Run: m.export, Once: "format every",
 				Long: `In CSV, text that a spreadsheet would interpret as a formula is prefixed with an apostrophe.
 In Parquet, times are always in UTC. --zone still applies to --since, --until and the periods of --every.
-With --group or --filter, the measurements of one device follow those of another.
+If you select several devices, the measurements of one device follow those of another.
 If the export fails, the exit status is 1, and the last line of the output states that the export is incomplete.`,
 				Flags: func(f *flagSet) {
 					filterFlags(f)
-					m.selected.flags(f)
 					f.StringVar(&m.output, "output", "", "write to this `FILE` instead of standard output; a CSV file gets a form that Excel can "+
 						"open, and the file is created or replaced only if the export completes")
 					f.StringVar(&m.format, "format", "", "write this `FORMAT`: csv or parquet; the default is parquet for a file whose name "+
@@ -65,16 +63,15 @@ If the export fails, the exit status is 1, and the last line of the output state
 	}
 }
 
-// measurementQuery converts the DEVICE argument and the flags, except for --series, into the query parameters of the
-// measurement API.
-func (m *measurementsCommand) measurementQuery() (url.Values, error) {
+// checkArguments takes the DEVICE argument, and checks the form of --series.
+func (m *measurementsCommand) checkArguments() error {
 	if err := m.deviceFromArgument(); err != nil {
-		return nil, err
+		return err
 	}
 	if name := strings.TrimSpace(m.series); strings.HasPrefix(name, ".") || strings.HasSuffix(name, ".") {
-		return nil, wrong("--series %q is not valid: specify a series name such as c8y_Temperature.T", m.series)
+		return wrong("--series %q is not valid: specify a series name such as c8y_Temperature.T", m.series)
 	}
-	return m.query()
+	return nil
 }
 
 // withSeries translates the --series flag, which has the form FRAGMENT.SERIES, into parameters of the
@@ -106,7 +103,11 @@ func (m *measurementsCommand) wantsSeries(name string) bool {
 }
 
 func (m *measurementsCommand) list() error {
-	query, err := m.measurementQuery()
+	err := m.checkArguments()
+	if err != nil {
+		return err
+	}
+	query, err := m.query()
 	if err == nil {
 		query, err = m.withSeries(query)
 	}

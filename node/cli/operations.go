@@ -35,7 +35,7 @@ func declareOperations(inv *invocation) command {
 until the device can be reached, then executing, and finally successful or failed. DEVICE is the endpoint name or the ID of a device.`,
 		Verbs: []command{
 			{Use: "list [DEVICE]", Short: "list operations, newest first", Run: o.list, Flags: func(f *flagSet) {
-				f.StringVar(&o.device, "device", "", "list only the operations of this `DEVICE`")
+				o.selected.flags(f)
 				f.StringVar(&o.status, "status", "", "list only operations with this `STATUS`: pending, executing, successful or failed")
 				f.StringVar(&o.since, "since", "", since)
 				f.IntVar(&o.last, "last", 50, "list only the newest `N` operations")
@@ -44,12 +44,11 @@ until the device can be reached, then executing, and finally successful or faile
 			{Use: "show ID", Short: "show an operation and its result", Run: o.show, Flags: func(f *flagSet) {
 				f.BoolVar(&o.json, "json", false, "print the operation as JSON")
 			}},
-			{Use: "cancel [ID...]", Short: "cancel pending operations", Run: o.cancel,
+			{Use: "cancel [ID...]", Short: "cancel pending operations, selected by ID or by their devices", Run: o.cancel,
 				Long: "A cancelled operation gets the status failed, and is not sent to the device any more. " +
 					"If the device has already received the request without responding, it may still carry it out.", Flags: func(f *flagSet) {
-					f.StringVar(&o.device, "device", "", "cancel all pending operations of this `DEVICE`, instead of specifying "+
-						"operation IDs")
-					f.StringVar(&o.since, "since", "", "with --device, "+since)
+					o.selected.flags(f)
+					f.StringVar(&o.since, "since", "", "with --device, --group or --filter, "+since)
 				}},
 		},
 	}
@@ -73,14 +72,9 @@ func (o *operationsCommand) query() (url.Values, error) {
 		}
 		q.Set("dateFrom", string(platform.AppendTime(nil, from)))
 	}
-	if o.device != "" {
-		t, err := o.findDevice(o.device)
-		if err != nil {
-			return nil, err
-		}
-		q.Set("deviceId", t.id.String())
-	}
-	return q, nil
+	found, err := o.selected.lookUp(o.invocation)
+	found.addTo(q, "deviceId")
+	return q, err
 }
 
 // parseSince parses a time, a date, or an age such as 2h or 7d. A time without a zone is interpreted as
@@ -217,7 +211,7 @@ func (o *operationsCommand) show() error {
 	return nil
 }
 
-// cancel cancels the operations with the given IDs, or all pending operations of the --device. After a
+// cancel cancels the operations with the given IDs, or all pending operations of the selected devices. After a
 // failure, it continues with the remaining operations.
 func (o *operationsCommand) cancel() error {
 	list := o.arguments
@@ -227,15 +221,18 @@ func (o *operationsCommand) cancel() error {
 		}
 	}
 	switch {
-	case len(list) == 0 && o.device == "":
-		return wrong("specify the IDs of the operations to cancel, or use --device to cancel all pending operations of a device")
-	case len(list) > 0 && o.device != "":
-		return wrong("operation IDs cannot be combined with --device")
-	case o.since != "" && o.device == "":
-		return wrong("when cancelling operations, --since can be used only with --device")
-	case o.device != "":
+	case len(list) == 0 && !o.selected.isSet():
+		return wrong("specify the IDs of the operations to cancel, or use --device, --group or --filter to cancel all pending operations of devices")
+	case len(list) > 0 && o.selected.isSet():
+		return wrong("operation IDs cannot be combined with --device, --group or --filter")
+	case o.since != "" && !o.selected.isSet():
+		return wrong("when cancelling operations, --since can be used only with --device, --group or --filter")
+	case o.selected.isSet():
 		o.status = string(platform.Pending)
 		query, err := o.query()
+		if err == nil && o.selected.filter != "" {
+			err = o.confirmFilter(query.Get("q"))
+		}
 		if err != nil {
 			return err
 		}

@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -14,11 +14,13 @@ import (
 func init() { register(declareRefusals) }
 
 func declareRefusals(inv *invocation) command {
+	var selected selection
 	return command{
-		Use: "refusals [TEXT]", Short: "show which devices were rejected, and why", Topic: cmdtree.Devices, Run: inv.listRefusals,
+		Use: "refusals [TEXT]", Short: "show which devices were rejected, and why", Topic: cmdtree.Devices,
+		Run: func() error { return inv.listRefusals(&selected) }, Flags: selected.flags,
 		Long: `A refusal is a record that the server rejected a device, for example because of a wrong key. The command lists the 100 most
 recent refusals across all nodes, newest first. With TEXT, it lists only refusals whose endpoint name, PSK identity, address or
-device ID contains that text.
+device ID contains that text. --device, --group and --filter also choose among these 100.
 
 Only users of the management tenant can see the refusals of unknown devices. A node's refusals are lost when the node stops.`,
 	}
@@ -27,9 +29,16 @@ Only users of the management tenant can see the refusals of unknown devices. A n
 // listRefusals prints the recently rejected connection attempts of devices. If an argument is given, it
 // prints only the attempts whose endpoint name, identity, subject, address or device ID contains that
 // text.
-func (inv *invocation) listRefusals() error {
+func (inv *invocation) listRefusals(selected *selection) error {
+	found, err := selected.lookUp(inv)
+	if err != nil {
+		return err
+	}
+	query := url.Values{}
+	found.addTo(query, "")
 	var all api.Refusals
-	if err := inv.ask(http.MethodGet, platform.RefusalsPath, nil, &all); err != nil {
+	err = inv.fetch(platform.RefusalsPath, query, &all)
+	if err != nil {
 		return err
 	}
 	for _, m := range all.Missing {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,7 @@ type reportsCommand struct {
 	definition mail.ReportDefinition
 	period     string
 	json       bool
+	selected   selection
 }
 
 func init() { register(declareReports) }
@@ -56,6 +58,7 @@ The nodes must have been started with a mail server. See docs/mail.md for detail
 
 func (r *reportsCommand) declareDefinitionFlags(f *flagSet) {
 	d := &r.definition
+	r.selected.commandFlags(f)
 	f.StringVar(&d.Type, "type", "", "the `TYPE` of the report: consumption or alarms")
 	f.StringVar(&d.Query, "query", "", "the parameters of the export as a `QUERY` string, such as "+
 		"'q=group:North&series=W.use&unit=l&kind=total' or severity=CRITICAL")
@@ -90,6 +93,27 @@ func (r *reportsCommand) readChange() (c mail.ReportChange, given bool) {
 	return c, given || len(d.To) > 0
 }
 
+// addSelection puts the selected devices into the query of a change, in place of the devices that the query selects.
+func (r *reportsCommand) addSelection(c *mail.ReportChange, query string) error {
+	found, err := r.selected.lookUp(r.invocation)
+	if err != nil || !r.selected.isSet() {
+		return err
+	}
+	pairs := []string{"q=" + mail.EscapeValue(found.text())}
+	for pair := range strings.SplitSeq(query, "&") {
+		name, _, _ := strings.Cut(pair, "=")
+		selects := slices.Contains([]string{"q", "group", "source"}, name)
+		if selects && c.Query != nil {
+			return wrong("--query must not have the parameter %s if you select the devices with --device, --group or --filter", name)
+		}
+		if !selects && pair != "" {
+			pairs = append(pairs, pair)
+		}
+	}
+	c.Query = new(strings.Join(pairs, "&"))
+	return nil
+}
+
 func (r *reportsCommand) add() error {
 	c, _ := r.readChange()
 	switch {
@@ -97,6 +121,10 @@ func (r *reportsCommand) add() error {
 		return wrong("--type is required: specify consumption or alarms")
 	case len(c.To) == 0:
 		return wrong("--to is required, for example --to ops@example.com")
+	}
+	err := r.addSelection(&c, r.definition.Query)
+	if err != nil {
+		return err
 	}
 	c.Name = r.name()
 	var made mail.Report
@@ -109,8 +137,20 @@ func (r *reportsCommand) add() error {
 
 func (r *reportsCommand) change() error {
 	c, given := r.readChange()
-	if !given {
+	if !given && !r.selected.isSet() {
 		return wrong("no change was specified: pass at least one flag")
+	}
+	before := mail.Report{}
+	before.Query = r.definition.Query
+	var err error
+	if r.selected.isSet() && c.Query == nil {
+		err = r.ask(http.MethodGet, r.path(), nil, &before)
+	}
+	if err == nil {
+		err = r.addSelection(&c, before.Query)
+	}
+	if err != nil {
+		return err
 	}
 	return r.update(c, "changed")
 }

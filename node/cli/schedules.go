@@ -19,6 +19,8 @@ type schedulesCommand struct {
 	paused bool
 	json   bool
 	limit  int
+
+	selected selection
 }
 
 // shownRuns is the number of runs that `dormouse schedules show` lists.
@@ -66,8 +68,7 @@ func (s *schedulesCommand) declareDefinitionFlags(f *flagSet) {
 		}))
 	}
 	c := &s.change
-	text(&c.Filter, "filter", "select the devices that match this search `FILTER`, such as 'type:water'; '*' selects all devices")
-	text(&c.Group, "group", "select the devices"+groupFlagHelp)
+	s.selected.commandFlags(f)
 	text(&c.Cron, "cron", "run at the times of this cron `EXPRESSION`, such as '30 2 * * *' for 02:30 on every day")
 	text(&c.TimeZone, "time-zone", "the time `ZONE` of the cron expression, such as Europe/Berlin; the default is UTC")
 	text(&c.MaxDelay, "max-delay", "let a run start at most this `DURATION` late; the default is 1h")
@@ -81,18 +82,17 @@ func (s *schedulesCommand) name() string { return s.arguments[0] }
 
 func (s *schedulesCommand) path() string { return schedules.Address(s.name()) }
 
-// completeChange adds the command to the request, and replaces the name of a group by its ID.
+// completeChange adds the selection and the command to the request.
 func (s *schedulesCommand) completeChange() error {
 	c := &s.change
-	if c.Group != nil && c.Filter != nil {
-		return wrong("select the devices with either --filter or --group")
-	}
-	if c.Group != nil {
-		group, err := s.findGroup(*c.Group)
-		if err != nil {
-			return err
-		}
-		c.Group = &group.ID
+	found, err := s.selected.lookUp(s.invocation)
+	switch {
+	case err != nil:
+		return err
+	case s.selected.isOnlyGroup():
+		c.Group = new(found.group.String())
+	case s.selected.isSet():
+		c.Filter = new(found.text())
 	}
 	if len(s.arguments) > 1 {
 		text, err := s.operationText(s.arguments[1:])
@@ -109,8 +109,8 @@ func (s *schedulesCommand) add() error {
 	switch {
 	case s.change.Cron == nil:
 		return wrong("--cron is required, for example --cron '30 2 * * *'")
-	case s.change.Group == nil && s.change.Filter == nil:
-		return wrong("select the devices with either --filter or --group")
+	case !s.selected.isSet():
+		return errNoSelection
 	}
 	if err := s.completeChange(); err != nil {
 		return err

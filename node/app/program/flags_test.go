@@ -111,7 +111,7 @@ func TestFlagsThatWouldChangeTheResultAreRefused(t *testing.T) {
 		"devices import - --group g", "devices import - --generate", "devices remove m1 --silent 7d", "devices remove-all - --state suspended", "devices remove-all - --format leshan",
 		"devices remove m1 --keys", "devices remove m1 --psk id", "devices remove-all - --keys", "devices list --psk id", "devices export --format leshan",
 		"decoders remove a --secret-file f", "decoders remove a --authorization-file f", "decoders try a 00 --timeout 5s",
-		"operations cancel --device m1 --device m2", "devices list --state active --state suspended", "tail --filter a --filter b", "tail --device ~",
+		"operations cancel --group a --group b", "devices list --state active --state suspended", "tail --filter a --filter b", "tail --device ~",
 		"certificates revoke --file a --file b",
 		"bulk list --start 2027-03-01T02:00Z", "bulk devices 1 --wait 5s",
 		"bulk cancel 1 --device m1", "bulk cancel 1 --start 2027-03-01T02:00Z", "bulk list --group g", "bulk retry 1 --filter *",

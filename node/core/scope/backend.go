@@ -216,15 +216,21 @@ func (b Backend) DeviceObjects(ctx context.Context, id ids.Object) (api.DeviceOb
 // Rules returns empty rules, because a limited user cannot configure devices.
 func (Backend) Rules() provision.Rules { return provision.Rules{} }
 
-// Operations lists the operations of one device in the scope. Like a nonexistent device, a foreign device
+// Operations lists the operations of selected devices in the scope. Like a nonexistent device, a foreign device
 // has no operations.
 func (b Backend) Operations(ctx context.Context, f api.OperationFilter, p api.Page) (none api.List[platform.Operation], err error) {
-	if !f.HasDevice || f.HasAgent || f.Bulk != 0 {
+	if !f.HasDevice && f.Devices == nil || f.HasAgent || f.Bulk != 0 {
 		return none, api.Refuse(api.ErrForbidden, "A user who is limited to device groups can list only the operations "+
-			"of one device. Specify the parameter deviceId, without agentId and bulkOperationId.")
+			"of selected devices. Specify the parameter deviceId, device, group or filter, without agentId and bulkOperationId.")
 	}
-	if inScope, err := b.contains(ctx, f.Device); err != nil || !inScope {
-		return none, err
+	if b.inner == nil {
+		return none, ErrDenied
+	}
+	if f.HasDevice {
+		inScope, err := b.contains(ctx, f.Device)
+		if err != nil || !inScope {
+			return none, err
+		}
 	}
 	f.ForLimitedUser = true
 	list, err := b.inner.Operations(ctx, f, p)

@@ -22,11 +22,11 @@ var _ api.Telemetry = Telemetry{}
 func (b Backend) Telemetry(t api.Telemetry) Telemetry { return Telemetry{b, t} }
 
 // AdviceToNameSource ends the refusal of a list that names no source. The command line replaces it with its own advice.
-const AdviceToNameSource = "Specify the parameter source."
+const AdviceToNameSource = "Specify the parameter source, device, group or filter."
 
 func errNeedsSource(what string) error {
 	return api.Refuse(api.ErrForbidden,
-		"A user who is limited to device groups can list %s only for one device or group. %s", what, AdviceToNameSource)
+		"A user who is limited to device groups can list %s only for selected devices. %s", what, AdviceToNameSource)
 }
 
 func errNoRecord(what, id string) error {
@@ -42,7 +42,7 @@ func (t Telemetry) requireAll(ctx context.Context, sources []ids.Object) error {
 	return err
 }
 
-// Measurements lists the measurements of one source in the scope.
+// Measurements lists the measurements of selected sources in the scope.
 func (t Telemetry) Measurements(ctx context.Context, f api.MeasurementFilter, p api.Page) (none api.List[platform.Measurement], err error) {
 	err = t.requireSource(ctx, f)
 	if err != nil {
@@ -70,6 +70,9 @@ func (t Telemetry) EachSummary(ctx context.Context, f api.MeasurementFilter, per
 }
 
 func (t Telemetry) requireSource(ctx context.Context, f api.MeasurementFilter) error {
+	if !f.HasSource && f.Devices != nil {
+		return nil
+	}
 	if !f.HasSource {
 		return errNeedsSource("measurements")
 	}
@@ -103,7 +106,7 @@ func (t Telemetry) SupportedSeries(ctx context.Context, source ids.Object) ([]se
 
 // Reported lists the events of sources in the scope.
 func (t Telemetry) Reported(ctx context.Context, f api.ReportFilter, p api.Page) (none api.List[platform.Event], err error) {
-	if len(f.Sources) == 0 {
+	if len(f.Sources) == 0 && f.Devices == nil {
 		return none, errNeedsSource("events")
 	}
 	if err := t.restrict(ctx, &f); err != nil {
@@ -135,7 +138,7 @@ func (t Telemetry) restrict(ctx context.Context, f *api.ReportFilter) error {
 	if t.objects.scope == nil {
 		return ErrDenied
 	}
-	if len(f.Sources) == 0 || f.Groups != nil {
+	if len(f.Sources) == 0 && f.Devices == nil || f.Groups != nil {
 		f.Groups = t.objects.scope.Intersect(f.Groups)
 	}
 	return t.requireAll(ctx, f.Sources)

@@ -84,6 +84,7 @@ func notAgentOf(filter api.OperationFilter) error {
 // given device.
 func forDevice(filter api.OperationFilter, device ids.Object) api.OperationFilter {
 	filter.Device = device
+	filter.HasDevice = true
 	filter.Agent = 0
 	filter.HasAgent = false
 	return filter
@@ -92,14 +93,21 @@ func forDevice(filter api.OperationFilter, device ids.Object) api.OperationFilte
 // visitMatching calls visit for each operation that matches the filter, in order, until visit returns false.
 // The argument behind is a paging position: the visits start after the operation with that ID.
 func (v view) visitMatching(ctx context.Context, filter api.OperationFilter, behind ids.Operation, expected int, visit func(*operations.Operation) (bool, error)) error {
-	if !filter.HasAgent {
+	isByDevice := hasFewDevices(filter) && !filter.HasDevice
+	if !filter.HasAgent && !isByDevice {
 		streams, err := v.streams(filter, behind)
 		if err != nil {
 			return err
 		}
 		return v.visit(ctx, streams, filter, expected, visit)
 	}
-	devices, err := v.devicesOfAgent(ctx, filter)
+	var devices []ids.Object
+	var err error
+	if isByDevice {
+		devices = filter.Devices.IDs
+	} else {
+		devices, err = v.devicesOfAgent(ctx, filter)
+	}
 	if err != nil {
 		return err
 	}

@@ -3,12 +3,14 @@ package fleet
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"dormouse/actors/command"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
 	"dormouse/actors/operations"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -364,6 +366,12 @@ func (f *Fleet) findDeletedOperations(ctx context.Context, at owner.Here, a *del
 // Operations lists by time of creation.
 func (f *Fleet) Operations(ctx context.Context, filter api.OperationFilter, p api.Page) (api.List[platform.Operation], error) {
 	var list api.List[platform.Operation]
+	if filter.Devices != nil && coversAllDevices(filter) {
+		err := format.Require(f.env.FormatLevel(), format.Ninth, fmt.Sprintf("list the operations of more than %d selected devices", maxMergedDevices))
+		if err != nil {
+			return list, err
+		}
+	}
 	var behind ids.Operation
 	if p.Cursor != "" {
 		id, err := ids.ParseOperation(p.Cursor)

@@ -21,22 +21,36 @@ import (
 // one status, the leader of each shard therefore scans its own records and sends only the matching IDs.
 
 // canListByStatus reports whether a request to list operations can use the fast path [Fleet.listByStatus].
-// The filter must select by status or fragment, and not by device or bulk operation. The request must neither ask for a
+// The filter must select by status, fragment or many devices, and not by bulk operation. The request must neither ask for a
 // total nor skip more than maxPlaces items.
 func (f *Fleet) canListByStatus(filter api.OperationFilter, p api.Page) bool {
-	isSelective := (filter.Status != "" || filter.FragmentType != "") && coversAllDevices(filter)
+	isSelective := (filter.Status != "" || filter.FragmentType != "" || filter.Devices != nil) && coversAllDevices(filter)
 	needsCounting := p.Total || p.Skip > maxPlaces && p.Cursor == ""
 	return isSelective && !needsCounting && p.Size > 0
 }
 
 func coversAllDevices(filter api.OperationFilter) bool {
-	return !filter.HasDevice && !filter.HasAgent && filter.Bulk == 0
+	return !filter.HasDevice && !filter.HasAgent && filter.Bulk == 0 && !hasFewDevices(filter)
+}
+
+// maxMergedDevices is the number of selected devices up to which a list merges the operations of each device. For more
+// devices, the leaders scan the operations of their shards.
+const maxMergedDevices = 1000
+
+func hasFewDevices(filter api.OperationFilter) bool {
+	return filter.Devices != nil && len(filter.Devices.IDs) <= maxMergedDevices && filter.Bulk == 0
+}
+
+// filterIn returns the filter for the leader of one shard, which needs only its own part of the selected devices.
+func (f *Fleet) filterIn(shard ids.Shard, filter api.OperationFilter) api.OperationFilter {
+	filter.Devices = filter.Devices.In(f.env.Shards, shard)
+	return filter
 }
 
 // countAtLeaders counts the matching operations with one call for each shard.
 func (f *Fleet) countAtLeaders(ctx context.Context, filter api.OperationFilter) (total int64, err error) {
 	counts, err := owner.AskLeaders(f.door, func(shard ids.Shard) (int64, error) {
-		return countOperations.Call(ctx, f, findOperationsArgs{In: shard, Filter: filter})
+		return countOperations.Call(ctx, f, findOperationsArgs{In: shard, Filter: f.filterIn(shard, filter)})
 	})
 	for _, n := range counts {
 		total += n
@@ -124,7 +138,7 @@ func (f *Fleet) gatherOperations(ctx context.Context, filter api.OperationFilter
 			if !isAsked {
 				return nil, nil
 			}
-			return findOperations.Call(ctx, f, findOperationsArgs{shard, filter, cursor, limit})
+			return findOperations.Call(ctx, f, findOperationsArgs{shard, f.filterIn(shard, filter), cursor, limit})
 		})
 		if err != nil {
 			return nil, err

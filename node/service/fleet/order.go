@@ -165,6 +165,7 @@ func wantedOperation(op *operations.Operation, f api.OperationFilter) bool {
 	switch {
 	case f.Status != "" && !slices.Contains(f.Statuses(), platform.Status(op.Status.String())),
 		f.HasDevice && op.Device != f.Device,
+		!f.Devices.Has(op.Device),
 		!f.From.IsZero() && created.Before(f.From.Truncate(time.Millisecond)),
 		!f.To.IsZero() && !created.Before(f.To):
 		return false

@@ -58,6 +58,8 @@ type searchRequest struct {
 
 	Traffic *traffic.Query `json:"traffic,omitempty"` // rank the devices by their traffic
 	Keys    *keyQuery      `json:"keys,omitempty"`    // examine the keys of the devices
+
+	WithIDs bool `json:"withIds,omitempty"` // return the IDs of up to api.MaxSelected matching devices
 }
 
 // searchResult is one node's response to a searchRequest, or the merged responses of several nodes.
@@ -78,6 +80,7 @@ type searchResult struct {
 
 	Traffic []traffic.Candidate `json:"traffic,omitempty"`
 	Keys    keyResult           `json:"keys,omitzero"`
+	IDs     []ids.Object        `json:"ids,omitempty"`
 
 	tree groupTree // the groups in which the requesting node has looked up the names of the filter
 }
@@ -340,6 +343,9 @@ func (l *searcher) scanTable(t *searchindex.Table, column *searchindex.ValueColu
 			continue
 		}
 		l.result.Total++
+		if l.args.WithIDs && l.result.Total <= api.MaxSelected {
+			l.result.IDs = append(l.result.IDs, e.ID())
+		}
 		if q := l.args.Traffic; q != nil && e.ID() > q.After || l.args.Keys != nil {
 			l.matched = append(l.matched, e.ID())
 		}

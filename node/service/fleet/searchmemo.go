@@ -51,7 +51,7 @@ func (l *searcher) keptQuery() *scanQuery {
 	a := l.args
 	_, sortsByResource := l.sortResource()
 	switch {
-	case !l.matchesOnlyTexts(), a.Count, a.Traffic != nil, a.Keys != nil:
+	case !l.matchesOnlyTexts(), a.Count, a.Traffic != nil, a.Keys != nil, a.WithIDs:
 		return nil
 	case a.After != nil, a.Limit > maxKeptRows, sortsByResource, l.search.Order.Ascending() == search.ByGroup:
 		return nil

@@ -25,6 +25,9 @@ type TableSource interface {
 	// GroupWithSubgroups returns the sorted IDs of a group and of all groups below it. It returns
 	// api.ErrNotFound if the ID is not that of a group.
 	GroupWithSubgroups(ctx context.Context, group ids.Object) ([]ids.Object, error)
+	// GroupTree returns all groups.
+	GroupTree(ctx context.Context) (Tree, error)
+	api.DeviceSelector
 }
 
 // TableStore provides and creates the device groups of one tenant.

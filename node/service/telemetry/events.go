@@ -43,7 +43,14 @@ func (s *Service) list(ctx context.Context, f *api.ReportFilter, p api.Page, a r
 	if err := listing.ReadAll(ctx, view.State, f.Sources, view.checkSource); err != nil {
 		return nil, 0, err
 	}
-	all, total, err = s.gatherReports(ctx, a, s.byShard(f.Sources))
+	sources := f.Sources
+	if f.Devices != nil {
+		sources = f.Devices.Among(sources)
+		if len(sources) == 0 {
+			return nil, 0, nil
+		}
+	}
+	all, total, err = s.gatherReports(ctx, a, s.byShard(sources))
 	return all[min(skip, len(all)):], total, err
 }
 

@@ -29,6 +29,10 @@ func (s *Service) EachMeasurement(ctx context.Context, f api.MeasurementFilter, 
 
 // eachInBlocks is EachMeasurement by means of blocks, in the order that the empty heap defines.
 func (s *Service) eachInBlocks(ctx context.Context, f api.MeasurementFilter, order shardHeap, visit func(*api.StoredMeasurement) error) error {
+	f, err := s.simplifySelection(f)
+	if err != nil {
+		return err
+	}
 	return s.Options.Door.Pacer.Run(ctx, owner.ExportWork, func(ctx context.Context) error {
 		shards := listing.ShardRange(0, ids.Shard(s.Env.Shards))
 		if f.HasSource {
@@ -84,8 +88,11 @@ func (s *Service) mergeShards(ctx context.Context, a findArgs, shards []ids.Shar
 // measurements to the heap.
 func (s *Service) openShards(ctx context.Context, a findArgs, shards []ids.Shard, open *shardHeap) error {
 	return listing.AskAllInOrder(s.State, shards, func(shard ids.Shard) (*shardReader, error) {
+		a, isNeeded := a.in(s.Env.Shards, shard)
+		if !isNeeded {
+			return new(shardReader), nil
+		}
 		r := &shardReader{rest: &blockArgs{findArgs: a, Bytes: minBlockBytes}}
-		r.rest.In = shard
 		return r, s.loadBlock(ctx, r)
 	}, func(r *shardReader) (more bool, err error) {
 		found, err := s.advance(ctx, r)

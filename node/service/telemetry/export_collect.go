@@ -174,7 +174,7 @@ func (c *collector) scanBucket(w history.Window, span int64) error {
 	// The devices are visited in ascending order for either order of the list, so that their shapes can be read ahead.
 	c.scanned = history.Window{From: w.From, To: w.To}
 	var failed error
-	err := c.all.PointsIn(bucket, &c.scanned, nil, func(device ids.Object, p *series.Point) bool {
+	err := c.pointsIn(bucket, &c.scanned, func(device ids.Object, p *series.Point) bool {
 		failed = c.collect(device, p)
 		if c.size > 2*c.budget {
 			c.cut()

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/node/api"
 	"dormouse/node/core/owner"
 )
 
@@ -30,10 +31,12 @@ type findArgs struct {
 	Inline   int        `json:"inline,omitempty"` // for rows above this size, return only the size; 0 returns all rows in full
 	Only     []string   `json:"only,omitempty"`   // if set, return only the measurements with these IDs
 	Peek     bool       `json:"peek,omitempty"`   // IDs are sufficient, and may include deleted measurements
+
+	Devices *api.DeviceSet `json:"devices,omitempty"` // if set, Device is 0, and only these devices are read
 }
 
 // usesIndex reports whether the call can be served from the in-memory indexes.
-func (a *findArgs) usesIndex() bool { return a.Device == 0 && !a.Count }
+func (a *findArgs) usesIndex() bool { return a.Device == 0 && a.Devices == nil && !a.Count }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
 func (a findArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
@@ -202,7 +205,7 @@ func (f *finder) scanDevice(from, to int64) error {
 // bucket adds the matching measurements of all devices in one time bucket to the list.
 func (f *finder) bucket(b series.Bucket) error {
 	var failed error
-	err := f.all.PointsIn(b, &f.window, nil, func(device ids.Object, p *series.Point) bool {
+	err := f.pointsIn(b, &f.window, func(device ids.Object, p *series.Point) bool {
 		failed = f.add(device, p)
 		if failed == nil {
 			failed = f.stopIfNothingCanMatch()
@@ -212,6 +215,36 @@ func (f *finder) bucket(b series.Bucket) error {
 	})
 	f.list.end()
 	return cmp.Or(err, failed)
+}
+
+// pointsIn visits the measurements of the requested devices in one time bucket, device by device. The function visit may
+// narrow the window.
+func (f *finder) pointsIn(b series.Bucket, w *history.Window, visit func(ids.Object, *series.Point) bool) error {
+	if f.args.Devices == nil {
+		return f.all.PointsIn(b, w, nil, visit)
+	}
+	cursor, done := wire.Cursor(f.all.State, f.all.Shard)
+	defer done()
+	for _, device := range f.args.Devices.IDs {
+		from := max(w.From, b.Start())
+		to := min(w.To, b.End())
+		if from >= to || f.ctx.Err() != nil {
+			break
+		}
+		p := history.Place{State: cursor, Shard: f.all.Shard, Tenant: f.all.Tenant, Device: device}
+		for point, err := range p.Points(from, to, w.Reverse, nil) {
+			if err != nil {
+				return err
+			}
+			if point.Time < w.From || point.Time >= w.To {
+				break
+			}
+			if !visit(device, point) {
+				return nil
+			}
+		}
+	}
+	return f.ctx.Err()
 }
 
 // add counts a measurement if it matches the filter and has not expired, and adds the measurement to

@@ -103,7 +103,7 @@ func (f *lifecycleFinder) addIndexed(t lifecycle.Type, objects *tenantObjects) e
 			return false, nil
 		}
 		source, isKnown := f.checked[e.Device]
-		if isKnown && !source.isOwned || !objects.mayOwn(e.Device) || !f.matches(e.Device, t, e.At()) || !f.members.contains(e.Device) {
+		if isKnown && !source.isOwned || !objects.mayOwn(e.Device) || !f.matches(e.Device, t, e.At()) || !f.selects(e.Device) {
 			return true, nil
 		}
 		record, err := e.ReadRecord(f.all.State, f.all.Shard)

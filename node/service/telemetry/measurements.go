@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -33,13 +34,42 @@ func (s *Service) Measurements(ctx context.Context, f api.MeasurementFilter, p a
 // findArgsOf returns the arguments that select all measurements of a filter, without a shard.
 func findArgsOf(f api.MeasurementFilter) findArgs {
 	return findArgs{
-		Device: f.Source, Type: f.Type, Fragment: f.Fragment, Series: f.Series, Revert: f.Revert,
+		Device: f.Source, Type: f.Type, Fragment: f.Fragment, Series: f.Series, Revert: f.Revert, Devices: f.Devices,
 		From: unix(f.From, 0), To: unix(f.To, series.MaxTime+1),
 	}
 }
 
+// simplifySelection turns a selection of one device into a source, which is the cheapest form. Several devices can be
+// selected only from format level 9 on, because an earlier node would return the measurements of all devices.
+func (s *Service) simplifySelection(f api.MeasurementFilter) (api.MeasurementFilter, error) {
+	if f.Devices == nil {
+		return f, nil
+	}
+	selected := f.Devices.IDs
+	if f.HasSource {
+		selected = f.Devices.Among([]ids.Object{f.Source})
+	}
+	if len(selected) == 1 {
+		f.Source, f.HasSource, f.Devices = selected[0], true, nil
+		return f, nil
+	}
+	f.Source, f.HasSource, f.Devices = 0, false, &api.DeviceSet{IDs: selected}
+	return f, format.Require(s.Env.FormatLevel(), format.Ninth, "list the measurements of several selected devices")
+}
+
+// in returns the arguments for one shard, and reports whether that shard has any of the requested devices.
+func (a findArgs) in(shards ids.Shards, shard ids.Shard) (_ findArgs, isNeeded bool) {
+	a.In = shard
+	a.Devices = a.Devices.In(shards, shard)
+	return a, a.Devices == nil || len(a.Devices.IDs) > 0
+}
+
 // storedMeasurements is [Service.Measurements] without the conversion to the API's form.
 func (s *Service) storedMeasurements(ctx context.Context, f api.MeasurementFilter, p api.Page) (list api.List[api.StoredMeasurement], err error) {
+	f, err = s.simplifySelection(f)
+	if err != nil {
+		return list, err
+	}
 	a := findArgsOf(f)
 	a.After = p.Cursor
 	a.Limit = p.Size + 1
@@ -133,8 +163,10 @@ func (s *Service) gather(ctx context.Context, a findArgs, first, end ids.Shard) 
 		slices.Reverse(shards)
 	}
 	err = listing.AskInOrder(s.State, shards, func(shard ids.Shard) (part, error) {
-		a := a
-		a.In = shard
+		a, isNeeded := a.in(s.Env.Shards, shard)
+		if !isNeeded {
+			return part{}, nil
+		}
 		return findMeasurements.Call(ctx, s, a)
 	}, func(p part) (more bool, err error) {
 		found, err := p.appendTo(nil)

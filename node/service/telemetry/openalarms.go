@@ -28,7 +28,7 @@ func (f *reportFinder) addFromTable(t *alarmTable) error {
 	}
 	cleared := f.total
 	matches := func(r *alarmRow) bool {
-		return f.args.matchesKind(r.alarmType.Value(), r.severity, r.status) && !leaving[r.source] && f.members.contains(r.source)
+		return f.args.matchesKind(r.alarmType.Value(), r.severity, r.status) && !leaving[r.source] && f.selects(r.source)
 	}
 	rows := t.rows[:sort.Search(len(t.rows), func(i int) bool { return t.rows[i].time >= f.args.To })]
 	rows = rows[sort.Search(len(rows), func(i int) bool { return rows[i].time >= f.args.From }):]

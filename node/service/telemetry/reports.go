@@ -40,6 +40,23 @@ type reportArgs struct {
 
 	// Candidates, if set, include all of the shard's sources that belong to Groups. See Service.CandidatesOf.
 	Candidates []ids.Object `json:"candidates,omitempty"`
+
+	among *api.DeviceSet // see withManyDevicesAsFilter
+}
+
+// maxSeekedDevices is the number of requested devices up to which a shard reads the records of each device.
+const maxSeekedDevices = 128
+
+// withManyDevicesAsFilter lets a list for many devices use the shard's indexes, like a list of all devices whose results are
+// filtered. A total of events needs all records of the devices anyway.
+func (a *reportArgs) withManyDevicesAsFilter() *reportArgs {
+	if len(a.Devices) <= maxSeekedDevices || len(a.Only) > 0 || a.Count && !a.Alarms {
+		return a
+	}
+	filtered := *a
+	filtered.among = api.NewDeviceSet(slices.Clone(a.Devices))
+	filtered.Devices = nil
+	return &filtered
 }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
@@ -66,6 +83,7 @@ var findReports = owner.New("findReports", owner.Again, (*Service).findReports)
 // findReports returns one shard's part of a list of events or alarms, including lifecycle events and
 // open alarms.
 func (s *Service) findReports(ctx context.Context, at owner.Here, a *reportArgs) (reports, error) {
+	a = a.withManyDevicesAsFilter()
 	open, err := s.openRowsFor(ctx, a)
 	if err != nil {
 		return reports{}, err
@@ -93,6 +111,9 @@ func (s *Service) collectReports(ctx context.Context, a *reportArgs, open *openR
 		all: history.Everyone{State: s.local(), Shard: a.In, Tenant: tenant}, members: newGroupMembers(s.local(), a.In, a.Groups),
 	}
 	f.sources = a.Devices
+	if a.among != nil {
+		f.sources = a.among.IDs
+	}
 	if len(a.Candidates) > 0 && found {
 		f.sources, err = withoutLeaving(&f.all, a.Candidates)
 		if err != nil || len(f.sources) == 0 {
@@ -136,6 +157,11 @@ type reportFinder struct {
 
 	members *groupMembers
 	sources []ids.Object // the only sources that can match; empty means any
+}
+
+// selects reports whether a source is among the requested devices and groups.
+func (f *reportFinder) selects(source ids.Object) bool {
+	return f.args.among.Has(source) && f.members.contains(source)
 }
 
 // onlyOpen reports whether a status filter matches only open alarms, that is, whether it is not empty
@@ -247,7 +273,7 @@ func (f *reportFinder) add(r history.Report) {
 // take counts a matching event or alarm, and adds it to the list if it may belong on the requested
 // page. It skips an item whose source is outside the requested groups.
 func (f *reportFinder) take(at position, sourceName string, id func() string, stored func([]byte) []byte) {
-	if !f.args.Count && f.list.beyond(at) || !f.members.contains(at.Device) { // the first test saves a read
+	if !f.args.Count && f.list.beyond(at) || !f.selects(at.Device) { // the first test saves a read
 		return
 	}
 	f.total++

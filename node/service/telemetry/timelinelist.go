@@ -43,6 +43,7 @@ func (f *reportFinder) addIndexedReports() (isFilled bool, err error) {
 		data = Alarms
 	}
 	lookups := 0
+	skipped := 0 // the entries of devices that were not requested
 	isFilled = true
 	leaving, err := f.all.LeavingDevices()
 	if err != nil {
@@ -51,6 +52,11 @@ func (f *reportFinder) addIndexedReports() (isFilled bool, err error) {
 	err = f.walkTimeline(list, f.kept.Oldest(data), func(e history.TimelineEntry) (more bool, err error) {
 		if leaving[e.Device] {
 			return true, nil
+		}
+		if !f.args.among.Has(e.Device) {
+			skipped++
+			isFilled = skipped <= lookupsPerItem*len(f.args.among.IDs)
+			return isFilled, nil
 		}
 		record, err := e.ReadRecord(f.all.State, f.all.Shard)
 		if record != nil {

@@ -9,10 +9,12 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/filter"
+	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 )
 
@@ -31,11 +33,15 @@ type AlarmExporter struct {
 	Source func(tenant string) AlarmSource
 	// WithSubgroups returns a group together with its subgroups, or api.ErrNotFound.
 	WithSubgroups func(ctx context.Context, tenant string, group ids.Object) ([]ids.Object, error)
+	// Devices finds the devices of a report whose query has a search filter.
+	Devices func(tenant string) api.DeviceSelector
+	// FormatLevel returns the level that is in force.
+	FormatLevel func() format.Level
 	// WriteTable writes the matching alarms in the format and the time zone of e.
 	WriteTable func(ctx context.Context, w io.Writer, s AlarmSource, f api.AlarmFilter, e ReportExport) error
 }
 
-var alarmParameters = []string{"group", "severity", "status", "type"}
+var alarmParameters = []string{"group", filterParameter, "severity", "status", "type"}
 
 // parse converts the query of a report into a filter without a time range.
 func (x AlarmExporter) parse(ctx context.Context, tenant, query string) (f api.AlarmFilter, err error) {
@@ -75,12 +81,27 @@ func (x AlarmExporter) parse(ctx context.Context, tenant, query string) (f api.A
 // Check implements ReportExporter.
 func (x AlarmExporter) Check(ctx context.Context, tenant, query, _ string) error {
 	_, err := x.parse(ctx, tenant, query)
-	return err
+	values, _ := url.ParseQuery(query)
+	if err != nil || !values.Has(filterParameter) {
+		return err
+	}
+	parsed, err := search.ParseStrict(FilterOf(query))
+	switch {
+	case err != nil:
+		return invalid("The search filter is not valid: %s", strings.TrimSuffix(err.Error(), "."))
+	case len(parsed.Words) == 0 || len(values[filterParameter]) > 1:
+		return invalid("The parameter q must be one search filter with a condition")
+	}
+	return format.Require(x.FormatLevel(), format.Ninth, "use a search filter in an alarm report")
 }
 
 // Write implements ReportExporter.
 func (x AlarmExporter) Write(ctx context.Context, w io.Writer, e ReportExport) (summary string, err error) {
 	f, err := x.parse(ctx, e.Tenant, e.Query)
+	if err == nil && FilterOf(e.Query) != "" {
+		e.Devices.Current = true
+		f.Devices, err = x.Devices(e.Tenant).SelectDevices(ctx, e.Devices)
+	}
 	if err != nil {
 		return "", err
 	}

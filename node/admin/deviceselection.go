@@ -1,0 +1,223 @@
+package admin
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/search"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/service/groups"
+)
+
+// selecting says how a route applies the query parameters device, group and filter. Zero means that it lacks them.
+type selecting uint8
+
+const (
+	// byQ is for a handler that reads a search filter from the parameter q. The selection is added to that filter.
+	byQ selecting = iota + 1
+	// bySet is for a handler that calls site.readSelection itself. The route also gets q as a synonym of filter.
+	bySet
+)
+
+var (
+	groupParameter = parameter{name: "group", schema: tree{"type": "string"}, filter: true,
+		description: "The name, path or ID of a device group. Selects its devices, including those in subgroups."}
+	selectionParameters = []parameter{
+		{name: "device", schema: tree{"type": "array", "items": tree{"type": "string"}}, filter: true,
+			description: "The exact endpoint name or the ID of a device. Repeat the parameter to select several devices."},
+		groupParameter,
+		{name: "filter", schema: tree{"type": "string"}, filter: true,
+			description: "A search filter, which must not have an invalid term. It requires the permission inventory:read. " +
+				"A device must meet all of the parameters device, group and filter that are given."},
+	}
+	filterSynonym = parameter{name: "q", schema: tree{"type": "string"}, filter: true, description: "The same as filter."}
+)
+
+// addSelection declares the parameters of a route that selects devices.
+func (s *site) addSelection(m *route) {
+	m.parameters = slices.Concat(m.parameters, selectionParameters)
+	if m.selects == bySet {
+		m.parameters = append(m.parameters, filterSynonym)
+		return
+	}
+	inner := m.serve
+	if inner.raw == nil {
+		m.serve.do = func(w http.ResponseWriter, r *http.Request) (answer, error) {
+			r, err := s.withSelectionInQ(r)
+			if err != nil {
+				return answer{}, err
+			}
+			return inner.do(w, r)
+		}
+		return
+	}
+	m.serve.raw = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r, err := s.withSelectionInQ(r)
+		if err != nil {
+			s.refuse(w, r, m.area, err)
+			return
+		}
+		inner.raw.ServeHTTP(w, r)
+	})
+}
+
+// withSelectionInQ returns a request whose parameter q includes the selection.
+func (s *site) withSelectionInQ(r *http.Request) (*http.Request, error) {
+	q := parseQuery(r.URL.RawQuery)
+	selection := s.readSelection(r, q, "filter")
+	if q.err != nil || !selection.isSet() {
+		return r, q.err
+	}
+	q.values.Set("q", strings.TrimSpace(selection.text()+" "+q.text("q")))
+	r = r.Clone(r.Context())
+	r.URL.RawQuery = q.values.Encode()
+	return r, q.err
+}
+
+// deviceSelection is what the parameters device, group and filter select together. Its devices and groups exist.
+type deviceSelection struct {
+	devices   []ids.Object
+	endpoints []string // of devices
+	group     ids.Object
+	filter    string
+}
+
+func (d deviceSelection) isSet() bool { return d.devices != nil || d.group != 0 || d.filter != "" }
+
+func (d deviceSelection) isOnlyGroup() bool {
+	return d.devices == nil && d.group != 0 && d.filter == ""
+}
+
+func (d deviceSelection) text() string { return api.JoinSelection(d.endpoints, d.group, d.filter) }
+
+// readSelection reads the parameters device and group, and the named parameters that hold search filters. It records any
+// error in q.
+func (s *site) readSelection(r *http.Request, q *parameters, filterNames ...string) (d deviceSelection) {
+	names := q.repeated("device")
+	if len(names) > search.MaxValues {
+		q.unprocessable("The parameter device must not be given more than %d times. Use a group instead.", search.MaxValues)
+	}
+	for _, name := range names {
+		if q.err == nil {
+			q.err = d.addDevice(r, s.in(r), name)
+		}
+	}
+	d.group = s.readGroup(r, q)
+	for _, name := range filterNames {
+		filter := strings.TrimSpace(q.text(name))
+		if filter != "" && q.err == nil {
+			q.err = s.checkFilter(r, filter)
+			d.filter = strings.TrimSpace(d.filter + " " + filter)
+		}
+	}
+	return d
+}
+
+// addDevice adds the device that has the text as its endpoint name, or else as its ID.
+func (d *deviceSelection) addDevice(r *http.Request, inventory api.Backend, text string) error {
+	named, err := inventory.ExternalID(r.Context(), platform.Serial, text)
+	if err != nil && !errors.Is(err, api.ErrNotFound) {
+		return err
+	}
+	numbered, _ := ids.ParseObject(text)
+	for _, id := range []ids.Object{named.Object, numbered} {
+		if id == 0 {
+			continue
+		}
+		m, err := inventory.Object(r.Context(), id)
+		if err != nil && !errors.Is(err, api.ErrNotFound) {
+			return err
+		}
+		endpoint, _ := m.Fragments.Text("lwm2mEndpoint")
+		if endpoint != "" && (endpoint == text || id == numbered) {
+			d.devices = append(d.devices, id)
+			d.endpoints = append(d.endpoints, endpoint)
+			return nil
+		}
+	}
+	return api.Refuse(api.ErrNotFound, "No device has the endpoint name or ID %.100q.", text)
+}
+
+// readGroup returns the group that the parameter group names, or 0 if it is absent. It records any error in q.
+func (s *site) readGroup(r *http.Request, q *parameters) (group ids.Object) {
+	text := strings.TrimSpace(q.text("group"))
+	if text == "" || q.err != nil {
+		return 0
+	}
+	var tree groups.Tree
+	tree, q.err = s.groupTree(r)
+	if q.err == nil {
+		group, q.err = tree.Find(text)
+	}
+	return group
+}
+
+func (s *site) groupTree(r *http.Request) (groups.Tree, error) {
+	source, err := s.deviceGroups(r)
+	if err != nil {
+		return nil, err
+	}
+	return source.GroupTree(r.Context())
+}
+
+// checkFilter returns an error if the caller may not use a search filter, or if one of its terms cannot be evaluated.
+func (s *site) checkFilter(r *http.Request, filter string) error {
+	if !callerOf(r).Permissions.Has(access.InventoryRead) {
+		return api.Refuse(api.ErrForbidden, "Selecting devices with a search filter requires the permission %s.", access.InventoryRead)
+	}
+	err := checkFilterPermission(r, filter)
+	if err != nil {
+		return err
+	}
+	parsed, err := groups.ParseSelection("Correct the filter first: ", filter)
+	switch {
+	case err != nil:
+		return err
+	case len(parsed.Words) == 0:
+		return api.Refuse(api.ErrUnprocessable, "The filter must contain a condition. The filter * selects all devices.")
+	case !parsed.Needs().Has(search.Group):
+		return nil
+	}
+	tree, err := s.groupTree(r)
+	if err != nil {
+		return err
+	}
+	return tree.Check(&parsed)
+}
+
+// selectedDevices returns the devices that a request selects, or nil if it has no selection. It records any error in q.
+func (s *site) selectedDevices(r *http.Request, q *parameters) *api.DeviceSet {
+	return s.devicesOf(r, q, s.readSelection(r, q, "filter", "q"), false)
+}
+
+// devicesOf is selectedDevices for a selection that has been read. If isAction is set, the request changes the devices
+// or exports their keys, and must confirm a doubtful filter.
+func (s *site) devicesOf(r *http.Request, q *parameters, d deviceSelection, isAction bool) (set *api.DeviceSet) {
+	if !d.isSet() || q.err != nil {
+		return nil
+	}
+	if d.group == 0 && d.filter == "" {
+		return api.NewDeviceSet(d.devices)
+	}
+	var parsed search.Search
+	parsed, q.err = groups.ParseSelection("Correct the filter first: ", d.text())
+	parsed.Current = q.values.Get("cursor") == ""
+	if !isAction {
+		parsed.Mode = search.Watch
+	} else if d.filter != "" && q.err == nil {
+		_, q.err = s.confirmSelection(r, d.text())
+	}
+	var source groups.TableSource
+	if q.err == nil {
+		source, q.err = s.deviceGroups(r)
+	}
+	if q.err == nil {
+		set, q.err = source.SelectDevices(r.Context(), parsed)
+	}
+	return set
+}
