@@ -7,13 +7,12 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/node/admin"
-	"dormouse/node/api"
 	"dormouse/node/core/system"
 	"dormouse/node/service/groups"
 )
 
 // fixedGroups has the group North with the subgroup Harbour.
-type fixedGroups struct{ api.DeviceSelector }
+type fixedGroups struct{ groups.TableSource }
 
 var fixedTree = groups.NewTableTree(map[ids.Object]groups.Group{
 	1: {Name: "North"}, 2: {Name: "Harbour", Parents: []ids.Object{1}},
@@ -25,10 +24,6 @@ func (fixedGroups) GroupTable(_ context.Context, q groups.TableQuery) (groups.Ta
 
 func (fixedGroups) GroupWithSubgroups(_ context.Context, id ids.Object) ([]ids.Object, error) {
 	return fixedTree.WithSubgroups(id), nil
-}
-
-func (fixedGroups) GroupTree(context.Context) (groups.Tree, error) {
-	return groups.Tree{1: {Name: "North"}, 2: {Name: "Harbour", Parents: []ids.Object{1}}}, nil
 }
 
 func (fixedGroups) EnsureGroupBelow(context.Context, ids.Object, string) (groups.Location, error) {

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"slices"
@@ -149,20 +150,25 @@ func (s *site) readGroup(r *http.Request, q *parameters) (group ids.Object) {
 	if text == "" || q.err != nil {
 		return 0
 	}
-	var tree groups.Tree
-	tree, q.err = s.groupTree(r)
-	if q.err == nil {
-		group, q.err = tree.Find(text)
+	source, tree, err := s.loadGroups(r)
+	if err == nil {
+		group, err = tree.Find(text)
 	}
+	if source != nil && errors.Is(err, api.ErrNotFound) {
+		err = cmp.Or(source.RejectDynamicGroups(r.Context(), search.Value{Text: text}), err)
+	}
+	q.err = err
 	return group
 }
 
-func (s *site) groupTree(r *http.Request) (groups.Tree, error) {
+// loadGroups returns the groups that the caller may see.
+func (s *site) loadGroups(r *http.Request) (groups.TableSource, groups.Tree, error) {
 	source, err := s.deviceGroups(r)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return source.GroupTree(r.Context())
+	tree, err := source.GroupTree(r.Context())
+	return source, tree, err
 }
 
 // checkFilter returns an error if the caller may not use a search filter, or if one of its terms cannot be evaluated.
@@ -183,11 +189,12 @@ func (s *site) checkFilter(r *http.Request, filter string) error {
 	case !parsed.Needs().Has(search.Group):
 		return nil
 	}
-	tree, err := s.groupTree(r)
+	source, tree, err := s.loadGroups(r)
 	if err != nil {
 		return err
 	}
-	return tree.Check(&parsed)
+	err = source.RejectDynamicGroups(r.Context(), tree.Unmatched(&parsed)...)
+	return cmp.Or(err, tree.Check(&parsed))
 }
 
 // selectedDevices returns the devices that a request selects, or nil if it has no selection. It records any error in q.

@@ -148,7 +148,7 @@ func TestGroupsCountDevicesAndExportAlarms(t *testing.T) {
 		method, path string
 	}{
 		{http.StatusNotFound, http.MethodGet, platform.AlarmsPath + "/count?group=" + d.awaitDevice("n1")},
-		{http.StatusBadRequest, http.MethodGet, platform.AlarmsPath + "?group=North"},
+		{http.StatusNotFound, http.MethodGet, platform.AlarmsPath + "?group=Nowhere"},
 		{http.StatusBadRequest, http.MethodGet, platform.AlarmsPath + "?format=pdf"},
 		{http.StatusBadRequest, http.MethodPut, platform.AlarmsPath + "?status=ACTIVE&group="},
 		{http.StatusBadRequest, http.MethodDelete, platform.AlarmsPath + "?dateFrom=2020-01-01&group=" + d.north},

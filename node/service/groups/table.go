@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 )
 
@@ -27,6 +28,8 @@ type TableSource interface {
 	GroupWithSubgroups(ctx context.Context, group ids.Object) ([]ids.Object, error)
 	// GroupTree returns all groups.
 	GroupTree(ctx context.Context) (Tree, error)
+	// RejectDynamicGroups returns api.ErrUnprocessable if one of the values, which the tree lacks, names a dynamic group.
+	RejectDynamicGroups(ctx context.Context, missing ...search.Value) error
 	api.DeviceSelector
 }
 
