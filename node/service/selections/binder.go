@@ -88,7 +88,16 @@ func (b *Binder) withObject(tree groups.Tree, id ids.Object) (groups.Tree, error
 // Bind binds the selections of an item that is being saved, and returns what the item must store. The argument earlier has
 // the item's selections so far, with an entry for each text. See groups.Tree.Bind for the rules and the errors.
 func (b *Binder) Bind(earlier search.Selections, wanted ...search.Selection) (Binding, error) {
-	var bound search.Selections
+	bound, err := b.BindEach(earlier, wanted...)
+	if err != nil {
+		return Binding{}, err
+	}
+	return b.storable(bound, b.isPerMessage)
+}
+
+// BindEach is like Bind, but returns each wanted selection, and binds its groups at any format level. It is for a use that
+// has another way to store them below level 9.
+func (b *Binder) BindEach(earlier search.Selections, wanted ...search.Selection) (bound search.Selections, err error) {
 	for _, s := range wanted {
 		tree, err := b.TreeFor(s)
 		if err == nil {
@@ -101,11 +110,11 @@ func (b *Binder) Bind(earlier search.Selections, wanted ...search.Selection) (Bi
 			s.Devices, err = b.bindDevices(s, earlier)
 		}
 		if err != nil {
-			return Binding{}, err
+			return nil, err
 		}
 		bound = append(bound, s)
 	}
-	return b.storable(bound, b.isPerMessage)
+	return bound, nil
 }
 
 func (b *Binder) rejectDynamicGroups(missing []search.Value) error {
