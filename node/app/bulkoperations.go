@@ -16,7 +16,7 @@ import (
 // background work and stored records are declared in the first entry.
 func (a *App) newBulkOperations() (s *campaigns.Service, bulk, entry serviceEntry) {
 	s = campaigns.New(campaigns.Options{
-		Door: a.door, State: a.allShards(), Logger: a.logger, WakeCosts: a.waking,
+		Door: a.door, State: a.allShards(), Logger: a.logger, WakeCosts: a.waking, Selections: a.selections,
 		Fleet: func(tenant string) campaigns.Fleet { return a.jobFleet(tenant) },
 		Campaigns: campaigns.CampaignOptions{
 			Fleet:    func(tenant string) campaigns.CampaignFleet { return a.jobFleet(tenant) },
@@ -25,7 +25,6 @@ func (a *App) newBulkOperations() (s *campaigns.Service, bulk, entry serviceEntr
 		},
 	})
 	a.jobs = s
-	s.DeclareSelections(a.selections)
 	a.env.AskPermit = s.Campaigns().AskPermit
 	a.env.CampaignPaused = s.Campaigns().Paused
 	a.revisions.Needed = s.NeededRevisions

@@ -18,7 +18,6 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/service/groups"
 )
 
 // This file contains the changes that clients make to a campaign. They are applied in the tenant's home
@@ -114,43 +113,46 @@ func (a *courseChange) apply(now time.Time, j *Job) error {
 	return nil
 }
 
-// pinGroups resolves the group names in a campaign's filters when the campaign is started, resumed or given
-// an exclusion, and stores the group IDs in the campaign. If a group was deleted and recreated, the campaign
-// adopts the new group only when an operator resumes from the pause that reported the deletion.
-func (a *courseChange) pinGroups(c *rollout.Course, all groups.Tree) error {
-	switch {
-	case a.Action == excludeFilter && !c.IsOver():
-		return c.PinExclusion(all, a.Text)
-	case a.Action == startCampaign && c.State == rollout.Draft:
-		if c.FollowGroups(all) == nil {
-			return nil
-		}
-		trial := *c // if the deleted group can be replaced, the campaign starts and then pauses
-		return trial.RenewGroups(all)
-	case a.Action == resumeCampaign && c.IsPausedForGroup():
-		return c.RenewGroups(all)
-	case a.Action == resumeCampaign && c.State == rollout.Paused:
-		return c.FollowGroups(all)
-	}
-	return nil
-}
-
 // changeCourse applies a client's action, such as start or pause, to a campaign, commits it, and wakes the
 // campaign's worker. It runs at the leader of the shard that stores the campaign.
 func (s *driver) changeCourse(ctx context.Context, at owner.Here, a *courseChange) (j *Job, err error) {
 	defer s.Wake(a.Job)
-	groups, err := s.groupsOfChange(ctx, a)
+	for range 3 {
+		j, err = s.tryChange(ctx, at, a)
+		if !errors.Is(err, errChanged) {
+			break
+		}
+	}
+	return j, err
+}
+
+// tryChange returns errChanged if the campaign is changed while its names are being bound, which the shard's loop cannot do.
+func (s *driver) tryChange(ctx context.Context, at owner.Here, a *courseChange) (j *Job, err error) {
+	before, err := s.Campaigns().read(s.State, a.Job)
+	if err != nil {
+		return nil, err
+	}
+	names := s.binder(ctx)
+	bound, err := names.afterChange(before.Campaign, a)
 	if err != nil {
 		return nil, err
 	}
 	err = s.WriteJobs(ctx, at, func(now time.Time) (_ []*Job, err error) {
 		j, err = s.Campaigns().read(s.Env.State, a.Job)
-		if err == nil {
-			parentErr := s.followParents(j, a.Action)
-			groupErr := a.pinGroups(j.Campaign, groups)
-			applyErr := a.apply(now, j)
-			err = cmp.Or(parentErr, groupErr, applyErr)
+		if err != nil {
+			return nil, err
 		}
+		if bound != nil && !hasSelections(j.Campaign, before.Campaign.SelectionsWith(nil)) {
+			return nil, errChanged
+		}
+		if bound != nil && (a.Action == startCampaign || a.Action == resumeCampaign) {
+			j.Campaign = j.Campaign.WithCurrentNames(names.Show) // names has already read the groups
+		}
+		if bound != nil {
+			j.Campaign.Bindings = bound.Bindings
+		}
+		parentErr := s.followParents(j, a.Action)
+		err = cmp.Or(parentErr, a.apply(now, j))
 		if err == nil && a.Action == setPlan {
 			s.RememberSecrets(j)
 		}
@@ -207,7 +209,7 @@ func (c Campaigns) change(ctx context.Context, id int64, a courseChange) (rollou
 		c := j.Campaign
 		return a.Action != pauseCampaign && (!c.Started.IsZero() && !c.Counted || len(c.Sweeps) > 0)
 	})
-	return c.show(c.countedSince(ctx, j, 0)), nil
+	return c.showNamed(c.s.binder(ctx), c.countedSince(ctx, j, 0)), nil
 }
 
 // prepare validates the campaign plan p against the tenant's devices, and fixes the exact firmware package or
@@ -226,17 +228,25 @@ func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *rollout
 			err = api.Refuse(api.ErrUnprocessable, "targets.failedParentId %d is not the ID of an existing campaign or bulk operation.", what.FailedParent)
 		}
 	}
+	if err == nil && what.Group != 0 {
+		_, err = c.s.ReadGroup(ctx, what.Group)
+	}
 	if err == nil {
-		_, err = c.s.tryGroups(ctx, &rollout.Course{Pins: draft.Pins, GroupNames: draft.GroupNames}, p)
-		idErr := c.s.CheckIDs(ctx, what.Devices)
-		err = cmp.Or(idErr, err)
+		err = c.s.CheckIDs(ctx, what.Devices)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if p.Profile == nil {
-		return c.pin(ctx, p, p.Operation())
+	names := c.s.binder(ctx)
+	draft, err = names.withPlan(*draft, p)
+	if err != nil {
+		return nil, err
 	}
+	shown := &draft.WithCurrentNames(names.Show).Plan
+	if p.Profile == nil {
+		return c.pin(ctx, shown, p.Operation())
+	}
+	what = shown.Selection()
 	profile := *p.Profile
 	if profile.Revision, err = c.s.o.Profiles.Revise(ctx, by, c.s.Tenant, profile); err != nil {
 		return nil, err
@@ -276,7 +286,7 @@ func (c Campaigns) create(ctx context.Context, by *access.Principal, p *rollout.
 	if err != nil {
 		return rollout.Campaign{}, err
 	}
-	return c.show(j), nil
+	return c.showNamed(c.s.binder(ctx), j), nil
 }
 
 // Retry implements rollout.Service. It creates a draft for the failed devices of campaign id. The
@@ -290,10 +300,7 @@ func (c Campaigns) Retry(ctx context.Context, by *access.Principal, id int64, on
 	if j.Counts.Of[Failed] == 0 {
 		return rollout.Campaign{}, api.Refuse(api.ErrConflict, "There is nothing to retry because no device in campaign %d has failed.", id)
 	}
-	p, err := c.planWithCurrentNames(ctx, j.Campaign)
-	if err != nil {
-		return rollout.Campaign{}, err
-	}
+	p := j.Campaign.WithCurrentNames(c.s.binder(ctx).Show).Plan
 	p.Targets = rollout.Targets{FailedParent: id}
 	p.Start = time.Time{}
 	p.End = time.Time{}
@@ -341,7 +348,7 @@ func (c Campaigns) changedPlan(ctx context.Context, by *access.Principal, id int
 	if j.Campaign.IsOver() {
 		return a, api.Refuse(api.ErrConflict, "The campaign is in the state %s, so it cannot be changed.", j.Campaign.State)
 	}
-	old, shown, draft := j.Campaign.Plan, c.show(j).Plan, j.Campaign.State == rollout.Draft
+	old, shown, draft := j.Campaign.Plan, c.showNamed(c.s.binder(ctx), j).Plan, j.Campaign.State == rollout.Draft
 	p, err := shown.Changed(body, !draft)
 	if err != nil {
 		return a, err
@@ -355,7 +362,10 @@ func (c Campaigns) changedPlan(ctx context.Context, by *access.Principal, id int
 		p.Note = old.Note
 	}
 	a = courseChange{Action: setPlan, By: by.Actor(), Plan: &p, Prototype: j.Prototype, Revision: j.Campaign.Revision}
-	if !draft {
+	if !draft { // the bindings belong to the filters as they were typed
+		p.Targets.Filter = old.Targets.Filter
+		p.Requires = old.Requires
+		p.Waves = old.Waves
 		return a, nil
 	}
 	prototype, err := c.prepare(ctx, by, &p, j.Campaign)
@@ -371,10 +381,10 @@ func (c Campaigns) Start(ctx context.Context, by *access.Principal, id int64) (r
 	j, err := c.read(c.s.State, id)
 	a := courseChange{Action: startCampaign, By: by.Actor()}
 	if err == nil && j.Campaign.State == rollout.Draft { // a node of release 0.3.0 may have stored the draft without this check
-		err = c.s.checkFilters(j.Campaign.Filters()...)
+		err = c.s.checkFilters(append(j.Campaign.Plan.Filters(j.Campaign.Exclusions), j.Campaign.Plan.Targets.Filter)...)
 	}
 	if err == nil && j.Campaign.State == rollout.Draft && j.Campaign.Plan.Profile == nil {
-		j.Prototype, err = c.pin(ctx, &j.Campaign.Plan, j.Prototype)
+		j.Prototype, err = c.pin(ctx, &j.Campaign.WithCurrentNames(c.s.binder(ctx).Show).Plan, j.Prototype)
 	}
 	if err != nil {
 		return rollout.Campaign{}, err

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/campaign"
 	"dormouse/codec/ids"
+	"dormouse/internal/domain/search"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/campaigns/rollout"
 )
@@ -38,7 +39,7 @@ func TestCampaignRecordIsGolden(t *testing.T) {
 	j := &Job{ID: 7, Created: at, Creator: "t/u", Prototype: []byte(`{"c8y_Firmware":{"version":"2"}}`), Shards: []ids.Shard{3}, Alarmed: at, Campaign: &rollout.Course{
 		Plan: plan, State: rollout.Paused, Revision: 4, Started: at, Selected: true, Opened: []time.Time{at},
 		Pause: &rollout.Pause{Kind: rollout.ByPerson, By: "t/u", Time: at, Reason: "r"}, Held: "h",
-		Pins: rollout.Pins{"-group:V*": {"v*": {5, 6}}}, GroupNames: rollout.GroupNames{5: "V1", 6: "W"},
+		Pins: map[string]search.Groups{"-group:V*": {"v*": {5, 6}}}, GroupNames: map[ids.Object]string{5: "V1", 6: "W"},
 		Exclusions: []string{"hw:B"}, Sweeps: []rollout.Sweep{{Kind: rollout.SweepExclude, Filter: "hw:B"}}, Tally: goldenTally(),
 		Shared: map[campaign.Cause]*rollout.Shared{campaign.Silence: {Word: "hw", Value: "B", Filter: "hw:B", Count: 3, Of: 4}},
 	}}

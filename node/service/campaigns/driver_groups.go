@@ -1,107 +1,226 @@
 package campaigns
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
-	"maps"
-	"reflect"
+	"fmt"
 	"slices"
 	"time"
 
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
+	"dormouse/node/core/owner"
 	"dormouse/node/service/campaigns/rollout"
-	"dormouse/node/service/groups"
+	"dormouse/node/service/selections"
 )
 
-// This file tracks the device groups that a campaign depends on. An unknown group must never be treated
-// as empty, because its purpose may be to protect devices from the campaign.
+// This file binds the names in a campaign's filters. A missing group must never be treated as empty, because its purpose may
+// be to protect devices from the campaign.
 
-// groupsFor loads the device groups that are needed to evaluate the campaign's filters and the additional
-// filters in the argument more. If any filter names a group, the result contains all of the tenant's groups.
-// It also contains the group that the campaign targets (targets.groupId), if that group still exists.
-func (s *driver) groupsFor(ctx context.Context, c *rollout.Course, more ...string) (groups.Tree, error) {
-	all := groups.Tree{}
-	searches, err := c.Pins.Searches(append(c.Filters(), more...))
-	if err == nil && slices.ContainsFunc(searches, func(s search.Search) bool { return s.Needs().Has(search.Group) }) {
-		all, err = s.Fleet().GroupTree(ctx)
+// declareSelections adds the campaigns, and the bulk operations that have not begun, to the registry.
+func (s *Store) declareSelections(r *selections.Registry) {
+	list := func(itemOf func(*Store, *Job) selections.Item) func(context.Context, string) ([]selections.Item, error) {
+		return func(_ context.Context, tenant string) (items []selections.Item, err error) {
+			all, err := s.In(tenant).ReadJobsWhere(s.State, func(record []byte) bool { return !IsFinished(record) })
+			for _, j := range all {
+				it := itemOf(s.In(tenant), j)
+				it.Name = fmt.Sprint(j.ID)
+				if len(it.Selections) > 0 {
+					items = append(items, it)
+				}
+			}
+			return items, err
+		}
+	}
+	s.registry = r
+	s.use = r.Declare(selections.Use{Kind: "campaigns", Noun: "campaign", IsJob: true, List: list((*Store).campaignItem)})
+	r.Declare(selections.Use{Kind: "bulk operations", Noun: "bulk operation", IsJob: true, IsPassive: true, List: list(waitingItem)})
+}
+
+// campaignItem returns the selections that can still affect a device in a campaign.
+func (s *Store) campaignItem(j *Job) (it selections.Item) {
+	course := j.Campaign
+	if course == nil {
+		return it
+	}
+	it.Selections = course.ActiveSelections()
+	it.Store = func(ctx context.Context, b selections.Binding) error {
+		bindings := rollout.NewBindings(course.SelectionsWith(b.Selections))
+		return bindCampaign.Do(ctx, s, bindArgs{j.In(s.Home()), course.SelectionsWith(nil), bindings})
+	}
+	return it
+}
+
+// waitingItem returns the selection of a plain bulk operation that has not begun.
+func waitingItem(_ *Store, j *Job) (it selections.Item) {
+	if j.Campaign != nil || j.Begun() || j.Stop != "" {
+		return it
+	}
+	s := search.Selection{Text: j.Selection.Filter, Mode: search.Act}
+	if j.Selection.Group != 0 {
+		s.Text = search.GroupText(j.Selection.Group)
+	}
+	it.Selections = search.Selections{s}
+	return it
+}
+
+var bindCampaign = owner.NewVoid("bindCampaign", owner.Once, (*Store).storeBindings)
+
+type bindArgs struct {
+	Address
+	Before   search.Selections `json:"before"`
+	Bindings rollout.Bindings  `json:"bindings"`
+}
+
+func (s *Store) storeBindings(ctx context.Context, at owner.Here, a *bindArgs) error {
+	return s.WriteJobs(ctx, at, func(time.Time) ([]*Job, error) {
+		j, err := s.ReadJob(s.Env.State, a.Job)
+		if errors.Is(err, api.ErrNotFound) || err == nil && (j.Campaign == nil || !hasSelections(j.Campaign, a.Before)) {
+			err = errChanged
+		}
+		if err != nil {
+			return nil, err
+		}
+		j.Campaign.Bindings = a.Bindings
+		return []*Job{j}, nil
+	})
+}
+
+// hasSelections reports whether a campaign still has the given filters and bindings.
+func hasSelections(c *rollout.Course, all search.Selections) bool {
+	had, _ := json.Marshal(all) // texts and numbers always encode
+	has, _ := json.Marshal(c.SelectionsWith(nil))
+	return bytes.Equal(had, has)
+}
+
+// binder binds the selections of the tenant's campaigns during one request.
+type binder struct {
+	*selections.Binder
+	registry *selections.Registry
+}
+
+func (s *Store) binder(ctx context.Context) binder {
+	return binder{s.use.In(ctx, s.Tenant), s.registry}
+}
+
+// bind binds some selections of the campaign c, which is being saved. The argument earlier has the selections whose place they
+// take. Every value of a new filter needs a group, as in a request for a bulk operation.
+func (b binder) bind(c *rollout.Course, earlier, wanted search.Selections) error {
+	bound, err := b.BindEach(earlier, wanted...)
+	for _, s := range bound {
+		isKnown := slices.ContainsFunc(earlier, func(old search.Selection) bool { return s.Text == old.Text || s.Text == b.Show(old) })
+		if err == nil && !isKnown {
+			err = b.CheckEach(s)
+		}
 	}
 	if err != nil {
-		return all, err
+		return err
 	}
-	id := c.TargetGroup()
-	if id == 0 {
-		return all, nil
+	all := c.SelectionsWith(bound)
+	if b.registry.StoresBindings() {
+		c.Bindings = rollout.NewBindings(all)
+		return nil
 	}
-	group, err := s.ReadGroup(ctx, id)
+	c.Bindings = rollout.Bindings{}
+	for _, s := range all {
+		tree, err := b.TreeFor(s)
+		if err != nil {
+			return err
+		}
+		c.Pin(s, tree)
+	}
+	return nil
+}
+
+// withPlan returns a copy of a draft that has the plan p, with its names bound.
+func (b binder) withPlan(draft rollout.Course, p *rollout.Plan) (*rollout.Course, error) {
+	earlier := draft.PlanSelections()
+	draft.Plan = *p
+	err := b.bind(&draft, earlier, draft.PlanSelections())
 	if err == nil {
-		all[id] = groups.Group{Name: group.Name, Parents: all[id].Parents}
-	} else if errors.Is(err, api.ErrUnprocessable) && c.State != rollout.Draft {
-		err = nil
+		err = b.check(draft.PlanSelections())
 	}
-	return all, err
+	return &draft, err
 }
 
-// groupsOfChange loads the device groups that are needed to start or resume a campaign, or to exclude devices
-// from it (see groupsFor). It returns nil for other actions, because they resolve no group names.
-func (s *driver) groupsOfChange(ctx context.Context, a *courseChange) (groups.Tree, error) {
-	if a.Action != startCampaign && a.Action != resumeCampaign && a.Action != excludeFilter {
-		return nil, nil
+// withExclusion returns a copy of a campaign that has a further exclusion. A repeated exclusion keeps its bindings, so that it
+// never excludes fewer devices.
+func (b binder) withExclusion(c rollout.Course, filter string) (*rollout.Course, error) {
+	if slices.Contains(c.Exclusions, filter) {
+		return &c, b.Check(c.Selection(filter, search.Spare))
 	}
-	j, err := s.Campaigns().read(s.Env.State, a.Job)
-	if err != nil {
-		return nil, err
-	}
-	return s.groupsFor(ctx, j.Campaign, a.Text)
+	c.Exclusions = append(slices.Clone(c.Exclusions), filter)
+	err := b.bind(&c, nil, search.Selections{{Text: filter, Mode: search.Spare}})
+	return &c, err
 }
 
-// tryGroups resolves the group names in plan p as starting a campaign would, but stores nothing. It returns a
-// temporary draft campaign that holds the resulting group IDs. The draft starts out with the exclusions and
-// group IDs of the campaign in the argument from.
-func (s *driver) tryGroups(ctx context.Context, from *rollout.Course, p *rollout.Plan) (*rollout.Course, error) {
-	draft := &rollout.Course{Plan: *p, State: rollout.Draft, Exclusions: from.Exclusions, Pins: from.Pins, GroupNames: from.GroupNames}
-	all, err := s.groupsFor(ctx, draft)
+// savedAgain returns a copy of a campaign as if a client had read its filters and sent them back. A group that has been removed
+// is thereby replaced by the groups that now have its name.
+func (b binder) savedAgain(c *rollout.Course) (*rollout.Course, error) {
+	saved := c.WithCurrentNames(b.Show)
+	err := b.bind(saved, c.SelectionsWith(nil), saved.SelectionsWith(nil))
 	if err == nil {
-		err = draft.RenewGroups(all)
+		err = b.check(saved.ActiveSelections())
 	}
-	return draft, err
+	return saved, err
 }
 
-// pauseForGroups refreshes the IDs of the device groups that a campaign in progress depends on. If one of the
-// groups was deleted, it pauses the campaign and returns true.
+// check returns api.ErrUnprocessable if a missing group has stopped one of the selections.
+func (b binder) check(all search.Selections) error {
+	for _, s := range all {
+		err := b.Check(s)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// afterChange returns a campaign with the filters and bindings that it must have for a change, or nil if they stay as they are.
+// The campaign takes a group that was created again only when an operator resumes from the pause that reported the removal.
+func (b binder) afterChange(c *rollout.Course, a *courseChange) (*rollout.Course, error) {
+	isDraft := c.State == rollout.Draft
+	switch {
+	case a.Action == setPlan && isDraft:
+		return b.withPlan(*c, a.Plan)
+	case a.Action == excludeFilter && !c.IsOver():
+		return b.withExclusion(*c, a.Text)
+	case a.Action == startCampaign && isDraft:
+		saved, err := b.savedAgain(c)
+		if b.check(c.ActiveSelections()) != nil { // if the removed group can be replaced, the campaign starts and then pauses
+			return nil, err
+		}
+		return saved, err
+	case a.Action == resumeCampaign && c.IsPausedForGroup():
+		return b.savedAgain(c)
+	case a.Action == resumeCampaign && c.State == rollout.Paused:
+		return nil, b.check(c.ActiveSelections())
+	}
+	return nil, nil
+}
+
+// pauseForGroups pauses a campaign in progress, and returns true, if one of the groups that it depends on was deleted.
 func (w *driverWorker) pauseForGroups(ctx context.Context, j *Job) (gone bool, err error) {
-	c := *j.Campaign
-	if c.State == rollout.Draft || c.IsOver() {
+	c := j.Campaign
+	if c.State == rollout.Draft {
 		return false, nil
 	}
-	all, err := w.groupsFor(ctx, &c)
-	if err == nil {
-		err = c.FollowGroups(all)
-	}
-	gone = errors.Is(err, api.ErrUnprocessable)
-	switch {
-	case gone && c.IsPausedForGroup():
-		return true, nil
-	case !gone && (err != nil || samePins(&c, j.Campaign)):
+	err = w.binder(ctx).check(c.ActiveSelections())
+	if !errors.Is(err, api.ErrUnprocessable) {
 		return false, err
 	}
-	refusal := err
+	if c.IsPausedForGroup() {
+		return true, nil
+	}
+	_, sentence := api.Judge(err)
 	defer timing.Wake(w.Changed)
 	_, err = w.ChangeJob(ctx, w.At, w.ID, func(now time.Time, stored *Job) {
-		switch course := stored.Campaign; {
-		case !samePins(course, j.Campaign): // an operator has changed the pins in the meantime
-		case gone:
-			_, sentence := api.Judge(refusal)
-			course.PauseForGroup(now, sentence)
-		default:
-			course.Pins = c.Pins
-			course.GroupNames = c.GroupNames
+		if hasSelections(stored.Campaign, c.SelectionsWith(nil)) { // otherwise an operator has resumed it in the meantime
+			stored.Campaign.PauseForGroup(now, sentence)
 		}
 	})
-	return gone, err
-}
-
-func samePins(a, b *rollout.Course) bool {
-	return reflect.DeepEqual(a.Pins, b.Pins) && maps.Equal(a.GroupNames, b.GroupNames)
+	return true, err
 }

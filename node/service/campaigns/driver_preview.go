@@ -43,8 +43,13 @@ func (c Campaigns) Preview(ctx context.Context, p rollout.Plan, draft int64) (v 
 		course = j.Campaign
 	}
 	prototype, err := c.prepare(ctx, nil, &p, course)
+	if err != nil {
+		return v, err
+	}
+	names := c.s.binder(ctx)
+	course, err = names.withPlan(rollout.Course{Plan: course.Plan, Exclusions: course.Exclusions, Bindings: course.Bindings}, &p)
 	if err == nil {
-		course, err = c.s.tryGroups(ctx, course, &p)
+		course, err = names.savedAgain(course)
 	}
 	if err != nil {
 		return v, err
@@ -58,7 +63,7 @@ func (c Campaigns) Preview(ctx context.Context, p rollout.Plan, draft int64) (v 
 		sample.Campaign = all[len(all)-1].ID + 1
 	}
 	sample.Bytes = c.imageSize(ctx, sample.URL)
-	devices, total, err := c.sampleTargets(ctx, p.Selection())
+	devices, total, err := c.sampleTargets(ctx, course)
 	if err != nil {
 		return v, err
 	}
@@ -67,7 +72,7 @@ func (c Campaigns) Preview(ctx context.Context, p rollout.Plan, draft int64) (v 
 	}
 	sample.Total = total - int64(len(devices)-len(sample.Facts)) // subtract the devices that no longer exist
 	v = p.Preview(&sample)
-	versions, err := c.warnOfVersions(ctx, p.Selection().Filter)
+	versions, err := c.warnOfVersions(ctx, course.Plan.Targets.Filter)
 	if err != nil {
 		return v, err
 	}
@@ -118,15 +123,15 @@ func (c Campaigns) imageSize(ctx context.Context, url string) (size int64) {
 
 // sampleTargets returns a representative sample of at most previewSample devices from a selection, and
 // the total number of selected devices.
-func (c Campaigns) sampleTargets(ctx context.Context, what platform.BulkSelection) (sample []ids.Object, total int64, err error) {
+func (c Campaigns) sampleTargets(ctx context.Context, course *rollout.Course) (sample []ids.Object, total int64, err error) {
 	var all []ids.Object
-	switch {
+	switch what := course.Plan.Selection(); {
 	case what.Filter != "":
-		return c.sampleFilter(ctx, what.Filter)
+		return c.sampleFilter(ctx, course.Target())
 	case what.Group != 0:
 		all, err = c.linkedDevices(ctx, what.Group)
 	default:
-		all, err = c.lookUp(ctx, what, nil, ctx.Err)
+		all, err = c.lookUp(ctx, course, ctx.Err)
 	}
 	for i := range min(len(all), previewSample) {
 		sample = append(sample, all[i*max(len(all), previewSample)/previewSample])
@@ -168,12 +173,8 @@ func (c Campaigns) linkedDevices(ctx context.Context, group ids.Object) (all []i
 
 // sampleFilter returns the first previewSample devices that match a search filter, in order of ID, and
 // the total number of matches. IDs are hashes, so this sample is unbiased.
-func (c Campaigns) sampleFilter(ctx context.Context, text string) (sample []ids.Object, total int64, err error) {
-	search, err := searchByID(text)
-	if err != nil {
-		return nil, 0, err
-	}
-	found, err := FindWithoutGaps(ctx, c.s.Fleet().Find, search, api.Page{Size: previewSample})
+func (c Campaigns) sampleFilter(ctx context.Context, filter search.Selection) (sample []ids.Object, total int64, err error) {
+	found, err := FindWithoutGaps(ctx, c.s.Fleet().Find, searchByID(filter), api.Page{Size: previewSample})
 	if err != nil {
 		return nil, 0, err
 	}
@@ -191,8 +192,8 @@ type examineArgs struct {
 	Waves    []rollout.Wave   `json:"waves,omitempty"`
 	Profile  *rollout.Profile `json:"profile,omitempty"`
 
-	Exclusions []string     `json:"exclusions,omitempty"`
-	Pins       rollout.Pins `json:"pins,omitempty"`
+	Exclusions []string `json:"exclusions,omitempty"`
+	rollout.Bindings
 }
 
 // examine returns the facts of the devices, including which of the plan's filters each device matches.
@@ -200,14 +201,14 @@ type examineArgs struct {
 func (c Campaigns) examine(ctx context.Context, course *rollout.Course, devices []ids.Object) ([]rollout.Facts, error) {
 	p, byShard := &course.Plan, c.s.DevicesByShard(devices)
 	facts, err := CallEach(ctx, c.s, examineDevices, slices.Sorted(maps.Keys(byShard)), func(shard ids.Shard) examineArgs {
-		return examineArgs{AddressTo(shard, 0), byShard[shard], p.Requires, p.Waves, p.Profile, course.Exclusions, course.Pins}
+		return examineArgs{AddressTo(shard, 0), byShard[shard], p.Requires, p.Waves, p.Profile, course.Exclusions, course.Bindings}
 	})
 	return slices.Concat(facts...), err
 }
 
 func (s *driver) examineDevices(ctx context.Context, at owner.Here, a *examineArgs) ([]rollout.Facts, error) {
 	p := rollout.Plan{Requires: a.Requires, Waves: a.Waves, Profile: a.Profile}
-	return s.factsForPlan(ctx, at, &rollout.Course{Plan: p, Exclusions: a.Exclusions, Pins: a.Pins}, a.Devices)
+	return s.factsForPlan(ctx, at, &rollout.Course{Plan: p, Exclusions: a.Exclusions, Bindings: a.Bindings}, a.Devices)
 }
 
 // factsForPlan returns the properties of some devices in one shard, including which of the campaign's filters
@@ -216,11 +217,7 @@ func (s *driver) examineDevices(ctx context.Context, at owner.Here, a *examineAr
 // nothing and therefore suits every device.
 func (s *driver) factsForPlan(ctx context.Context, at owner.Here, c *rollout.Course, devices []ids.Object) ([]rollout.Facts, error) {
 	p := &c.Plan
-	searches, err := c.ActivePins().Searches(p.Filters(c.Exclusions))
-	if err != nil {
-		return nil, err
-	}
-	facts, err := s.campaignFleet().CampaignFacts(ctx, at, devices, searches)
+	facts, err := s.campaignFleet().CampaignFacts(ctx, at, devices, c.Searches())
 	if err != nil || len(facts) == 0 || p.Profile == nil || p.Profile.Keep == rollout.KeepReported {
 		return facts, err
 	}
@@ -280,7 +277,7 @@ func (c Campaigns) warnOfVersions(ctx context.Context, filter string) (warnings 
 		if search.RequiredLevel(leftOut) > c.s.Env.FormatLevel() { // the preview must still work during an upgrade
 			continue
 		}
-		devices, total, err := c.sampleFilter(ctx, leftOut)
+		devices, total, err := c.sampleFilter(ctx, search.Selection{Text: leftOut})
 		if err != nil {
 			return nil, err
 		}

@@ -62,6 +62,13 @@ func (c Campaigns) show(j *Job) rollout.Campaign {
 	return v
 }
 
+// showNamed is like show, but gives the groups in the campaign's filters their current names.
+func (c Campaigns) showNamed(names binder, j *Job) rollout.Campaign {
+	named := *j
+	named.Campaign = j.Campaign.WithCurrentNames(names.Show)
+	return c.show(&named)
+}
+
 // Get implements rollout.Service.
 func (c Campaigns) Get(ctx context.Context, id int64) (rollout.Campaign, error) {
 	j, err := c.read(c.s.State, id)
@@ -69,7 +76,7 @@ func (c Campaigns) Get(ctx context.Context, id int64) (rollout.Campaign, error) 
 		return rollout.Campaign{}, err
 	}
 	j = c.s.WithFreshCounts(ctx, j)
-	v := c.show(j)
+	v := c.showNamed(c.s.binder(ctx), j)
 	v.Forecast = c.forecast(ctx, j)
 	return v, nil
 }
@@ -125,13 +132,14 @@ func (s *driver) recountCampaign(ctx context.Context, at owner.Here, a *recountA
 // List implements rollout.Service. It must be cheap, because every page of the web interface requests the
 // campaigns in progress. It therefore skips the records of plain bulk operations without parsing them, and
 // parses finished campaigns only if the caller asks for them.
-func (c Campaigns) List(_ context.Context, states []rollout.State, p api.Page) (list api.List[rollout.Campaign], err error) {
+func (c Campaigns) List(ctx context.Context, states []rollout.State, p api.Page) (list api.List[rollout.Campaign], err error) {
 	after, err := ParseCursor(p.Cursor)
 	if err != nil {
 		return list, err
 	}
 	wantsEnded := len(states) == 0 || slices.Contains(states, rollout.Ended)
 	all, err := c.s.ReadJobsWhere(c.s.State, func(record []byte) bool { return IsCampaign(record) && (wantsEnded || !IsFinished(record)) })
+	names := c.s.binder(ctx)
 	pager := listing.Pager[rollout.Campaign]{Page: p, List: &list}
 	for _, j := range slices.Backward(all) {
 		switch {
@@ -139,7 +147,7 @@ func (c Campaigns) List(_ context.Context, states []rollout.State, p api.Page) (
 		case after != 0 && uint64(j.ID) >= after:
 			pager.Before()
 		default:
-			pager.Add(c.show(j), func() string { return strconv.FormatInt(j.ID, 10) })
+			pager.Add(c.showNamed(names, j), func() string { return strconv.FormatInt(j.ID, 10) })
 		}
 	}
 	return list, err

@@ -27,13 +27,15 @@ var (
 	setCanary          = owner.NewVoid("setCampaignCanary", owner.Again, (*driver).setCanary)
 )
 
-// lookUp returns the sorted, distinct IDs of all devices in a campaign's selection. It calls the callback
+// lookUp returns the sorted, distinct IDs of all of a campaign's target devices. It calls the callback
 // wanted after each page of results, and aborts if that callback returns an error.
-func (c Campaigns) lookUp(ctx context.Context, what platform.BulkSelection, pins rollout.Pins, wanted func() error) (all []ids.Object, err error) {
+func (c Campaigns) lookUp(ctx context.Context, course *rollout.Course, wanted func() error) (all []ids.Object, err error) {
 	s := c.s.NewSelector(platform.MaxPageSize, collectInto(&all, wanted))
-	if what.Filter != "" {
-		err = c.filterByShard(ctx, s, what.Filter, pins.Selection(what.Filter))
-	} else {
+	what := course.Plan.Selection()
+	err = c.s.binder(ctx).Check(course.Target())
+	if err == nil && what.Filter != "" {
+		err = c.filterByShard(ctx, s, course.Target())
+	} else if err == nil {
 		err = s.Run(ctx, &what)
 	}
 	slices.Sort(all)
@@ -50,18 +52,11 @@ func collectInto(all *[]ids.Object, wanted func() error) func([]ids.Object) erro
 // filterByShard passes all devices that match a search filter to the selector's callback. It searches
 // one shard at a time, which is cheaper for a large fleet, because each page of a search scans all
 // devices of the shards that it covers.
-func (c Campaigns) filterByShard(ctx context.Context, s Selector, text string, pinned search.Selection) error {
-	parsed, err := searchByID(text)
-	if err != nil {
-		return err
-	}
-	parsed.Bound = pinned.Groups
-	parsed.Mode = pinned.Mode
-	parsed.IsStored = true
+func (c Campaigns) filterByShard(ctx context.Context, s Selector, filter search.Selection) error {
 	for shard := range ids.Shard(c.s.Env.Shards) {
-		err = s.Search(ctx, func(ctx context.Context, search search.Search, p api.Page) (api.Found, error) {
+		err := s.Search(ctx, func(ctx context.Context, search search.Search, p api.Page) (api.Found, error) {
 			return c.s.campaignFleet().FindInShard(ctx, shard, search, p)
-		}, parsed)
+		}, searchByID(filter))
 		if err != nil {
 			return err
 		}
@@ -69,12 +64,11 @@ func (c Campaigns) filterByShard(ctx context.Context, s Selector, text string, p
 	return nil
 }
 
-// searchByID parses a search filter into a search that is sorted by device ID and returns no device
-// details.
-func searchByID(filter string) (search.Search, error) {
-	parsed, err := rollout.ParseFilter(filter)
+// searchByID returns a search that is sorted by device ID and returns no device details.
+func searchByID(filter search.Selection) search.Search {
+	parsed := filter.Search()
 	parsed.NamesOnly = true
-	return parsed.SortedBy(search.ByID, lwm2m.Path{}), err
+	return parsed.SortedBy(search.ByID, lwm2m.Path{})
 }
 
 // selectDevices determines which devices belong to the campaign. The first call creates a record for each
@@ -88,7 +82,7 @@ func (w *chores) selectDevices(ctx context.Context, j *Job) error {
 		}
 		return err
 	}
-	devices, err := w.Campaigns().lookUp(ctx, j.Campaign.Plan.Selection(), j.Campaign.Pins, wanted)
+	devices, err := w.Campaigns().lookUp(ctx, j.Campaign, wanted)
 	if err != nil {
 		return err
 	}
@@ -327,14 +321,16 @@ func (s *driver) setCanary(ctx context.Context, at owner.Here, a *DeviceArgs) er
 // a device.
 func (s *driver) checkFilters(filters ...string) error {
 	level := s.Env.FormatLevel()
-	searches, err := rollout.Pins{}.Searches(filters)
-	if err != nil {
-		return err
-	}
-	for i := range searches {
-		err = search.CheckLevel(filters[i], level)
+	for _, filter := range filters {
+		if filter == "" {
+			continue
+		}
+		parsed, err := rollout.ParseFilter(filter)
 		if err == nil {
-			err = api.CheckValueWords(&searches[i], s.Env.ModelOf(s.Tenant))
+			err = search.CheckLevel(filter, level)
+		}
+		if err == nil {
+			err = api.CheckValueWords(&parsed, s.Env.ModelOf(s.Tenant))
 		}
 		if err != nil {
 			return err

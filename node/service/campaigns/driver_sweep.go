@@ -103,10 +103,10 @@ func (p campaignShard) excludeMatching(ctx context.Context, devices []ids.Object
 	if err != nil {
 		return err
 	}
-	parsed, err := j.Campaign.ActivePins().Search(filter)
-	if err != nil {
-		return err
+	if j.Campaign.IsOver() { // the stop takes out all devices, and does not need the filter's groups
+		return nil
 	}
+	parsed := j.Campaign.Selection(filter, search.Spare).Search()
 	facts, err := p.campaignFleet().CampaignFacts(ctx, p.at, devices, []search.Search{parsed})
 	if err != nil {
 		return err
@@ -244,5 +244,5 @@ func (c Campaigns) Exclude(ctx context.Context, _ *access.Principal, id int64, e
 	if err != nil {
 		return v, err
 	}
-	return c.show(c.countedSince(ctx, j, 0)), nil
+	return c.showNamed(c.s.binder(ctx), c.countedSince(ctx, j, 0)), nil
 }

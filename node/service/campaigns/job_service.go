@@ -15,6 +15,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/groups"
+	"dormouse/node/service/selections"
 )
 
 // Fleet gives jobs access to one tenant's devices and their operations. Package node/service/fleet implements
@@ -60,6 +61,9 @@ type shared struct {
 	Env    *endpoint.Env
 	State  endpoint.State // reads from any shard, whichever node leads it
 	Logger *slog.Logger
+
+	registry *selections.Registry
+	use      *selections.Use // of the campaigns
 
 	runner  *owner.Runner
 	working sync.WaitGroup

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/search"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
@@ -150,6 +151,10 @@ func (a RequestArgs) HasKey() bool { return !a.Key.IsZero() }
 // that job instead, or api.ErrKeyReused if the key was used for a different request.
 func (s *Store) create(ctx context.Context, at owner.Here, a *RequestArgs) (j *Job, err error) {
 	defer s.runner.Wake(s.Home())
+	draft, err := s.newDraft(ctx, a.Plan)
+	if err != nil {
+		return nil, err
+	}
 	err = s.WriteJobs(ctx, at, func(now time.Time) ([]*Job, error) {
 		all, err := s.ReadJobs(s.Env.State)
 		if err != nil {
@@ -162,23 +167,33 @@ func (s *Store) create(ctx context.Context, at owner.Here, a *RequestArgs) (j *J
 			}
 			return nil, nil
 		}
-		j = &Job{Created: now, Creator: a.By, Key: a.Key, Selection: a.Request.Selection, Start: now}
-		if a.Plan != nil {
-			j.Campaign = &rollout.Course{Plan: *a.Plan, State: rollout.Draft}
-		}
+		j = &Job{Created: now, Creator: a.By, Key: a.Key, Selection: a.Request.Selection, Start: now, Campaign: draft}
 		j.Apply(&a.Request)
 		if i := slices.IndexFunc(all, func(parent *Job) bool { return parent.ID == j.Selection.FailedParent }); i >= 0 {
 			j.Secrets = all[i].Secrets
-			if parent := all[i].Campaign; parent != nil && j.Campaign != nil {
-				j.Campaign.Pins = parent.Pins.Of(a.Plan.Filters(nil))
-				j.Campaign.GroupNames = parent.GroupNames
-			}
 		}
 		s.RememberSecrets(j)
 		j.ID, err = s.NextID(all)
 		return []*Job{j}, err
 	})
 	return j, err
+}
+
+// newDraft returns the campaign for a plan, or nil if there is no plan. A retry inherits the bindings of its parent.
+func (s *Store) newDraft(ctx context.Context, p *rollout.Plan) (*rollout.Course, error) {
+	if p == nil {
+		return nil, nil
+	}
+	var earlier search.Selections
+	parent, err := s.ReadJob(s.State, p.Targets.FailedParent)
+	if err != nil && !errors.Is(err, api.ErrNotFound) {
+		return nil, err
+	}
+	if err == nil && parent.Campaign != nil {
+		earlier = parent.Campaign.PlanSelections()
+	}
+	draft := &rollout.Course{Plan: *p, State: rollout.Draft}
+	return draft, s.binder(ctx).bind(draft, earlier, draft.PlanSelections())
 }
 
 // NextID returns the ID for a new job, given all of the tenant's jobs in ascending order. It returns an

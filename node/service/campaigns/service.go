@@ -9,6 +9,7 @@ import (
 	"dormouse/internal/util/parallel"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
+	"dormouse/node/service/selections"
 )
 
 // Options holds the dependencies of a Service. All fields except Campaigns are required.
@@ -19,6 +20,8 @@ type Options struct {
 	// Fleet returns the devices of a tenant, given the tenant's name as it appears in stored records.
 	Fleet  func(tenant string) Fleet
 	Logger *slog.Logger
+
+	Selections *selections.Registry
 
 	Campaigns CampaignOptions
 	// WakeCosts is needed only for bulk operations that wake devices.
@@ -42,6 +45,7 @@ var _ api.BulkOperations = (*Service)(nil)
 func New(o Options) *Service {
 	s := &Service{wakeCosts: o.WakeCosts}
 	s.store = NewStore(StoreOptions{Door: o.Door, State: o.State, Fleet: o.Fleet, Logger: o.Logger, Drive: s.drive, Targets: s.devicesIn})
+	s.store.declareSelections(o.Selections)
 	s.driver = newDriver(s.store, o.Campaigns)
 	s.correct = o.Door.NewRunner("cannot count the late results of bulk operations", s.recountOverdue)
 	s.correct.Delay = recountOverdueEvery

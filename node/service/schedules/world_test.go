@@ -97,6 +97,7 @@ func (w *world) start() {
 	n := w.node
 	w.bulk = campaigns.New(campaigns.Options{
 		Door: n.Door, State: n.Store, Logger: n.Door.Logger, Fleet: func(tenant string) campaigns.Fleet { return n.Fleet.In(tenant) },
+		Selections: selectionstest.On(n.Fleet.In("")),
 	})
 	w.schedules = schedules.New(schedules.Options{
 		Group: w.group, Bulk: w.bulk, Users: w, Selections: selectionstest.On(n.Fleet.In("")),

@@ -22,6 +22,7 @@ import (
 	"dormouse/node/service/credentials"
 	"dormouse/node/service/fleet"
 	"dormouse/node/service/searchindex"
+	"dormouse/node/service/selections/selectionstest"
 	"dormouse/node/service/telemetry"
 	"dormouse/persistence/seal"
 )
@@ -99,7 +100,7 @@ func (w *world) newNode(number int) *node {
 		Kept:  func(_ string, now time.Time) telemetry.Kept { return telemetry.KeptSince(now.AddDate(-1, 0, 0)) },
 	})
 	n.jobs = campaigns.New(campaigns.Options{
-		Door: n.door, State: w.disk, Logger: logger,
+		Door: n.door, State: w.disk, Logger: logger, Selections: selectionstest.On(n.fleet.In("")),
 		Fleet: func(tenant string) campaigns.Fleet { return n.fleet.In(tenant) },
 		Campaigns: campaigns.CampaignOptions{
 			Fleet:  func(tenant string) campaigns.CampaignFleet { return quotaFleet{n.fleet.In(tenant), &w.quotaFull} },

@@ -3,15 +3,19 @@ package campaignstest_test
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
 
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/service/selections"
 )
 
 var somebody = &access.Principal{}
@@ -52,6 +56,18 @@ func (w *world) wantPauseFor(group string) {
 	}
 }
 
+// eachLevel plays a scenario with the stored form of release 0.7.0, and with the present one.
+func eachLevel(t *testing.T, name string, play func(w *world)) {
+	for _, level := range []format.Level{format.Eighth, format.Ninth} {
+		t.Run(fmt.Sprint(name, " at level ", level), func(t *testing.T) {
+			scenario(t, func(w *world) {
+				w.SetLevel(level)
+				play(w)
+			})
+		})
+	}
+}
+
 // eachWayToSpare plays a campaign that must spare the group Hospital, which has the first two of four
 // devices. The next lookup is two minutes away. It ends with operations for the other two.
 func eachWayToSpare(t *testing.T, play func(w *world, hospital ids.Object, devices []ids.Object)) {
@@ -62,17 +78,15 @@ func eachWayToSpare(t *testing.T, play func(w *world, hospital ids.Object, devic
 		"scheduled exclusion": {`"targets":{"filter":"*"}` + scheduled, "group:Hospital"},
 		"dynamic filter":      {`"targets":{"filter":"-group:Hospital"` + dynamic + `}`, ""},
 	} {
-		t.Run(name, func(t *testing.T) {
-			scenario(t, func(w *world) {
-				devices := w.meters("north", 4)
-				hospital := w.rename(w.group(devices[:2]...), "Hospital")
-				w.draft(`"canary":{"devices":0},`+way.members, way.exclusion)
-				w.done(w.jobs.Campaigns().Start(w.Context(), somebody, 1))
-				pass(10 * time.Second)
-				play(w, hospital, devices)
-				pass(3 * time.Minute)
-				w.reached(1, devices[2:]...)
-			})
+		eachLevel(t, name, func(w *world) {
+			devices := w.meters("north", 4)
+			hospital := w.rename(w.group(devices[:2]...), "Hospital")
+			w.draft(`"canary":{"devices":0},`+way.members, way.exclusion)
+			w.done(w.jobs.Campaigns().Start(w.Context(), somebody, 1))
+			pass(10 * time.Second)
+			play(w, hospital, devices)
+			pass(3 * time.Minute)
+			w.reached(1, devices[2:]...)
 		})
 	}
 }
@@ -80,7 +94,11 @@ func eachWayToSpare(t *testing.T, play func(w *world, hospital ids.Object, devic
 func TestCampaignFollowsARenamedGroup(t *testing.T) {
 	eachWayToSpare(t, func(w *world, hospital ids.Object, devices []ids.Object) {
 		w.rename(hospital, "Clinic")
-		w.rename(w.group(devices[3]), "Hospital")
+		w.rename(w.group(devices[0]), "Hospital")
+		c := w.done(w.jobs.Campaigns().Get(w.Context(), 1))
+		if shown := fmt.Sprint(c.Targets.Filter, c.Requires, c.Exclusions); !strings.Contains(shown, "Clinic") {
+			w.Errorf("the campaign shows %s", shown)
+		}
 	})
 }
 
@@ -129,11 +147,59 @@ func TestPreviewOfADraftHasItsExclusions(t *testing.T) {
 		hospital := w.rename(w.group(w.meters("north", 8)[0]), "Hospital")
 		p := w.draft(`"targets":{"filter":"*"}`, "group:Hospital")
 		w.rename(hospital, "Clinic")
-		for draft, want := range []string{"8 = 8 + []", "8 = 7 + [{The device was excluded by the filter group:Hospital. 1}]"} {
+		for draft, want := range []string{"8 = 8 + []", "8 = 7 + [{The device was excluded by the filter group:Clinic. 1}]"} {
 			v, err := w.jobs.Campaigns().Preview(w.Context(), p, int64(draft))
 			if got := fmt.Sprintf("%d = %d + %v", v.Total, v.Fit, v.Unfit); err != nil || got != want {
 				t.Errorf("draft %d: %s, want %s; %v", draft, got, want, err)
 			}
 		}
+	})
+}
+
+func TestDraftKeepsItsGroupAndTakesNoNamesake(t *testing.T) {
+	eachLevel(t, "draft", func(w *world) {
+		devices, campaigns := w.meters("north", 4), w.jobs.Campaigns()
+		harbour := w.rename(w.group(devices[:2]...), "Harbour")
+		w.draft(`"canary":{"devices":0},"targets":{"filter":"group:Harbour"}`, "")
+		w.rename(harbour, "Port")
+		w.rename(w.group(devices[2:]...), "Harbour")
+		c := w.done(campaigns.Update(w.Context(), somebody, 1, []byte(`{"note":"edited"}`)))
+		if c.Targets.Filter != "group:Port" {
+			w.Errorf("the draft shows %s", c.Targets.Filter)
+		}
+		w.done(campaigns.Start(w.Context(), somebody, 1))
+		pass(time.Minute)
+		w.reached(1, devices[:2]...)
+	})
+}
+
+func TestPinsBecomeBindingsAtLevelNine(t *testing.T) {
+	scenario(t, func(w *world) {
+		w.SetLevel(format.Eighth)
+		devices := w.meters("north", 4)
+		north := w.rename(w.group(devices...), "North")
+		hospital := w.rename(w.group(devices[:2]...), "Hospital")
+		w.draft(fmt.Sprintf(`"canary":{"devices":0},"targets":{"groupId":%s},"start":"2026-11-01T12:02:00Z"`, north), "group:Hospital")
+		w.done(w.jobs.Campaigns().Start(w.Context(), somebody, 1))
+		stored := func() rollout.Bindings {
+			j, err := w.jobs.Store().ReadJob(w.Env.State, 1)
+			w.ok(err)
+			return j.Campaign.Bindings
+		}
+		want := rollout.Bindings{
+			Pins:       map[string]search.Groups{"group:Hospital": {"Hospital": {hospital}}},
+			GroupNames: map[ids.Object]string{north: "North", hospital: "Hospital"},
+		}
+		if got := stored(); !reflect.DeepEqual(got, want) {
+			w.Fatalf("at level 8, the campaign stores %+v", got)
+		}
+		w.rename(hospital, "Clinic")
+		w.SetLevel(format.Ninth)
+		w.ok(w.Selections.Renew(w.Context(), "", selections.AnyUse))
+		if got := stored(); got.Pins != nil || got.GroupNames != nil || len(got.Selections) != 1 || len(got.Spared) != 1 {
+			w.Fatalf("at level 9, the campaign stores %+v", got)
+		}
+		pass(3 * time.Minute)
+		w.reached(1, devices[2:]...)
 	})
 }

@@ -6,17 +6,21 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
+	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/campaigns"
 	"dormouse/node/service/credentials"
 	"dormouse/node/service/fleet"
+	"dormouse/node/service/selections"
 	"dormouse/node/service/telemetry/telemetrytest"
 	"dormouse/persistence/seal"
 )
@@ -30,12 +34,16 @@ type Node struct {
 	// Profiles provides the profile revisions for campaigns. Set it only while no service is running.
 	Profiles campaigns.Profiles
 	Alarms   Alarms
+	// Selections is the registry of the service that was started last.
+	Selections *selections.Registry
 
 	t       testing.TB
 	door    *owner.Door
 	mu      sync.Mutex // held while a shard's work runs; guards the following fields
 	records *telemetrytest.Node
 	fault   func() Fault
+
+	level atomic.Int64
 }
 
 // Fault is a failure that a test injects into a write to a shard.
@@ -59,6 +67,8 @@ func New(t testing.TB) *Node {
 		t.Fatal(err)
 	}
 	n.Env.Seal = ring
+	n.SetLevel(format.Program().Newest)
+	n.Env.Level = func() format.Level { return format.Level(n.level.Load()) }
 	logger := slog.New(slog.DiscardHandler)
 	n.door = owner.NewDoor(owner.Options{Env: n.Env, Logger: logger})
 	n.Fleet = fleet.New(n.Env, n.records, n.door, credentials.New(n.Env, n.records, n.door, logger), logger, fleet.Options{})
@@ -68,11 +78,20 @@ func New(t testing.TB) *Node {
 	return n
 }
 
+// SetLevel sets the format level that is in force.
+func (n *Node) SetLevel(level format.Level) { n.level.Store(int64(level)) }
+
 // Start runs a new bulk operation service on the node until stop is called or the test ends. Several
 // services may run at the same time.
 func (n *Node) Start() (s *campaigns.Service, stop func()) {
+	n.Selections = selections.NewRegistry(selections.Options{
+		Fleet: func(_ context.Context, tenant string, _ access.DeviceScope) (selections.Fleet, error) {
+			return n.Fleet.In(tenant), nil
+		},
+		FormatLevel: n.Env.FormatLevel,
+	})
 	s = campaigns.New(campaigns.Options{
-		Door: n.door, State: n.records, Logger: n.door.Logger,
+		Door: n.door, State: n.records, Logger: n.door.Logger, Selections: n.Selections,
 		Fleet: func(tenant string) campaigns.Fleet { return n.Fleet.In(tenant) },
 		Campaigns: campaigns.CampaignOptions{
 			Fleet:    func(tenant string) campaigns.CampaignFleet { return n.Fleet.In(tenant) },

@@ -40,9 +40,7 @@ type Course struct {
 	ChecksDevices bool `json:"checksDevices,omitempty"`
 
 	Exclusions []string `json:"exclusions,omitempty"`
-	Pins       Pins     `json:"pins,omitempty"`
-	// GroupNames holds the last known names of the groups in Pins and of the group in targets.groupId.
-	GroupNames GroupNames `json:"groupNames,omitempty"`
+	Bindings
 	// Sweeps is the queue of pending passes over all targets. Until it is empty, the campaign is not
 	// evaluated and grants no permits.
 	Sweeps []Sweep `json:"sweeps,omitempty"`

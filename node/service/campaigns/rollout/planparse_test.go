@@ -295,8 +295,10 @@ func FuzzParsePlan(f *testing.F) {
 		if again, err := stored.Changed([]byte(shown), true); err != nil || jsonText(t, again) != jsonText(t, p) {
 			t.Fatalf("%s comes back as %s: %v", shown, jsonText(t, again), err)
 		}
-		if _, err := (Pins{}).Searches(p.Filters(nil)); err != nil {
-			t.Fatal(err)
+		for _, filter := range p.Filters(nil) {
+			if err := checkFilter("filter", filter); err != nil {
+				t.Fatal(err)
+			}
 		}
 		p.Preview(&Sample{Now: time.Unix(18e8, 0), Total: 1, Facts: []Facts{{LwM2M: true, Interval: time.Hour}}})
 	})

@@ -17,11 +17,7 @@ import (
 // withMisses answers the plan's searches by a device's traits.
 func withMisses(t *testing.T, p *Plan, exclusions []string, f Facts) *Facts {
 	t.Helper()
-	searches, err := Pins{}.Searches(p.Filters(exclusions))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, s := range searches {
+	for _, s := range (&Course{Plan: *p, Exclusions: exclusions}).Searches() {
 		f.Misses = append(f.Misses, s.FirstMiss(&search.Device{Hardware: f.Hardware, Firmware: f.Firmware, Cell: f.Cell}, nil, time.Time{}))
 	}
 	return &f
