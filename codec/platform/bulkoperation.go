@@ -49,13 +49,16 @@ const (
 	MaxCreationRamp  = 24 * 60 * 60 // seconds
 )
 
-// BulkSelection specifies the devices that a bulk operation targets. Exactly one field is set.
+// BulkSelection specifies the devices that a bulk operation targets. Exactly one of the first five fields is set.
 type BulkSelection struct {
 	Group        ids.Object   `json:"group,omitempty"`
 	FailedParent int64        `json:"failedParent,omitempty"` // selects the devices that failed in the bulk operation with this ID
 	Replaces     int64        `json:"replaces,omitempty"`     // selects the devices that the bulk operation with this ID did not reach; set by the server
 	Filter       string       `json:"filter,omitempty"`       // a search filter, or AllDevices
 	Devices      []ids.Object `json:"devices,omitempty"`
+
+	// IncludeUnknown also selects the devices that have not reported a fact which an exclusion in Filter tests.
+	IncludeUnknown bool `json:"includeUnknown,omitempty"`
 }
 
 // BulkRequest is the parsed body of a request that creates or updates a bulk operation. Fields that the
@@ -71,7 +74,7 @@ type BulkRequest struct {
 // bulkMembers lists the JSON fields allowed in a bulk operation request. The list ends with fields that only
 // the server sets, which are accepted because clients send back what they have read.
 var bulkMembers = []string{
-	"groupId", "failedParentId", "filter", "deviceIds", "startDate", "creationRamp", "operationPrototype", "note",
+	"groupId", "failedParentId", "filter", "includeUnknown", "deviceIds", "startDate", "creationRamp", "operationPrototype", "note",
 	"id", "self", "status", "generalStatus", "progress", "creationTime", "creator", "replacesId", "details", "warnings",
 }
 
@@ -134,6 +137,9 @@ func (r *reader) bulkSelection() (s BulkSelection) {
 	s.Group = ids.Object(r.id("groupId", r.fragments.Get("groupId"), 64))
 	s.FailedParent = int64(r.id("failedParentId", r.fragments.Get("failedParentId"), 63))
 	s.Filter = strings.TrimSpace(r.text("filter"))
+	if raw := r.fragments.Get("includeUnknown"); raw != nil && json.Unmarshal(raw, &s.IncludeUnknown) != nil {
+		r.fault(fmt.Errorf("%w: includeUnknown must be true or false", ErrShape))
+	}
 	var list []json.RawMessage
 	if raw := r.fragments.Get("deviceIds"); raw != nil && (json.Unmarshal(raw, &list) != nil || len(list) > MaxBulkDevices) {
 		r.fault(fmt.Errorf("%w: deviceIds must be a list of at most %d IDs; use a filter or a group to select more devices", ErrShape, MaxBulkDevices))
@@ -213,6 +219,9 @@ type BulkOperation struct {
 	Created       Timestamp       `json:"creationTime"`
 	Creator       string          `json:"creator,omitempty"`
 	Details       BulkDetails     `json:"details"`
+
+	IncludeUnknown bool `json:"includeUnknown,omitempty"` // see BulkSelection
+
 	// Warnings describes the parts of the selection that have no effect. Only the response to the creation has those.
 	// Any response can say that the start is waiting for a confirmation of the clock.
 	Warnings []string `json:"warnings,omitempty"`

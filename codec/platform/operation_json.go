@@ -122,4 +122,6 @@ type BulkRequestJSON struct {
 	Ramp         *float64        `json:"creationRamp,omitempty"` // the seconds between two operations
 	Note         *string         `json:"note,omitempty"`
 	Prototype    json.RawMessage `json:"operationPrototype,omitempty"` // a NewOperationJSON
+
+	IncludeUnknown bool `json:"includeUnknown,omitempty"` // see BulkSelection
 }

@@ -68,6 +68,7 @@ var bulkRequestSchema = schemaFromJSON("BulkRequest", `{"type": "object", "prope
 	"failedParentId": {"type": ["string", "integer"]},
 	"deviceIds": {"type": "array", "maxItems": 10000, "items": {"type": ["string", "integer"]}},
 	"filter": {"type": "string", "description": "A search filter that selects the devices, or * for all devices."},
+	"includeUnknown": {"type": "boolean", "description": "`+includeUnknownNote+`"},
 	"startDate": {"type": "string", "format": "date-time"},
 	"creationRamp": {"type": "number", "minimum": 0, "maximum": 86400, "description": "The delay between two operations, in seconds."},
 	"operationPrototype": {"type": "object"},
@@ -149,6 +150,8 @@ func (b bulkOperations) create(s *site, w http.ResponseWriter, r *http.Request) 
 	if err != nil {
 		return answer{}, err
 	}
+	_, notes := s.findSpared(r, wanted.Selection.Filter, wanted.Selection.IncludeUnknown)
+	warnings = append(warnings, notes...)
 	if platform.PrototypeNamesDevice(wanted.Prototype) {
 		warnings = append(warnings, "The deviceId in operationPrototype is ignored. All selected devices get the operation.")
 	}

@@ -13,8 +13,9 @@ var (
 		"": "A new plan requires targets, and one of firmware, profile and operationPrototype. In " +
 			"a PUT request, omitted fields keep their values, including fields within stop, " +
 			"limits, canary, targets and window. Set window or end to null to remove it.",
-		"requires": "A search filter that devices must match. A device that does not match is skipped.",
-		"targets":  "The devices of the campaign. Specify one of filter, groupId, deviceIds and failedParentId.",
+		"includeUnknown": includeUnknownNote,
+		"requires":       "A search filter that devices must match. A device that does not match is skipped.",
+		"targets":        "The devices of the campaign. Specify one of filter, groupId, deviceIds and failedParentId.",
 		"canary.devices": "The number of devices that receive the change first. The default is 1 % of the " +
 			"devices, but at least 3 and at most 50. 0 disables the canary.",
 		"waves": "The waves that follow the canary. Each wave has either a search filter or a cumulative share of the devices.",

@@ -43,10 +43,11 @@ func (s *site) cancelOperations(_ http.ResponseWriter, r *http.Request, wanted a
 	if err != nil {
 		return answer{}, err
 	}
+	spared, notes := s.findSpared(r, search.String(), wanted.IncludeUnknown)
 	search.Current = true
 	c := &canceller{fleet: s.in(r), before: wanted.Before, deadline: time.Now().Add(cancelTime)}
-	more, err := c.run(r.Context(), search.Unsorted())
-	return jsonAnswer("", api.Cancelled{Count: c.count.Load(), More: more, Warnings: warnings}, err)
+	more, err := c.run(r.Context(), search.Unsorted().ForAction(wanted.IncludeUnknown))
+	return jsonAnswer("", api.Cancelled{Count: c.count.Load(), More: more, Spared: spared, Warnings: append(warnings, notes...)}, err)
 }
 
 // canceller holds the state of one request that cancels the pending operations of many devices.

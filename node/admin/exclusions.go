@@ -9,6 +9,8 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/search"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/coverage"
 )
@@ -62,6 +64,29 @@ func (s *site) reviewSelection(r *http.Request, filters ...string) coverage.Filt
 		return result.Redacted()
 	}
 	return result
+}
+
+const includeUnknownNote = "Also selects the devices that have not reported a fact, such as their model, which an exclusion in " +
+	"the filter tests. By default, an action spares them."
+
+// findSpared returns the number of devices that an action with the given filter spares, and a warning that names them. It returns
+// nothing if the caller may not search with the filter, or if the search fails, which the action then reports.
+func (s *site) findSpared(r *http.Request, filter string, includeUnknown bool) (count int64, warnings []string) {
+	parsed := search.Selection{Text: filter}.Search().ForAction(includeUnknown)
+	parsed.IsStored = false
+	parsed.NamesOnly = true
+	if !parsed.MaySpare() || !maySearch(r, filter) {
+		return 0, nil
+	}
+	found, _ := s.in(r).Find(r.Context(), parsed, api.Page{Size: 1})
+	return found.Spared, warnOfSpared(&found)
+}
+
+func warnOfSpared(found *api.Found) []string {
+	if found.Spared == 0 {
+		return nil
+	}
+	return []string{found.SparedNote() + " To include such devices, set includeUnknown."}
 }
 
 // warnOfExclusions returns warnings about the exclusions in stored filters that spare no device. It rejects nothing,

@@ -21,7 +21,8 @@ func KeyRoutes(of func(tenant string) credentials.RotationService) RouteSet {
 		return inArea("lwm2m", []route{
 			{id: "getKeyStatus", method: "GET", path: credentials.RotationStatusPath, serve: need(access.CredentialsRead|access.InventoryRead, h.status),
 				scope: denied, selects: byQ, summary: "Count devices by the state of their pre-shared keys", query: "q", answer: keyStatusSchema,
-				parameters: []parameter{{name: "endpointId", schema: tree{"type": "string"}, description: "Counts only this device."}}},
+				parameters: []parameter{{name: "endpointId", schema: tree{"type": "string"}, description: "Counts only this device."},
+					{name: "includeUnknown", schema: tree{"type": "boolean"}, description: includeUnknownNote}}},
 			{id: "rotateKeys", method: "POST", path: credentials.RotatePath, serve: need(changes|access.OperationCreate, h.rotate), scope: denied,
 				summary: "Generate new keys for up to 2000 devices; the command deliverkeys then brings them to the devices",
 				body:    keyRotationSchema, example: keySelectionExample, answer: keyOutcomeSchema, audit: "credentials.rotated", quotaFree: true},
@@ -93,11 +94,11 @@ func checkKeySelection(r *http.Request, s credentials.RotationSelection) error {
 
 func (h keyHandlers) status(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	selection := credentials.RotationSelection{Filter: q.text("q"), Endpoint: q.text("endpointId")}
+	selection := credentials.RotationSelection{Filter: q.text("q"), Endpoint: q.text("endpointId"), IncludeUnknown: q.bool("includeUnknown")}
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	if selection == (credentials.RotationSelection{}) {
+	if selection.Filter == "" && selection.Endpoint == "" {
 		selection.Filter = platform.AllDevices
 	}
 	err := checkKeySelection(r, selection)
@@ -106,7 +107,8 @@ func (h keyHandlers) status(_ http.ResponseWriter, r *http.Request) (answer, err
 	}
 	status, err := h.of(callerOf(r).Tenant).KeyStatus(r.Context(), selection)
 	if err == nil {
-		status.Warnings = h.site.reviewSelection(r, selection.Filter).Warnings
+		_, notes := h.site.findSpared(r, selection.Filter, selection.IncludeUnknown)
+		status.Warnings = append(h.site.reviewSelection(r, selection.Filter).Warnings, notes...)
 	}
 	return jsonAnswer("", status, err)
 }
@@ -118,7 +120,7 @@ func (h keyHandlers) rotate(w http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, err
 	}
 	outcome, err := h.of(callerOf(r).Tenant).RotateKeys(r.Context(), request)
-	return jsonAnswer("", outcome, err)
+	return h.outcomeAnswer(r, request.RotationPage, outcome, err)
 }
 
 func (h keyHandlers) retire(w http.ResponseWriter, r *http.Request) (answer, error) {
@@ -128,7 +130,7 @@ func (h keyHandlers) retire(w http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, err
 	}
 	outcome, err := h.of(callerOf(r).Tenant).RetireKeys(r.Context(), request)
-	return jsonAnswer("", outcome, err)
+	return h.outcomeAnswer(r, request.RotationPage, outcome, err)
 }
 
 func (h keyHandlers) permit(w http.ResponseWriter, r *http.Request) (answer, error) {
@@ -138,6 +140,14 @@ func (h keyHandlers) permit(w http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, err
 	}
 	outcome, err := h.of(callerOf(r).Tenant).PermitPlainBootstrap(r.Context(), request)
+	return h.outcomeAnswer(r, request.RotationPage, outcome, err)
+}
+
+// outcomeAnswer responds with the outcome of a change. For the first page, it adds the number of spared devices.
+func (h keyHandlers) outcomeAnswer(r *http.Request, page credentials.RotationPage, outcome credentials.RotationOutcome, err error) (answer, error) {
+	if err == nil && page.After == 0 {
+		outcome.Spared, _ = h.site.findSpared(r, page.Filter, page.IncludeUnknown)
+	}
 	return jsonAnswer("", outcome, err)
 }
 

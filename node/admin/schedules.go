@@ -66,10 +66,11 @@ var (
 		"filter":  "A search filter that selects the devices, or * for all devices.",
 		"cron": "The minute, hour, day of the month, month and day of the week, such as 30 2 * * *. " +
 			"An expression that runs at other times than it seems to say, such as */90 * * * *, is rejected with advice.",
-		"timeZone":     "The time zone of the cron expression. The default is UTC.",
-		"maxDelay":     "How late a run may start. The default is 1h.",
-		"expiresAfter": "How long after the start of a run its commands expire. By default, they expire when the next run is due.",
-		"spacing":      "The delay between one device and the next. The default is 1ms.",
+		"timeZone":       "The time zone of the cron expression. The default is UTC.",
+		"includeUnknown": includeUnknownNote,
+		"maxDelay":       "How late a run may start. The default is 1h.",
+		"expiresAfter":   "How long after the start of a run its commands expire. By default, they expire when the next run is due.",
+		"spacing":        "The delay between one device and the next. The default is 1ms.",
 	}).member("lastRun", scheduleRunSchema)
 	scheduleSchema = schemaOf[schedules.Schedule]("Schedule", notes{
 		"groupPath": "The path of the group. If the group is gone, this is its path at the time when the schedule was saved.",
@@ -107,6 +108,8 @@ func (h scheduleHandlers) list(_ http.ResponseWriter, r *http.Request, g paging)
 func (h scheduleHandlers) review(r *http.Request) schedules.Review {
 	return func(d *schedules.Definition) ([]string, error) {
 		result := h.site.reviewSelection(r, d.Filter)
+		_, notes := h.site.findSpared(r, d.Filter, d.IncludeUnknown)
+		result.Warnings = append(result.Warnings, notes...)
 		if onlyReads(d.Prototype()) {
 			return result.Warnings, nil
 		}

@@ -23,7 +23,8 @@ func (s *site) searchRoutes() []route {
 		{id: "findDevices", method: "GET", path: platform.DevicesPath, serve: need(access.InventoryRead, s.findDevices), scope: filtered, selects: byQ,
 			summary: "Find and sort devices with a search filter; by default, late devices come " +
 				"first, followed by the others in order of their next check-in", query: "q pageSize cursor withGroups",
-			parameters: []parameter{valuesParameter, withAttributesParameter, strictParameter, forActionParameter, looseParameter}, answer: foundDevicesSchema},
+			parameters: []parameter{valuesParameter, withAttributesParameter, strictParameter, forActionParameter, includeUnknownParameter, looseParameter},
+			answer: foundDevicesSchema},
 		{id: "countDevices", method: "GET", path: platform.DevicesPath + "/count", serve: need(access.InventoryRead, s.countDevices), scope: filtered, selects: byQ,
 			summary: "Count devices by state, type, firmware, hardware, cell and group", query: "q", answer: deviceCountSchema},
 	})
@@ -41,6 +42,8 @@ var (
 	forActionParameter = parameter{name: "forAction", schema: tree{"type": "boolean"},
 		description: "Works like strict, but rejects a doubtful filter with 409 unless the request confirms it. Use it if " +
 			"you are going to change the devices that are found, or to export their keys."}
+	includeUnknownParameter = parameter{name: "includeUnknown", schema: tree{"type": "boolean"},
+		description: includeUnknownNote + " To preview an action in a search without forAction, set it to false."}
 	looseParameter = parameter{name: "loose", schema: tree{"type": "boolean"},
 		description: "Looks for the terms without a key anywhere in the names, serial number and attributes of a device, " +
 			"treats ß as ss, and returns the best matches first. It cannot be combined with strict."}
@@ -61,8 +64,10 @@ var (
 		"devices.values": "The last known values, keyed by path, of the resources in the parameter values and in the sort: " +
 			"term. String and opaque values are truncated after 256 bytes. A multiple-instance resource has up " +
 			"to 16 instances instead of value, and is sorted by the lowest of them.",
-		"warnings":  "The doubtful terms, such as an exclusion that matches no device. Included only with strict or forAction, on the first page.",
-		"resources": "The names of the resources in devices.values.",
+		"warnings":        "The doubtful terms, such as an exclusion that matches no device. Included only with strict or forAction, on the first page.",
+		"spared":          "The number of devices that an action leaves out, because they have not reported a fact that an exclusion tests.",
+		"sparedEndpoints": "The endpoint names of the first 20 of those devices.",
+		"resources":       "The names of the resources in devices.values.",
 		"cursor": "The cursor for the next page. Omitted on the last page. A page with " +
 			"fewer devices than requested is not necessarily the last.",
 		"count.exact": "If false, more devices match than were counted. The fields counting and missing give the reason.",
@@ -93,6 +98,9 @@ func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, erro
 		parsed, q.err = groups.ParseSelection("Correct the filter first: ", q.text("q"))
 		parsed.Current = true
 	}
+	if isForAction || q.text("includeUnknown") != "" {
+		parsed = parsed.ForAction(q.bool("includeUnknown"))
+	}
 	parsed.WithValues = q.resources("values")
 	parsed.WithGroups = q.bool("withGroups")
 	parsed.WithAttributes = q.bool("withAttributes")
@@ -119,6 +127,7 @@ func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, erro
 	case isStrict && found.None():
 		found.Warnings = s.reviewSelection(r, q.text("q")).Warnings
 	}
+	found.Warnings = append(found.Warnings, warnOfSpared(&found)...)
 	a, err := jsonAnswer(mediaFound, found, err)
 	if n := len(found.Devices); n > 1 && len(a.body) > maxPageBytes {
 		largest := 0

@@ -178,6 +178,8 @@ type DeviceObjectsJSON struct {
 type CancelRequest struct {
 	Q      string    `json:"q"`               // a search filter that selects the devices
 	Before time.Time `json:"before,omitzero"` // operations that were created later are kept
+
+	IncludeUnknown bool `json:"includeUnknown,omitempty"`
 }
 
 // AsideChange is the request that dismisses or restores a problem on the overview.

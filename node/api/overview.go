@@ -120,6 +120,7 @@ type Cancelled struct {
 	Count int64 `json:"cancelled"`
 	More  bool  `json:"more"` // matching operations may remain; repeat the request to continue
 
+	Spared   int64    `json:"spared,omitempty"` // see Found.Spared
 	Warnings []string `json:"warnings,omitempty"`
 }
 

@@ -4,8 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"time"
 
+	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 )
@@ -35,6 +37,11 @@ type Found struct {
 	// satisfy all terms which do not depend on these Reads. Such devices may be missing from the result.
 	Unread int64 `json:"unread,omitempty"`
 
+	// Spared is the number of devices that the search of an action leaves out, because an exclusion may cover them.
+	// SparedEndpoints names the first of them. Only the first page has these fields.
+	Spared          int64    `json:"spared,omitempty"`
+	SparedEndpoints []string `json:"sparedEndpoints,omitempty"`
+
 	Resources []Resource `json:"resources,omitempty"` // describes the resources in FoundDevice.Values
 	Warnings  []string   `json:"warnings,omitempty"`  // names the doubtful terms of a strict search
 
@@ -52,6 +59,33 @@ func (f *Found) UnreadNote() string {
 		return "1 device has not been read yet, so a filter cannot find it by its model or firmware version."
 	}
 	return fmt.Sprintf("%d devices have not been read yet, so a filter cannot find them by their model or firmware version.", f.Unread)
+}
+
+// SparedNote returns a sentence about the devices that an action spares, or "" if there are none.
+func (f *Found) SparedNote() string {
+	if f.Spared == 0 {
+		return ""
+	}
+	var names []string
+	for _, name := range f.SparedEndpoints {
+		names = append(names, fmt.Sprintf("%.100q", name))
+	}
+	if more := f.Spared - int64(len(names)); more > 0 {
+		names = append(names, fmt.Sprint("and ", more, " more"))
+	}
+	subject := "1 device is left out, because it has"
+	if f.Spared > 1 {
+		subject = fmt.Sprint(f.Spared, " devices are left out, because they have")
+	}
+	return subject + " not reported a fact that an exclusion in the filter tests: " + strings.Join(names, ", ") + "."
+}
+
+// CheckIncludeUnknown rejects a stored action that has the field includeUnknown, until all nodes know that field.
+func CheckIncludeUnknown(isSet bool, inForce format.Level) error {
+	if !isSet {
+		return nil
+	}
+	return format.Require(inForce, format.Ninth, "set includeUnknown")
 }
 
 // FoundCount is the number of devices that match a search, across all pages.

@@ -73,8 +73,19 @@ It runs in the cluster, so it continues after this command has exited.
 	}
 }
 
+const includeUnknownHelp = "do not spare the devices that have not reported a fact, such as their model, which an exclusion tests"
+
+// includeUnknownFact returns the row for printFacts, which omits it unless the field is set.
+func includeUnknownFact(isSet bool) []string {
+	if isSet {
+		return []string{"include unknown", "yes"}
+	}
+	return []string{"include unknown", ""}
+}
+
 func (b *bulkCommand) startFlags(f *flagSet) {
 	b.selected.commandFlags(f)
+	f.BoolVar(&b.body.IncludeUnknown, "include-unknown", false, includeUnknownHelp)
 	f.BoolVar(&b.wake, "wake", false, wakeFlagHelp)
 	b.scheduleFlags(f)
 }

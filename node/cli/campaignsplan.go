@@ -68,6 +68,7 @@ func (p *planFlags) declareWaves(f *flagSet) {
 // declareRules declares the flags for the parts of a campaign plan that can still be changed after the
 // campaign has started.
 func (p *planFlags) declareRules(f *flagSet) {
+	declareSwitch(f, &p.edits, "include-unknown", &p.IncludeUnknown, includeUnknownHelp)
 	declareField(f, &p.edits, "name", &p.Name, asText, "the `NAME` of the campaign")
 	declareField(f, &p.edits, "note", &p.Note, asText, "a `TEXT` that describes the purpose of the campaign")
 	declareField(f, &p.edits, "stop-least", &p.Stop.Least, asCount,

@@ -182,7 +182,7 @@ func describePlan(p *rollout.Plan) [][]string {
 	return [][]string{
 		{"name", p.Name}, {"note", p.Note},
 		{"change", view.DescribePlanChange(p)}, {"url", source}, {"operation", string(p.Prototype)},
-		{"targets", targets}, {"requires", p.Requires},
+		{"targets", targets}, {"requires", p.Requires}, includeUnknownFact(p.IncludeUnknown),
 		{"watch", view.DescribeWatch(p)}, {"stop rule", view.DescribeStopRule(p)}, {"limits", view.DescribeLimits(p)},
 		{"window", view.DescribeWindow(p)}, {"not before", localTime(p.Start)}, {"end", localTime(p.End)},
 	}

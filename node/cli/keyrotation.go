@@ -30,6 +30,7 @@ type keysCommand struct {
 	plan                       planFlags
 	bootstrapKey, dryRun, json bool
 	withoutBackup              bool
+	includeUnknown             bool
 	always, revoke, unused     bool
 }
 
@@ -43,13 +44,13 @@ func keyVerbs(inv *invocation) []command {
 			Run: k.rotate, Flags: k.rotateFlags},
 		{Use: "status [DEVICE...]", Short: "count the devices for which an older key is still valid, by cause", Run: k.status,
 			Flags: func(f *flagSet) {
-				k.selected.flags(f)
+				k.selectionFlags(f)
 				f.BoolVar(&k.json, "json", false, "print the counts as JSON")
 			}},
 		{Use: "retire [DEVICE...]", Short: "end the older keys of devices, including older bootstrap keys", Run: k.retire,
 			Long: "The command first says how many devices it will lock out. If there are any, it changes nothing until you confirm that.",
 			Flags: func(f *flagSet) {
-				k.selected.flags(f)
+				k.selectionFlags(f)
 				f.BoolVar(&k.dryRun, "dry-run", false, "only say how many devices would be locked out")
 				f.BoolVar(&k.yes, "yes", false, "end the keys even if devices still need them; the same as --confirm "+credentials.LockOutCode)
 			}},
@@ -57,7 +58,7 @@ func keyVerbs(inv *invocation) []command {
 			Long: "The unencrypted bootstrap closes a minute after a device has first used its key. The command opens it for one bootstrap " +
 				"within 24 hours. While it is open, anybody who knows the endpoint name can obtain the key. See docs/leaked-keys.md.",
 			Flags: func(f *flagSet) {
-				k.selected.flags(f)
+				k.selectionFlags(f)
 				f.BoolVar(&k.always, "always", false, "keep it open, for devices that bootstrap at every start")
 				f.BoolVar(&k.unused, "unused", false, "after a restore, open the bootstrap of devices that have not used their key yet, until they do")
 				f.BoolVar(&k.revoke, "revoke", false, "take an earlier permission back")
@@ -65,8 +66,13 @@ func keyVerbs(inv *invocation) []command {
 	}
 }
 
-func (k *keysCommand) rotateFlags(f *flagSet) {
+func (k *keysCommand) selectionFlags(f *flagSet) {
 	k.selected.flags(f)
+	f.BoolVar(&k.includeUnknown, "include-unknown", false, includeUnknownHelp)
+}
+
+func (k *keysCommand) rotateFlags(f *flagSet) {
+	k.selectionFlags(f)
 	f.BoolVar(&k.bootstrapKey, "bootstrap-key", true, "replace the bootstrap key too; with --bootstrap-key=false, whoever has that key can obtain the new one")
 	f.BoolVar(&k.withoutBackup, "without-backup", false, "deliver new bootstrap keys without waiting for a backup, after a confirmation")
 	declareField(f, &k.plan.edits, "canary", &k.plan.Canary.Devices, asOptionalCount, "start with `N` devices (default 1% of the devices, at least 3 and at most 50)")
@@ -78,7 +84,7 @@ func (k *keysCommand) rotateFlags(f *flagSet) {
 func (k *keysCommand) selections() (list []credentials.RotationSelection, err error) {
 	if len(k.arguments) == 0 && !k.selected.isOnlyDevices() {
 		filter, _, err := k.selected.review(k.invocation)
-		return []credentials.RotationSelection{{Filter: cmp.Or(filter, platform.AllDevices)}}, err
+		return []credentials.RotationSelection{{Filter: cmp.Or(filter, platform.AllDevices), IncludeUnknown: k.includeUnknown}}, err
 	}
 	if k.selected.isSet() && !k.selected.isOnlyDevices() {
 		return nil, wrong("DEVICE cannot be combined with --group or --filter; use --device instead")
@@ -308,7 +314,7 @@ func (k *keysCommand) reportRejected(outcome credentials.RotationOutcome) error 
 
 // warnOfMissingKeys says how many of the selected devices may hold a key that an export of their newest keys lacks.
 func (inv *invocation) warnOfMissingKeys(filter string) {
-	selection := credentials.RotationSelection{Filter: cmp.Or(filter, platform.AllDevices)}
+	selection := credentials.RotationSelection{Filter: cmp.Or(filter, platform.AllDevices), IncludeUnknown: true}
 	c := credentials.RotationClient{API: inv.api.client(), Selections: []credentials.RotationSelection{selection}}
 	status, err := c.Status(context.Background())
 	if err == nil && status.Harms() > 0 {

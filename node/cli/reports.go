@@ -68,6 +68,7 @@ func (r *reportsCommand) declareDefinitionFlags(f *flagSet) {
 	f.StringVar(&d.TimeZone, "time-zone", "", "the time `ZONE` in which days and months begin, "+
 		"such as Europe/Berlin; the default is UTC")
 	f.StringVar(&d.Format, "format", "", "the `FORMAT` of the attached file: csv or xlsx (the default)")
+	f.BoolVar(&d.IncludeUnknown, "include-unknown", false, includeUnknownHelp)
 	f.StringSliceVar(&d.To, "to", nil, "the comma-separated email `ADDRESSES` of the recipients")
 }
 
@@ -90,7 +91,10 @@ func (r *reportsCommand) readChange() (c mail.ReportChange, given bool) {
 		After: ifGiven("after", &d.After), TimeZone: ifGiven("time-zone", &d.TimeZone),
 		Format: ifGiven("format", &d.Format), To: d.To,
 	}
-	return c, given || len(d.To) > 0
+	if r.flags.Changed("include-unknown") {
+		c.IncludeUnknown = &d.IncludeUnknown
+	}
+	return c, given || len(d.To) > 0 || c.IncludeUnknown != nil
 }
 
 // addSelection puts the selected devices into the query of a change, in place of the devices that the query selects.
@@ -200,7 +204,7 @@ func (r *reportsCommand) show() error {
 	return r.printFacts([][]string{
 		{"name", one.Name}, {"type", one.Type}, {"query", one.Query}, {"every", one.Every}, {"after", one.After},
 		{"time zone", one.TimeZone}, {"format", one.Format}, {"to", strings.Join(one.To, ", ")},
-		{"state", one.State}, {"paused because", one.PauseReason},
+		includeUnknownFact(one.IncludeUnknown), {"state", one.State}, {"paused because", one.PauseReason},
 		{"last period", withTime(one.LastPeriod, ", sent at ", one.LastSent)},
 		{"next period", withTime(one.NextPeriod, ", due at ", one.NextTime)}, {"last error", lastError},
 	})

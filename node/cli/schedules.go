@@ -69,6 +69,11 @@ func (s *schedulesCommand) declareDefinitionFlags(f *flagSet) {
 	}
 	c := &s.change
 	s.selected.commandFlags(f)
+	f.BoolFunc("include-unknown", includeUnknownHelp, setOnce(func(value string) error {
+		isSet, err := strconv.ParseBool(value)
+		c.IncludeUnknown = &isSet
+		return err
+	}))
 	text(&c.Cron, "cron", "run at the times of this cron `EXPRESSION`, such as '30 2 * * *' for 02:30 on every day")
 	text(&c.TimeZone, "time-zone", "the time `ZONE` of the cron expression, such as Europe/Berlin; the default is UTC")
 	text(&c.MaxDelay, "max-delay", "let a run start at most this `DURATION` late; the default is 1h")
@@ -184,7 +189,7 @@ func (s *schedulesCommand) show() error {
 	}
 	err := s.printFacts([][]string{
 		{"name", one.Name}, {"command", strings.ReplaceAll(one.Command, "\n", "; ")}, {"group", cmp.Or(one.GroupPath, one.Group)}, {"filter", one.Filter},
-		{"cron", one.Cron}, {"time zone", one.TimeZone}, {"max delay", one.MaxDelay},
+		includeUnknownFact(one.IncludeUnknown), {"cron", one.Cron}, {"time zone", one.TimeZone}, {"max delay", one.MaxDelay},
 		{"expires after", cmp.Or(one.ExpiresAfter, "the time until the next run")}, {"spacing", one.Spacing},
 		{"editor", one.Editor}, {"state", one.State}, {"reason", one.Reason}, {"next runs", strings.Join(next, ", ")},
 	})

@@ -20,6 +20,8 @@ type BulkOptions struct {
 	GroupID   string
 	DeviceIDs []string
 	FailedIn  int64 // the devices that failed in the bulk operation with this ID
+	// IncludeUnknown also selects the devices that have not reported a fact which an exclusion in Filter tests.
+	IncludeUnknown bool
 
 	Start time.Time     // the zero time means now
 	Pause time.Duration // the delay between creating the operations of two devices
@@ -31,6 +33,7 @@ type BulkOptions struct {
 // repeats that bulk operation's request.
 func (c *Client) CreateBulkOperation(ctx context.Context, o BulkOptions, r Request) (*platform.BulkOperation, error) {
 	body := platform.BulkRequestJSON{Filter: o.Filter, GroupID: o.GroupID, DeviceIDs: o.DeviceIDs, FailedParent: o.FailedIn, Start: o.Start.UTC()}
+	body.IncludeUnknown = o.IncludeUnknown
 	if o.Pause != 0 {
 		body.Ramp = new(o.Pause.Seconds())
 	}

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/attributes"
 	"dormouse/internal/domain/checkin"
+	"dormouse/internal/domain/filter"
 )
 
 // States lists the device states that a search term such as state:late accepts, in the same order as
@@ -68,7 +69,7 @@ func (s *Search) Match(d *Device, groups Groups, now time.Time) bool {
 			return false
 		}
 	}
-	return true
+	return s.OnDoubt == IncludeUnknown || (s.Judge(d, groups, now) == filter.Maybe) == (s.OnDoubt == OnlyUnknown)
 }
 
 // MatchUnread is like Match for a device that the server has not read yet. It reports whether the device satisfies all

@@ -53,6 +53,8 @@ type Evaluation struct {
 	IsStored bool `json:"isStored,omitempty"`
 	// Exact lists the included texts without a key that match only the device with that endpoint name.
 	Exact []string `json:"exact,omitempty"`
+	// OnDoubt says what becomes of a device that an exclusion may cover.
+	OnDoubt OnDoubt `json:"onDoubt,omitempty"`
 }
 
 // GroupTerms returns the terms that name groups.

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"slices"
 	"time"
 
 	"dormouse/codec/lwm2m"
@@ -9,6 +10,51 @@ import (
 
 // A device's model, firmware version, radio cell and values are unknown until it has reported them. A list treats an
 // unknown fact as one that has no value, so -hw:M200 lists such a device. An action must not, because it may be an M200.
+
+// OnDoubt says whether Match accepts a device that satisfies an exclusion only because one of its facts is unknown.
+type OnDoubt uint8
+
+const (
+	// IncludeUnknown accepts such a device, as a list does.
+	IncludeUnknown OnDoubt = iota
+	// SpareUnknown leaves it out, as an action does.
+	SpareUnknown
+	// OnlyUnknown accepts no other device, and so finds those that an action spares.
+	OnlyUnknown
+)
+
+// ForAction returns the search with which an action selects its devices.
+func (s Search) ForAction(includeUnknown bool) Search {
+	s.OnDoubt = SpareUnknown
+	if includeUnknown {
+		s.OnDoubt = IncludeUnknown
+	}
+	return s
+}
+
+// FactExclusions returns the terms that exclude devices by a fact which can be unknown.
+func (s *Search) FactExclusions() []Word {
+	unread := &Device{Battery: -1}
+	return slices.DeleteFunc(slices.Clone(s.Words), func(w Word) bool {
+		return !w.Not || !slices.ContainsFunc(w.Values, func(v Value) bool { return v.testsUnknownFact(&w, unread) })
+	})
+}
+
+// MaySpare reports whether the search can leave out a device because one of its facts is unknown.
+func (s *Search) MaySpare() bool { return s.OnDoubt == SpareUnknown && len(s.FactExclusions()) > 0 }
+
+// FirstDoubt returns the text of the first term because of which an action spares the device, or "" if there is none.
+func (s *Search) FirstDoubt(d *Device, groups Groups, now time.Time) string {
+	if s.OnDoubt != SpareUnknown || s.Judge(d, groups, now) != filter.Maybe {
+		return ""
+	}
+	for i := range s.Words {
+		if w := &s.Words[i]; s.Mode.Spares(w) && s.JudgeTerm(i, d, groups, now) == filter.Maybe {
+			return string(w.append(nil))
+		}
+	}
+	return ""
+}
 
 // Judge is like Match, but returns filter.Maybe if the result depends on a fact that is unknown.
 func (s *Search) Judge(d *Device, groups Groups, now time.Time) filter.Verdict {

@@ -134,14 +134,14 @@ var kinds = []*kind{
 	},
 	{
 		name: "reports", noun: "report", path: mail.ReportsPath, list: "reports", selector: "query",
-		fields:  "name type query every after timeZone format to paused",
+		fields:  "name type query every after timeZone format to includeUnknown paused",
 		status:  "pauseReason state lastPeriod lastSent lastError nextPeriod nextTime warnings",
 		texts:   "name after timeZone",
 		fromAPI: omitNotPaused, references: translateQuery, prepare: prepareReport, review: reviewReports,
 	},
 	{
 		name: "schedules", noun: "schedule", path: schedules.Path, list: "schedules",
-		fields: "name command group filter cron timeZone maxDelay expiresAfter spacing paused",
+		fields: "name command group filter includeUnknown cron timeZone maxDelay expiresAfter spacing paused",
 		status: "state reason groupPath editor nextRuns lastRun warnings",
 		texts:  "name command group filter cron timeZone maxDelay expiresAfter spacing",
 		load:   loadSchedules, fromAPI: omitNotPaused, references: translateSchedule, prepare: prepareSchedule, review: reviewSchedules,

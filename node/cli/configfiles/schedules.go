@@ -30,7 +30,7 @@ func translateSchedule(body object, t *translator) {
 	body["group"] = t.convert("group", group)
 }
 
-func prepareSchedule(s *session, wanted, _ *item) error {
+func prepareSchedule(s *session, wanted, stored *item) error {
 	wanted.request = wanted.body
 	if err := s.checkSave(wanted); err != nil {
 		return err
@@ -38,6 +38,7 @@ func prepareSchedule(s *session, wanted, _ *item) error {
 	maps.Copy(wanted.request, toObject(wanted.body)) // an omitted field would keep its old value
 	setDefault(wanted.request, "expiresAfter", "")
 	setDefault(wanted.request, "spacing", "")
+	resetIncludeUnknown(wanted, stored)
 	return nil
 }
 

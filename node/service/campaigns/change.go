@@ -29,6 +29,9 @@ func (s *Service) Create(ctx context.Context, r platform.BulkRequest, by string,
 	if _, err := groups.ParseSelection("filter: ", r.Selection.Filter); err != nil {
 		return b, err
 	}
+	if err := api.CheckIncludeUnknown(r.Selection.IncludeUnknown, s.store.Env.FormatLevel()); err != nil {
+		return b, err
+	}
 	if id := r.Selection.FailedParent; id != 0 {
 		parent, err := s.store.ReadJob(s.store.State, id)
 		if errors.Is(err, api.ErrNotFound) {
@@ -128,7 +131,7 @@ func (s *Service) isRepetition(once api.IdempotencyKey) bool {
 }
 
 func changesDevices(wanted, is *platform.BulkSelection) bool {
-	return len(wanted.Devices) > 0 || wanted.Group != 0 && wanted.Group != is.Group ||
+	return len(wanted.Devices) > 0 || wanted.IncludeUnknown && !is.IncludeUnknown || wanted.Group != 0 && wanted.Group != is.Group ||
 		wanted.Filter != "" && wanted.Filter != is.Filter || wanted.FailedParent != 0 && wanted.FailedParent != is.FailedParent
 }
 

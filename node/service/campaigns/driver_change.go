@@ -218,6 +218,9 @@ func (c Campaigns) change(ctx context.Context, id int64, a courseChange) (rollou
 // (by) is nil, prepare is a dry run and stores nothing.
 func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *rollout.Plan, draft *rollout.Course) (prototype json.RawMessage, err error) {
 	err = c.s.checkFilters(append(p.Filters(nil), p.Targets.Filter)...)
+	if err == nil {
+		err = api.CheckIncludeUnknown(p.IncludeUnknown, c.s.Env.FormatLevel())
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -265,6 +268,7 @@ func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *rollout
 // devices, only devices that also meet the plan's requirements are used for the validation.
 func (c Campaigns) pin(ctx context.Context, p *rollout.Plan, prototype json.RawMessage) (json.RawMessage, error) {
 	what := p.Selection()
+	what.IncludeUnknown = true // the campaign decides at each device's turn
 	if what.Filter != "" && p.Requires != "" && p.Requires != platform.AllDevices {
 		what.Filter = strings.TrimPrefix(what.Filter, platform.AllDevices) + " " + p.Requires
 	}
@@ -366,7 +370,7 @@ func (c Campaigns) changedPlan(ctx context.Context, by *access.Principal, id int
 		p.Targets.Filter = old.Targets.Filter
 		p.Requires = old.Requires
 		p.Waves = old.Waves
-		return a, nil
+		return a, api.CheckIncludeUnknown(p.IncludeUnknown, c.s.Env.FormatLevel())
 	}
 	prototype, err := c.prepare(ctx, by, &p, j.Campaign)
 	if string(p.Operation()) != string(old.Operation()) { // otherwise keep the package that was pinned at creation

@@ -134,8 +134,7 @@ func (s *driver) answerAsks(ctx context.Context, id int64, asks []endpoint.Permi
 		if f == nil {
 			continue
 		}
-		f.Unread = false // the server has by now read all that it can from the device
-		if d := plan.Dismissal(f, j.Campaign.Exclusions); d != nil && (ask.Slot || ask.Place) {
+		if d := plan.DismissalAtTurn(*f, j.Campaign.Exclusions); d != nil && (ask.Slot || ask.Place) {
 			s.answer(ask, campaign.Permit{Dismissal: d})
 			continue
 		}

@@ -194,6 +194,9 @@ type examineArgs struct {
 
 	Exclusions []string `json:"exclusions,omitempty"`
 	rollout.Bindings
+
+	Filter         string `json:"filter,omitempty"` // of the targets
+	IncludeUnknown bool   `json:"includeUnknown,omitempty"`
 }
 
 // examine returns the facts of the devices, including which of the plan's filters each device matches.
@@ -201,13 +204,13 @@ type examineArgs struct {
 func (c Campaigns) examine(ctx context.Context, course *rollout.Course, devices []ids.Object) ([]rollout.Facts, error) {
 	p, byShard := &course.Plan, c.s.DevicesByShard(devices)
 	facts, err := CallEach(ctx, c.s, examineDevices, slices.Sorted(maps.Keys(byShard)), func(shard ids.Shard) examineArgs {
-		return examineArgs{AddressTo(shard, 0), byShard[shard], p.Requires, p.Waves, p.Profile, course.Exclusions, course.Bindings}
+		return examineArgs{AddressTo(shard, 0), byShard[shard], p.Requires, p.Waves, p.Profile, course.Exclusions, course.Bindings, p.Targets.Filter, p.IncludeUnknown}
 	})
 	return slices.Concat(facts...), err
 }
 
 func (s *driver) examineDevices(ctx context.Context, at owner.Here, a *examineArgs) ([]rollout.Facts, error) {
-	p := rollout.Plan{Requires: a.Requires, Waves: a.Waves, Profile: a.Profile}
+	p := rollout.Plan{Requires: a.Requires, Waves: a.Waves, Profile: a.Profile, Targets: rollout.Targets{Filter: a.Filter}, IncludeUnknown: a.IncludeUnknown}
 	return s.factsForPlan(ctx, at, &rollout.Course{Plan: p, Exclusions: a.Exclusions, Bindings: a.Bindings}, a.Devices)
 }
 
@@ -217,7 +220,7 @@ func (s *driver) examineDevices(ctx context.Context, at owner.Here, a *examineAr
 // nothing and therefore suits every device.
 func (s *driver) factsForPlan(ctx context.Context, at owner.Here, c *rollout.Course, devices []ids.Object) ([]rollout.Facts, error) {
 	p := &c.Plan
-	facts, err := s.campaignFleet().CampaignFacts(ctx, at, devices, c.Searches())
+	facts, err := s.campaignFleet().CampaignFacts(ctx, at, devices, c.Searches(s.Env.FormatLevel()))
 	if err != nil || len(facts) == 0 || p.Profile == nil || p.Profile.Keep == rollout.KeepReported {
 		return facts, err
 	}

@@ -175,7 +175,7 @@ func (s *driver) selectParticipants(ctx context.Context, at owner.Here, a *selec
 	var picker rollout.Picker
 	image := imageURL(j.Prototype)
 	for _, f := range facts {
-		if !c.Selected && c.Plan.Dismissal(f, c.Exclusions) == nil && c.Plan.NeedsChange(f) && f.TakesImage(image) {
+		if !c.Selected && c.Plan.ExpectedDismissal(f, c.Exclusions) == nil && c.Plan.NeedsChange(f) && f.TakesImage(image) {
 			found.Fit++
 			picker.Add(*f)
 		}

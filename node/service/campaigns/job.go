@@ -225,6 +225,7 @@ func (j *Job) Show() platform.BulkOperation {
 			Planned:        n[Planned], Skipped: n[Skipped], Removed: n[Removed],
 		},
 	}
+	b.IncludeUnknown = j.Selection.IncludeUnknown
 	b.Details.Campaign = j.Campaign != nil
 	if j.Selection.Group != 0 {
 		b.Group = j.Selection.Group.String()

@@ -25,11 +25,13 @@ type Selector struct {
 	*Store
 	pageSize int
 	found    func(devices []ids.Object) error // receives each page; an error ends the search
+	// spared, if it is set, receives the devices that a filter leaves out because an exclusion may cover them.
+	spared func(devices []ids.Object) error
 }
 
 // NewSelector returns a Selector that calls found for each page of at most pageSize devices.
 func (s *Store) NewSelector(pageSize int, found func(devices []ids.Object) error) Selector {
-	return Selector{s, pageSize, found}
+	return Selector{Store: s, pageSize: pageSize, found: found}
 }
 
 // Run finds the devices of a selection, which names a group, a search filter, an earlier job or a list
@@ -43,7 +45,7 @@ func (s Selector) Run(ctx context.Context, what *platform.BulkSelection) error {
 		}
 		return s.Members(ctx, &top, map[ids.Object]bool{})
 	case what.Filter != "":
-		return s.filter(ctx, what.Filter)
+		return s.filter(ctx, what)
 	case what.FailedParent != 0:
 		return s.EarlierJob(ctx, what.FailedParent, Failed)
 	case what.Replaces != 0:
@@ -62,29 +64,37 @@ func (s Selector) runJob(ctx context.Context, j *Job) error {
 	if len(j.Selections) == 0 {
 		return s.Run(ctx, &j.Selection)
 	}
-	return s.findAll(ctx, j.Selections.Of(j.Selections[0].Text, search.Act).Search())
+	return s.findAll(ctx, j.Selections.Of(j.Selections[0].Text, search.Act).Search().ForAction(j.Selection.IncludeUnknown))
 }
 
 // pageRetryDelay is the delay before a page is requested again because some shards did not contribute to it.
 const pageRetryDelay = 200 * time.Millisecond
 
-func (s Selector) filter(ctx context.Context, text string) error {
-	parsed, err := rollout.ParseFilter(text)
+func (s Selector) filter(ctx context.Context, what *platform.BulkSelection) error {
+	parsed, err := rollout.ParseFilter(what.Filter)
 	if err != nil {
 		return err
 	}
 	parsed.Mode = search.Act
-	parsed.Bound, err = s.bindGroups(ctx, text, &parsed)
+	parsed.Bound, err = s.bindGroups(ctx, what.Filter, &parsed)
 	if err != nil {
 		return err
 	}
-	return s.findAll(ctx, parsed)
+	return s.findAll(ctx, parsed.ForAction(what.IncludeUnknown))
 }
 
 func (s Selector) findAll(ctx context.Context, parsed search.Search) error {
 	parsed = parsed.Unsorted()
 	parsed.Order = search.New // the only sort order in which devices do not move between pages
 	parsed.NamesOnly = true
+	if s.spared != nil && parsed.MaySpare() { // first, so that a device whose fact arrives meanwhile is in one of the results
+		only := parsed
+		only.OnDoubt = search.OnlyUnknown
+		err := s.NewSelector(s.pageSize, s.spared).Search(ctx, s.Fleet().Find, only)
+		if err != nil {
+			return err
+		}
+	}
 	return s.Search(ctx, s.Fleet().Find, parsed)
 }
 
@@ -272,7 +282,7 @@ func (s *Store) CheckOperation(ctx context.Context, prototype []byte, find func(
 	}
 	complete := n
 	taken := errors.New("a device takes it")
-	err = find(Selector{s, sampleSize, func(devices []ids.Object) (refusal error) {
+	err = find(s.NewSelector(sampleSize, func(devices []ids.Object) (refusal error) {
 		for _, n.Device = range devices {
 			complete, refusal = s.Fleet().CheckOperation(ctx, n)
 			if refusal == nil {
@@ -280,7 +290,7 @@ func (s *Store) CheckOperation(ctx context.Context, prototype []byte, find func(
 			}
 		}
 		return refusal
-	}})
+	}))
 	if err != nil && !errors.Is(err, taken) {
 		return nil, err
 	}

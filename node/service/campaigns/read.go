@@ -207,9 +207,17 @@ func (s *Service) isShownPrototype(prototype json.RawMessage, j *Job) bool {
 // devicesIn returns a page of the IDs of a bulk operation's devices, selected as in [Service.targets]. It
 // implements StoreOptions.Targets, with which a new job selects the devices of an earlier job.
 func (s *Service) devicesIn(ctx context.Context, tenant string, j *Job, after ids.Object, limit int, in []State) (devices []ids.Object, err error) {
-	list, err := s.In(tenant).targets(ctx, j, after, limit, in)
-	for _, t := range list {
-		devices = append(devices, t.Device)
+	for len(devices) == 0 {
+		list, err := s.In(tenant).targets(ctx, j, after, limit, in)
+		if err != nil || len(list) == 0 {
+			return nil, err
+		}
+		for _, t := range list {
+			after = t.Device
+			if !strings.HasPrefix(t.Reason, rollout.SparedReason) { // a job that continues j must spare the device too
+				devices = append(devices, t.Device)
+			}
+		}
 	}
-	return devices, err
+	return devices, nil
 }

@@ -28,10 +28,18 @@ var (
 // devicesAtOnce is the maximum number of devices in one shard that a bulk operation changes concurrently.
 const devicesAtOnce = 100
 
-func (s *Service) addTargets(ctx context.Context, at owner.Here, a *DeviceArgs) error {
+type addArgs struct {
+	DeviceArgs
+	AreSpared bool `json:"areSpared,omitempty"`
+}
+
+func (s *Service) addTargets(ctx context.Context, at owner.Here, a *addArgs) error {
 	targets := make([]target, len(a.Devices))
 	for i, device := range a.Devices {
 		targets[i] = target{Device: device, State: Planned}
+		if a.AreSpared {
+			targets[i] = target{Device: device, State: Skipped, Reason: rollout.SparedReason + "."}
+		}
 	}
 	return part{s, at, a.Job}.compareAndSetStates(ctx, absent, targets)
 }

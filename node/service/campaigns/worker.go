@@ -75,14 +75,21 @@ var errStopped = errors.New("bulkops: the job was stopped")
 // selectDevices determines which devices a bulk operation covers, and stores a record in the state Planned
 // for each. If the job's device selection is rejected, it stops the job and records the reason.
 func (w *worker) selectDevices(ctx context.Context, j *Job) error {
-	err := w.store.NewSelector(platform.MaxPageSize, func(devices []ids.Object) error {
-		if now, err := w.store.ReadJob(w.store.Env.State, w.ID); err != nil || now.Step() != Selecting {
-			return errStopped
+	add := func(areSpared bool) func([]ids.Object) error {
+		return func(devices []ids.Object) error {
+			if now, err := w.store.ReadJob(w.store.Env.State, w.ID); err != nil || now.Step() != Selecting {
+				return errStopped
+			}
+			byShard := w.store.DevicesByShard(devices)
+			_, err := CallEach(ctx, w.Service, addTargets, slices.Collect(maps.Keys(byShard)), func(shard ids.Shard) addArgs {
+				return addArgs{DeviceArgs{AddressTo(shard, w.ID), byShard[shard]}, areSpared}
+			})
+			return err
 		}
-		byShard := w.store.DevicesByShard(devices)
-		_, err := CallEach(ctx, w.Service, addTargets, slices.Collect(maps.Keys(byShard)), WithDevices(w.ID, byShard))
-		return err
-	}).runJob(ctx, j)
+	}
+	selector := w.store.NewSelector(platform.MaxPageSize, add(false))
+	selector.spared = add(true)
+	err := selector.runJob(ctx, j)
 	if sentence, refused := IsRefusal(err); refused {
 		_, err = w.store.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *Job) {
 			if j.Step() == Selecting {

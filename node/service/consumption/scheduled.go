@@ -82,7 +82,15 @@ func (s *Service) WriteReport(
 	if err != nil {
 		return "", err
 	}
-	return summarize(whole, q.Unit), nil
+	summary = summarize(whole, q.Unit)
+	if !devices.MaySpare() {
+		return summary, nil
+	}
+	found, err := findCompletely(ctx, func(p api.Page) (api.Found, error) { return s.Finder.Find(ctx, devices, p) }, api.Page{Size: 1})
+	if found.Spared > 0 {
+		summary += "\n" + found.SparedNote() + "\n"
+	}
+	return summary, err
 }
 
 // summarize states the total of a report, and how many of its meters need a check.

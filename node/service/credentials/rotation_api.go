@@ -26,10 +26,12 @@ const (
 // RotationPageSize is the number of devices that one request changes.
 const RotationPageSize = 2000
 
-// RotationSelection names devices with exactly one of its fields.
+// RotationSelection names devices with either a filter or an endpoint name.
 type RotationSelection struct {
 	Filter   string `json:"filter,omitempty"`
 	Endpoint string `json:"endpointId,omitempty"`
+
+	IncludeUnknown bool `json:"includeUnknown,omitempty"` // see platform.BulkSelection
 }
 
 // RotationPage is the part of a selection that follows a device.
@@ -69,6 +71,9 @@ type RotationOutcome struct {
 	// Confirmed lists the accepted effects, which the request for the next page must confirm as well.
 	Confirmed []string `json:"confirmed,omitempty"`
 
+	// Spared is the number of devices that the filter leaves out because an exclusion may cover them. The first page has it.
+	Spared int64 `json:"spared,omitempty"`
+
 	// The following fields are those of a rotation.
 	BootstrapKeyStaysValid int64    `json:"bootstrapKeyStaysValid,omitempty"`
 	PlainBootstrap         int64    `json:"plainBootstrap,omitempty"`
@@ -87,6 +92,7 @@ type RotationRejection struct {
 // Add adds the counts and lists of another outcome.
 func (o *RotationOutcome) Add(other RotationOutcome) {
 	o.Changed += other.Changed
+	o.Spared += other.Spared
 	o.BootstrapKeyStaysValid += other.BootstrapKeyStaysValid
 	o.PlainBootstrap += other.PlainBootstrap
 	o.OnlyBootstrapKey += other.OnlyBootstrapKey

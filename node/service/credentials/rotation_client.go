@@ -33,6 +33,9 @@ func (c RotationClient) Status(ctx context.Context) (total RotationStatus, err e
 		if s.Endpoint != "" {
 			query = url.Values{"endpointId": {s.Endpoint}}
 		}
+		if s.IncludeUnknown {
+			query.Set("includeUnknown", "true")
+		}
 		var status RotationStatus
 		err := c.API.Get(ctx, RotationStatusPath, query, &status)
 		if err != nil {
@@ -177,7 +180,7 @@ func (c RotationClient) Deliver(ctx context.Context, plan rollout.Plan, rotated 
 // stable filter is used again, whereas the devices of any other selection are divided among several campaigns.
 func (c RotationClient) targets(rotated RotationOutcome) (list []rollout.Targets) {
 	filter := c.Selections[0].Filter
-	if len(rotated.Deliverable) > platform.MaxBulkDevices && filter != "" && c.isStable() {
+	if len(rotated.Deliverable) > platform.MaxBulkDevices && filter != "" && c.isStable() && !c.Selections[0].IncludeUnknown {
 		search, _ := search.ParseStrict(filter) // the server has accepted it
 		search = search.Unsorted()
 		return []rollout.Targets{{Filter: "key:old -key:noBootstrap " + search.String()}}

@@ -114,6 +114,7 @@ func (r *factsReader) read(id ids.Object) (facts rollout.Facts, found bool, err 
 	d.Heard = records.Contact.LastContact // Describe gives only whole seconds
 	for i := range r.searches {
 		facts.Misses[i] = r.searches[i].FirstMiss(d, r.groups[i], r.now)
+		facts.Doubt = cmp.Or(facts.Doubt, r.searches[i].FirstDoubt(d, r.groups[i], r.now))
 	}
 	r.addCheckIns(&facts, &records)
 	if records.Contact.Values > 0 {

@@ -69,7 +69,7 @@ func (f *Fleet) findKeys(ctx context.Context, s credentials.RotationSelection, q
 	if err != nil {
 		return keyResult{}, err
 	}
-	aboutKeys, others := credentials.SplitFilter(search)
+	aboutKeys, others := credentials.SplitFilter(search.ForAction(s.IncludeUnknown))
 	others.Current = q.After == 0
 	if q.IsForPlain {
 		others.Words = search.Words

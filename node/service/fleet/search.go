@@ -50,6 +50,10 @@ func (f *Fleet) find(ctx context.Context, shards []ids.Shard, s search.Search, p
 	if err := f.checkSearch(&s); err != nil {
 		return found, err
 	}
+	if s.OnDoubt == search.OnlyUnknown && f.env.FormatLevel() < format.Ninth { // no action spares a device yet
+		found.Count.Exact = true
+		return found, nil
+	}
 	after, err := parseSearchCursor(p.Cursor, &s)
 	if err != nil {
 		return found, err
@@ -80,7 +84,25 @@ func (f *Fleet) find(ctx context.Context, shards []ids.Shard, s search.Search, p
 	for _, d := range part.Devices {
 		found.Devices = append(found.Devices, d.Device)
 	}
-	return found, nil
+	if after == nil && s.MaySpare() {
+		err = f.addSpared(ctx, shards, s, &found)
+	}
+	return found, err
+}
+
+// namedSpared is the number of spared devices that the result of a search names.
+const namedSpared = 20
+
+// addSpared adds the devices that the search of an action has left out to the first page of its result.
+func (f *Fleet) addSpared(ctx context.Context, shards []ids.Shard, s search.Search, found *api.Found) error {
+	only := search.Search{Words: s.Words, Order: search.Name, Mode: s.Mode, Bound: s.Bound, Evaluation: s.Evaluation, NamesOnly: true}
+	only.OnDoubt = search.OnlyUnknown
+	spared, err := f.find(ctx, shards, only, api.Page{Size: namedSpared})
+	found.Spared = spared.Count.Total
+	for _, d := range spared.Devices {
+		found.SparedEndpoints = append(found.SparedEndpoints, d.Endpoint)
+	}
+	return err
 }
 
 // Census implements api.Search. It counts the matching devices by the value of each attribute, such

@@ -24,6 +24,8 @@ type Definition struct {
 	MaxDelay     string `json:"maxDelay"`
 	ExpiresAfter string `json:"expiresAfter,omitempty"`
 	Spacing      string `json:"spacing,omitempty"`
+
+	IncludeUnknown bool `json:"includeUnknown,omitempty"` // see platform.BulkSelection
 }
 
 // These are the states of a schedule.
@@ -66,6 +68,8 @@ type Change struct {
 	Spacing      *string `json:"spacing,omitempty"`
 	Paused       *bool   `json:"paused,omitempty"`
 	Status               // ignored, so that clients can send back what they have read
+
+	IncludeUnknown *bool `json:"includeUnknown,omitempty"`
 }
 
 // These are the outcomes of a run.

@@ -81,7 +81,8 @@ func (r *record) auditView() any {
 
 // onlyPauses reports whether the request pauses or resumes a schedule, and has no field of its definition.
 func (c *Change) onlyPauses() bool {
-	return c.Paused != nil && cmp.Or(c.Command, c.Group, c.Filter, c.Cron, c.TimeZone, c.MaxDelay, c.ExpiresAfter, c.Spacing) == nil
+	return c.Paused != nil && c.IncludeUnknown == nil &&
+		cmp.Or(c.Command, c.Group, c.Filter, c.Cron, c.TimeZone, c.MaxDelay, c.ExpiresAfter, c.Spacing) == nil
 }
 
 // apply writes the fields of a request to the record, and fills in the defaults.
@@ -100,6 +101,9 @@ func (r *record) apply(c *Change, actor string, now time.Time) {
 		if wanted != nil {
 			*stored = strings.TrimSpace(*wanted)
 		}
+	}
+	if c.IncludeUnknown != nil {
+		r.IncludeUnknown = *c.IncludeUnknown
 	}
 	r.TimeZone = cmp.Or(r.TimeZone, "UTC")
 	r.MaxDelay = cmp.Or(r.MaxDelay, "1h")
@@ -131,6 +135,7 @@ func invalid(field, format string, args ...any) error {
 func (d *Definition) parse() (p plan, err error) {
 	p.command = d.Command
 	p.selection.Filter = d.Filter
+	p.selection.IncludeUnknown = d.IncludeUnknown
 	switch {
 	case d.Command == "" || len(d.Command) > maxCommand:
 		return p, invalid("command", "must be a device command of at most %d bytes, such as \"read /3/0/9\".", maxCommand)

@@ -103,7 +103,7 @@ func (s *Service) edit(ctx context.Context, by *access.Principal, d *definition,
 	shown := r.shown(names)
 	p.selection.Filter = shown.Filter
 	err = s.checkSpacing(ctx, d.tenant, &p)
-	if err != nil || isSame && r.Command == before.Command {
+	if err != nil || isSame && r.Command == before.Command && r.IncludeUnknown == before.IncludeUnknown {
 		return nil, err
 	}
 	prototype := p.request(d.Name, s.now()).Prototype
@@ -126,6 +126,9 @@ func (s *Service) validate(by *access.Principal, d, stored *Definition) (p plan,
 	}
 	if err == nil && d.Filter != "" {
 		err = checkFilter(d.Filter)
+	}
+	if err == nil {
+		err = api.CheckIncludeUnknown(d.IncludeUnknown, s.o.Group.FormatLevel())
 	}
 	if err == nil {
 		err = s.checkCommand(by.Tenant, d.Command)

@@ -122,7 +122,7 @@ func (d *campaignDraft) chooseFields() {
 	if len(d.ticked) == 0 {
 		d.main = append(d.main, "targets.filter", groupField, "targets.dynamic")
 	}
-	d.main = append(d.main, "requires", "name", "note")
+	d.main = append(d.main, "requires", fleetview.IncludeUnknown, "name", "note")
 	d.names = slices.Clone(d.main)
 	for _, fold := range campaignFolds {
 		d.names = append(d.names, strings.Fields(fold.fields)...)

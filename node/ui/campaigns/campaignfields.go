@@ -52,11 +52,12 @@ var campaignFields = map[string]web.Input{
 	"targets.dynamic": {Label: "Also include devices that match later", Type: "checkbox"},
 	"requires": {
 		Label: "Requirements",
-		Hint: "A search filter, such as hw:A,B -battery:<30. " +
+		Hint: "A search filter, such as hw:A,B. " +
 			"A device that does not match it when its turn comes is skipped.",
 	},
-	"name": {Label: "Name", Hint: "If empty, the campaign is named after what it sends."},
-	"note": {Label: "Note", Hint: "Tell other users what this campaign is for."},
+	fleetview.IncludeUnknown: fleetview.IncludeUnknownField(false),
+	"name":                   {Label: "Name", Hint: "If empty, the campaign is named after what it sends."},
+	"note":                   {Label: "Note", Hint: "Tell other users what this campaign is for."},
 
 	"canary.devices": {
 		Label: "Devices in the canary", Type: "number",
@@ -163,14 +164,14 @@ var campaignFolds = []struct {
 // isRuleField reports whether a field can be changed after the campaign has started.
 func isRuleField(name string) bool {
 	member, _, _ := strings.Cut(name, ".")
-	return slices.Contains([]string{"name", "note", "stop", "limits", "window", "end"}, member)
+	return slices.Contains([]string{"name", "note", "stop", "limits", "window", "end", fleetview.IncludeUnknown}, member)
 }
 
 // planFields returns the addresses of a plan's values, by the names of their form fields. It leaves out what the campaign
 // sends. The plan must have a window.
 func planFields(p *rollout.Plan) map[string]any {
 	return map[string]any{
-		"name": &p.Name, "note": &p.Note, "requires": &p.Requires,
+		"name": &p.Name, "note": &p.Note, "requires": &p.Requires, fleetview.IncludeUnknown: &p.IncludeUnknown,
 		"targets.filter": &p.Targets.Filter, "targets.dynamic": &p.Targets.Dynamic,
 		"canary.devices": &p.Canary.Devices, "canary.gate": (*string)(&p.Canary.Gate), "waves": &p.Waves, "soak": &p.Soak,
 		"watch": &p.Watch, "watchAlarms": (*string)(&p.WatchAlarms),

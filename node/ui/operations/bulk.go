@@ -135,7 +135,7 @@ var bulkStates = map[string]web.Look{
 		Icon:  "s-held",
 		Kind:  "idle",
 		Word:  "Skipped",
-		Means: "The bulk operation was cancelled before it reached this device",
+		Means: "The bulk operation has left this device out, or was cancelled before it reached the device",
 	},
 	"REMOVED": {Icon: "s-left", Kind: "idle", Word: "Removed", Means: "The device or its operation was deleted"},
 }

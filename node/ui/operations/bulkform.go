@@ -14,6 +14,7 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/campaignview"
 	"dormouse/node/ui/parts/deviceview"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -136,6 +137,7 @@ func startBulk(v *web.Visit) (c web.APIChange, err error) {
 	if ticked := v.URL.Query()["device"]; len(ticked) > 0 {
 		bulk.DeviceIDs = ticked
 	} else {
+		bulk.IncludeUnknown = fleetview.IncludesUnknown(v)
 		bulk.Filter, err = deviceview.ParseFilter(v)
 		if err != nil {
 			return c, err

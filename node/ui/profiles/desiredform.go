@@ -192,7 +192,7 @@ func (f *desiredForm) plan(v *web.Visit) (p desiredPlan, err error) {
 		return p, f.selectionErr
 	case len(s.Missing) > 0:
 		return p, web.NewError(http.StatusConflict, s.Missing[0]+" Run the preview again.")
-	case s.Count == 0:
+	case s.Count+s.Spared == 0:
 		return p, web.InvalidInput("No device is selected.")
 	}
 	if err := f.nameProfile(v, &p); err != nil {
@@ -213,6 +213,7 @@ func (f *desiredForm) plan(v *web.Visit) (p desiredPlan, err error) {
 	p.body.Canary.Devices = new(0)
 	p.body.Waves = []rollout.Wave{{Percent: 100}}
 	p.body.Targets.Filter = f.Selection.Filter
+	p.body.IncludeUnknown = fleetview.IncludesUnknown(v)
 	if f.Ticked {
 		p.body.Targets, err = campaignview.DeviceTargets(f.Selection.IDs)
 	}

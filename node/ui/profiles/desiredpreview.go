@@ -54,6 +54,7 @@ func showDesiredForm(v *web.Visit) (web.View, error) {
 			group, rest = fleetview.SplitGroup(v, v.URL.Query().Get("q"))
 		}
 		f.Fields = []web.Input{deviceview.FilterField.Filled("q", rest), fleetview.GroupField.Filled("group", group)}
+		f.Fields = append(f.Fields, fleetview.IncludeUnknownField(fleetview.IncludesUnknown(v)))
 	}
 	drift := web.Input{Name: "keep", Label: "If a device differs", Options: []web.InputOption{
 		{Value: "true", Label: "Write it, and repair later drift"},

@@ -13,6 +13,7 @@ import (
 
 	"dormouse/actors/keyring"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/search"
 	"dormouse/node/api/access"
 	"dormouse/node/client"
 	"dormouse/node/service/credentials"
@@ -35,6 +36,7 @@ type keysPage struct {
 	Filter          string   // with the names of its groups
 	Status          credentials.RotationStatus
 	CanChange, Done bool
+	MaySpare        bool // the filter leaves out the devices that an exclusion may cover
 
 	query      url.Values
 	selections []credentials.RotationSelection
@@ -56,7 +58,11 @@ func loadKeys(v *web.Visit) (p keysPage, err error) {
 		filter := strings.TrimSpace(params.Get("q"))
 		p.Filter = fleetview.NameGroups(v, filter)
 		p.query = url.Values{"q": {filter}}
-		p.selections = []credentials.RotationSelection{{Filter: cmp.Or(filter, platform.AllDevices)}}
+		p.selections = []credentials.RotationSelection{{Filter: cmp.Or(filter, platform.AllDevices), IncludeUnknown: fleetview.IncludesUnknown(v)}}
+		p.MaySpare = new(search.Selection{Text: filter}.Search().ForAction(p.selections[0].IncludeUnknown)).MaySpare()
+		if p.selections[0].IncludeUnknown {
+			p.query.Set(fleetview.IncludeUnknown, "true")
+		}
 	}
 	p.Status, err = p.client(v).Status(v.Context())
 	return p, err
@@ -109,6 +115,9 @@ func (p keysPage) confirm(v *web.Visit, command string, c web.Confirmation) (web
 			c.Command += " --filter=" + web.ShellWord(s.Filter)
 		} else {
 			c.Command += " " + web.ShellWord(s.Endpoint)
+		}
+		if s.IncludeUnknown {
+			c.Command += " --include-unknown"
 		}
 	}
 	var subject string

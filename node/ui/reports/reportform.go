@@ -95,6 +95,7 @@ func definitionInputs(v *web.Visit, d *mail.ReportDefinition) (inputs []web.Inpu
 		group, rest := fleetview.SplitGroup(v, inputs[i].Value)
 		inputs[i].Value = rest
 		inputs = slices.Insert(inputs, i, fleetview.GroupField.Filled(filterGroupField, group))
+		inputs = slices.Insert(inputs, i+2, fleetview.IncludeUnknownField(d.IncludeUnknown))
 	}
 	return append(inputs, web.HiddenInput("type", d.Type),
 		web.Input{Name: "every", Label: "One email for", Type: "select", Value: d.Every, Options: []web.InputOption{
@@ -162,7 +163,7 @@ func postedDefinition(v *web.Visit) (mail.ReportChange, error) {
 	change := mail.ReportChange{
 		Type: new(posted("type")), Query: new(joinQuery(posted("type"), posted)), Every: new(posted("every")),
 		After: new(posted("after")), TimeZone: new(posted("timeZone")), Format: new(posted("format")),
-		To: strings.FieldsFunc(posted("to"), isSeparator),
+		To: strings.FieldsFunc(posted("to"), isSeparator), IncludeUnknown: new(fleetview.IncludesUnknown(v)),
 	}
 	if len(change.To) == 0 { // an empty list would keep the stored recipients
 		return change, web.InvalidField("to", "Enter at least one email address.")

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dormouse/node/service/schedules"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/view"
 )
@@ -24,6 +25,7 @@ func definitionInputs(v *web.Visit, d *schedules.Definition) (inputs []web.Input
 		{Name: "text", Field: "command", Label: "Commands", Type: "textarea", Value: d.Command, Required: true, Hint: "One on each line, such as read /3/0/9."},
 		{Name: "group", Label: "Group", Type: "group", Value: group, Together: "devices", Hint: "Its subgroups are included."},
 		{Name: "filter", Label: "Or a search filter", Value: d.Filter, Together: "devices", Hint: "Such as group:North type:water, or * for all devices."},
+		fleetview.IncludeUnknownField(d.IncludeUnknown),
 		{Name: "cron", Label: "Cron expression", Value: d.Cron, Required: true,
 			Hint: "Minute, hour, day of the month, month and day of the week. 30 2 * * * means 02:30 on every day."},
 		{Name: "timeZone", Label: "Time zone", Value: d.TimeZone, Hint: "Such as Europe/Berlin."},
@@ -66,6 +68,7 @@ func postedDefinition(v *web.Visit) (schedules.Change, error) {
 	return schedules.Change{
 		Command: new(web.ShellText(v)), Group: new(strings.Join(groups, ",")), Filter: posted("filter"), Cron: posted("cron"),
 		TimeZone: posted("timeZone"), MaxDelay: posted("maxDelay"), ExpiresAfter: posted("expiresAfter"), Spacing: posted("spacing"),
+		IncludeUnknown: new(fleetview.IncludesUnknown(v)),
 	}, err
 }
 

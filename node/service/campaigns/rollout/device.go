@@ -19,6 +19,9 @@ type Traits struct {
 // ReplacedReason says why a campaign or a bulk operation has skipped a replaced device.
 const ReplacedReason = "The device has been replaced."
 
+// SparedReason begins the sentence that says why a campaign or a bulk operation has skipped a device with an unknown fact.
+const SparedReason = "The device was spared, because it has not reported a fact that an exclusion tests"
+
 // Facts holds the current inventory data about one device that a campaign needs to select, schedule and
 // forecast the device.
 type Facts struct {
@@ -48,4 +51,6 @@ type Facts struct {
 	// term that the device does not match, as the user typed it, or "" if the device matches the whole
 	// search.
 	Misses []string `json:"misses,omitempty"`
+	// Doubt is the first term of those searches that spares the device because one of its facts is unknown.
+	Doubt string `json:"doubt,omitempty"`
 }

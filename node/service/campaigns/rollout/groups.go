@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/campaign"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/msgcode"
@@ -143,7 +144,10 @@ func (c *Course) SelectionsWith(changed search.Selections) search.Selections {
 
 // Searches returns a search for each of Plan.Filters. The search of a wave is empty once all devices have their waves, so that
 // the removal of its group does not stop the campaign.
-func (c *Course) Searches() (searches []search.Search) {
+//
+// From format level 9 on, a last search has those exclusions of the targets that a device may have met only because it had not
+// been read when it was selected.
+func (c *Course) Searches(level format.Level) (searches []search.Search) {
 	for i, filter := range c.Plan.Filters(nil) {
 		if i > 0 && !c.LooksUp() {
 			filter = ""
@@ -152,6 +156,14 @@ func (c *Course) Searches() (searches []search.Search) {
 	}
 	for _, s := range c.ExclusionSelections() {
 		searches = append(searches, s.Search())
+	}
+	if level < format.Ninth {
+		return searches
+	}
+	searches = append(searches, search.Search{Words: new(c.Target().Search()).FactExclusions()})
+	for i := range searches {
+		isWave := i > 0 && i <= len(c.Plan.Waves)
+		searches[i] = searches[i].ForAction(isWave || c.Plan.IncludeUnknown)
 	}
 	return searches
 }

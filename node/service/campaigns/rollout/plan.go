@@ -44,6 +44,8 @@ type Rules struct {
 	// End is the time at which the campaign stops. If it is zero, it is set to DefaultLifetime after
 	// the start when the campaign starts.
 	End time.Time `json:"end,omitzero"`
+	// IncludeUnknown also changes the devices that have not reported a fact which an exclusion tests.
+	IncludeUnknown bool `json:"includeUnknown,omitempty"`
 }
 
 // DefaultLifetime is the maximum running time of a campaign whose plan has no End.

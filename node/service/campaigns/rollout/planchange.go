@@ -106,7 +106,9 @@ func (p *Plan) defaultName() string {
 // Selection converts the plan's targets to the device selection of a bulk operation.
 func (p *Plan) Selection() platform.BulkSelection {
 	t := &p.Targets
-	return platform.BulkSelection{Filter: t.Filter, Group: ids.Object(t.Group), Devices: objectIDs(t.Devices), FailedParent: t.FailedParent}
+	return platform.BulkSelection{
+		Filter: t.Filter, Group: ids.Object(t.Group), Devices: objectIDs(t.Devices), FailedParent: t.FailedParent, IncludeUnknown: p.IncludeUnknown,
+	}
 }
 
 // Terms returns the campaign settings that each participating device's state machine needs. The arguments id

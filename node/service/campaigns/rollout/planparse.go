@@ -93,7 +93,7 @@ func (p Plan) withRulesOf(next *Plan) (Plan, error) {
 	}
 	for _, name := range memberNames(reflect.TypeFor[Plan]()) {
 		if changes[name] != nil {
-			return p, api.Refuse(api.ErrConflict, "%s cannot be changed after the campaign has started. Only the fields \"name\", \"note\", \"stop\", \"limits\", \"window\" and \"end\" can still be changed.", name)
+			return p, api.Refuse(api.ErrConflict, "%s cannot be changed after the campaign has started. Only the fields \"name\", \"note\", \"stop\", \"limits\", \"window\", \"end\" and \"includeUnknown\" can still be changed.", name)
 		}
 	}
 	return p, nil
@@ -141,6 +141,7 @@ func (p *Plan) read(r *jsonobject.Reader) {
 	p.readChange(r)
 	jsonobject.Merge(r, "targets", &p.Targets, Targets{}, (*Targets).read)
 	r.Text("requires", &p.Requires)
+	jsonobject.Value(r, "includeUnknown", &p.IncludeUnknown, false)
 	jsonobject.Merge(r, "canary", &p.Canary, defaults.Canary, (*Canary).read)
 	p.readWaves(r, defaults.Waves)
 	jsonobject.Value(r, "soak", &p.Soak, defaults.Soak)

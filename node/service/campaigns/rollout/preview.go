@@ -42,7 +42,7 @@ type classifiedSample struct {
 func (p *Plan) Preview(s *Sample) Preview {
 	e := classifiedSample{Sample: s, plan: p, unfit: map[string]int{}}
 	for _, f := range s.Facts {
-		if d := p.Dismissal(&f, s.Exclusions); d != nil {
+		if d := p.ExpectedDismissal(&f, s.Exclusions); d != nil {
 			e.unfit[d.Reason]++
 		} else if !f.TakesImage(s.URL) {
 			e.unfit["The firmware package is for a different type of device."]++
@@ -180,6 +180,10 @@ func (e *classifiedSample) warnOfDevices(v *Preview) warnings {
 	w.add(v.Fit == 0 && v.Already > 0, "All eligible devices already have the change.")
 	if n := e.countFit(v, func(f *Facts) bool { return !f.meets(0) }); p.Requires != "" {
 		w.add(n > 0, "The campaign's requirements will be checked later for %s still waiting to be read by the server.", thatAre(n))
+	}
+	if n := e.countFit(v, func(f *Facts) bool { return f.Doubt != "" }); n > 0 {
+		w.add(true, "An exclusion may cover %s still waiting to be read by the server. The campaign decides at each device's turn, "+
+			"and spares a device whose fact is still unknown, unless you set includeUnknown.", thatAre(n))
 	}
 	if v.Downgrades > 0 {
 		w.add(true, "The campaign would downgrade %s running a newer version than %s.", thatAre(v.Downgrades), p.FirmwareUpdate().Version)

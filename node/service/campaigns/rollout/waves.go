@@ -47,6 +47,9 @@ func (p *Plan) Dismissal(f *Facts, exclusions []string) *campaign.Dismissal {
 			return skip(campaign.Excluded, "The device was excluded by the filter "+filter+".")
 		}
 	}
+	if word, _ := f.miss(1 + len(p.Waves) + len(exclusions)); word != "" {
+		return skip(campaign.Excluded, "The device was excluded by the term "+word+" of the campaign's targets.")
+	}
 	switch word, _ := f.miss(0); {
 	case f.Replaced:
 		return skip(campaign.Replaced, ReplacedReason)
@@ -64,6 +67,25 @@ func (p *Plan) Dismissal(f *Facts, exclusions []string) *campaign.Dismissal {
 		return skip(campaign.Unfit, describeUnmet(word))
 	}
 	return nil
+}
+
+// DismissalAtTurn is like Dismissal when the device's turn has come, and the server has read all that it can from the device.
+// It also skips a device that an exclusion may cover.
+func (p *Plan) DismissalAtTurn(f Facts, exclusions []string) *campaign.Dismissal {
+	f.Unread = false
+	d := p.Dismissal(&f, exclusions)
+	if d == nil && f.Doubt != "" {
+		return skip(campaign.Excluded, SparedReason+": "+f.Doubt+".")
+	}
+	return d
+}
+
+// ExpectedDismissal is like DismissalAtTurn before the device's turn. It expects that an unread device will then qualify.
+func (p *Plan) ExpectedDismissal(f *Facts, exclusions []string) *campaign.Dismissal {
+	if f.Unread {
+		return p.Dismissal(f, exclusions)
+	}
+	return p.DismissalAtTurn(*f, exclusions)
 }
 
 // TakesImage reports whether the firmware image at url may be installed on a device of this type. The URL can

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/campaign"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/testkit/seedtest"
@@ -17,7 +18,7 @@ import (
 // withMisses answers the plan's searches by a device's traits.
 func withMisses(t *testing.T, p *Plan, exclusions []string, f Facts) *Facts {
 	t.Helper()
-	for _, s := range (&Course{Plan: *p, Exclusions: exclusions}).Searches() {
+	for _, s := range (&Course{Plan: *p, Exclusions: exclusions}).Searches(format.Ninth) {
 		f.Misses = append(f.Misses, s.FirstMiss(&search.Device{Hardware: f.Hardware, Firmware: f.Firmware, Cell: f.Cell}, nil, time.Time{}))
 	}
 	return &f

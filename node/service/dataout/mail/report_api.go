@@ -45,6 +45,9 @@ type ReportDefinition struct {
 	TimeZone string   `json:"timeZone"`
 	Format   string   `json:"format"`
 	To       []string `json:"to"`
+
+	// IncludeUnknown also reports the devices that have not reported a fact which an exclusion in the filter tests.
+	IncludeUnknown bool `json:"includeUnknown,omitempty"`
 }
 
 // Report is a report as the API shows it.
@@ -82,6 +85,8 @@ type ReportChange struct {
 	Format   *string  `json:"format,omitempty"`
 	To       []string `json:"to,omitempty"`
 	Paused   *bool    `json:"paused,omitempty"`
+
+	IncludeUnknown *bool `json:"includeUnknown,omitempty"`
 
 	// The remaining fields are ignored. They allow a client to send back a Report that it has read.
 	PauseReason json.RawMessage `json:"pauseReason,omitempty"`

@@ -100,7 +100,7 @@ func normalizeDurations(query string) string {
 
 // onlyPauses reports whether the request pauses or resumes a report, and has no field of its definition.
 func (c *ReportChange) onlyPauses() bool {
-	return c.Paused != nil && c.To == nil && cmp.Or(c.Type, c.Query, c.Every, c.After, c.TimeZone, c.Format) == nil
+	return c.Paused != nil && c.To == nil && c.IncludeUnknown == nil && cmp.Or(c.Type, c.Query, c.Every, c.After, c.TimeZone, c.Format) == nil
 }
 
 // apply copies the fields that a request sets into the record. An empty text selects the field's default.
@@ -122,6 +122,9 @@ func (r *record) apply(c *ReportChange, actor string) {
 	}
 	r.After = human.NormalizeDuration(r.After)
 	r.Query = normalizeDurations(strings.TrimPrefix(r.Query, "?"))
+	if c.IncludeUnknown != nil {
+		r.IncludeUnknown = *c.IncludeUnknown
+	}
 	if c.To != nil {
 		r.To = make([]string, len(c.To))
 		for i, address := range c.To {

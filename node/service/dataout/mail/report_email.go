@@ -77,7 +77,7 @@ func (s *Reports) prepare(ctx context.Context, d *definition, when schedule, p p
 	exporter := s.o.Exporters[d.Record.Type]
 	export := ReportExport{Tenant: d.tenant, Query: r.Query, Every: r.Every, From: p.from, To: p.to, Zone: when.zone, Format: r.Format}
 	export.MayWait = mayWait
-	export.Devices = r.selection().Search()
+	export.Devices = r.selection().Search().ForAction(r.IncludeUnknown)
 	linked := export
 	linked.Query = r.linkedQuery(names)
 	if !s.o.Selections.StoresBindings() { // no device has a line, and other nodes may not know that key

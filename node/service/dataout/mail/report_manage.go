@@ -80,6 +80,9 @@ func (s *Reports) applyChange(ctx context.Context, by *access.Principal, d *defi
 	if err := r.check(); err != nil {
 		return invalid("%v", err)
 	}
+	if err := api.CheckIncludeUnknown(r.IncludeUnknown, s.o.Group.FormatLevel()); err != nil {
+		return err
+	}
 	if !slices.Equal(r.To, before.To) {
 		if err := s.o.Mail.CheckRecipients(r.To); err != nil {
 			return invalidField("to", "%v", err)

@@ -68,6 +68,7 @@ type Selection struct {
 	More     string     // number of selected devices beyond those in Devices
 	Missing  []string   // notes on devices that the selection leaves out
 	Warnings []string   // about the doubtful terms of the filter
+	Spared   int64      // the number of devices that the filter leaves out because one of their facts is unknown
 	Count    int64
 	IDs      []string // IDs of the first selected devices
 }
@@ -116,7 +117,9 @@ func (p *Selection) readFiltered(v *web.Visit, limit int) (err error) {
 	p.Filter = fleetview.NameGroups(v, p.Filter)
 	var found api.Found
 	query := url.Values{"q": {v.URL.Query().Get("q")}, "pageSize": {strconv.Itoa(limit)}, "strict": {"true"}}
+	query.Set(fleetview.IncludeUnknown, strconv.FormatBool(fleetview.IncludesUnknown(v)))
 	err = v.Get(platform.DevicesPath, query, &found)
+	p.Spared = found.Spared
 	p.Count = found.Count.Total
 	p.Warnings = found.Warnings
 	p.Missing = fleetview.DescribeGaps(found.Gaps)
