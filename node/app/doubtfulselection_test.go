@@ -41,15 +41,15 @@ func TestDoubtfulSelectionsNeedAConfirmation(t *testing.T) {
 
 	const advice = "hw:M20O” currently excludes no device.*--confirm " + code
 	d.command(cli.Failed, "bulk run --yes --filter=-hw:M20O execute /3/0/4", advice)
-	d.command(cli.Done, "bulk run --confirm "+code+" --filter=-hw:M20O execute /3/0/4", "Devices: 6")
+	d.command(cli.Done, "bulk run --confirm "+code+" --include-unknown --filter=-hw:M20O execute /3/0/4", "Devices: 6")
 	d.command(cli.Done, "bulk run --filter=-state:suspended execute /3/0/4", "Devices: 6")
 	d.command(cli.Failed, "devices export --keys --filter=-hw:M20O", advice)
 	d.command(cli.Done, "devices export --keys --filter=-hw:M20O --confirm "+code, "securityMode")
 
 	f := newFormFiller(t, d.node, "admin", apptest.AdminPassword)
 	const confirmed = "&confirmed-effect=" + code
-	const suspension = "/ui/bulk/change?kind=suspend&q=s1+-hw:M20O"
-	f.post("/ui/bulk/new?q=-hw:M20O", "do=start&text=write+/1/0/1+3600", "Confirm this change")
+	const suspension = "/ui/bulk/change?kind=suspend&q=s1+-hw:M20O&includeUnknown=true"
+	f.post("/ui/bulk/new?q=-hw:M20O&includeUnknown=true", "do=start&text=write+/1/0/1+3600", "Confirm this change")
 	f.post("/ui/firmware/campaigns/1/exclude", "do=exclude&filter=hw:X", "Confirm this change")
 	f.post(suspension, "do=change", "Confirm this change", "on the page “Suspend")
 	d.wantAnswer(http.StatusOK, "GET", platform.DevicesPath+"?strict=true&q=state:suspended", "", `"total":0`)
@@ -63,9 +63,9 @@ func TestReadsNeedNoConfirmationOfTheirSelection(t *testing.T) {
 	d := newDistricts(t)
 	d.command(cli.Done, "devices add n10", "")
 	const read = `"operationPrototype":{"c8y_Command":{"text":"read /3/0/0\ndiscover /3"}}`
-	d.command(cli.Done, "bulk run --filter=-fw:2.0 read /3/0/0", "excludes no device")
+	d.command(cli.Done, "bulk run --include-unknown --filter=-fw:2.0 read /3/0/0", "excludes no device")
 	d.command(cli.Done, "bulk run --filter=n1 discover /3", "Devices: 2")
-	newFormFiller(t, d.node, "admin", apptest.AdminPassword).post("/ui/bulk/new?q=-fw:2.0", "do=start&text=read+/3/0/0", "Saved with warnings")
+	newFormFiller(t, d.node, "admin", apptest.AdminPassword).post("/ui/bulk/new?q=-fw:2.0&includeUnknown=true", "do=start&text=read+/3/0/0", "Saved with warnings")
 	draft := rollout.Path + "/" + d.post(rollout.Path, `{"targets":{"filter":"-fw:2.0"},%s}`, read)
 	d.do("POST", draft+"/exclude", `{"filter":"hw:X"}`)
 	d.do("POST", draft+"/start", `{}`)

@@ -99,7 +99,7 @@ func TestSelectionsWithoutEffectAreReported(t *testing.T) {
 	f := newFormFiller(t, d.node, "admin", apptest.AdminPassword)
 	f.open("/ui/bulk/new?q=-hw:M20O", warning)
 	f.open("/ui/bulk/change?kind=delete&q=-hw:M20O", warning)
-	f.open("/ui/devices/keep?q=-hw:M20O&value/3/0/15=UTC&preview", warning)
+	f.open("/ui/devices/keep?q=-hw:M20O&includeUnknown=true&value/3/0/15=UTC&preview", warning)
 	f.open("/ui/firmware/campaigns/1/start", warning)
 	d.command(cli.Done, "devices export --filter=-hw:M20O", warning)
 	d.command(cli.Done, "credentials status --filter=-hw:M20O", warning)

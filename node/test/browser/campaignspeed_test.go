@@ -63,7 +63,8 @@ func TestCampaignTimes(t *testing.T) {
 	plan := fields{
 		"window": fields{"from": hour(6), "to": hour(7), "zone": "UTC", "covers": "all"},
 		"name":   "Meter 5.0", "firmware": fields{"name": "meter", "version": "5.0", "url": url},
-		"targets": fields{"filter": "-fw:5.0"}, "requires": "-battery:<10", "waves": []fields{{"percent": 1}, {"percent": 100}},
+		"targets": fields{"filter": "-fw:5.0"}, "requires": "-battery:<10", "includeUnknown": true,
+		"waves": []fields{{"percent": 1}, {"percent": 100}},
 	}
 	fmt.Println("     took    worst round's p99     max  node's memory  its cores")
 	step("before", func() { <-time.After(10 * time.Second) })

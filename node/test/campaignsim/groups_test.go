@@ -13,6 +13,7 @@ import (
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/api"
 	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/service/groups"
 )
 
 func (w *world) named(name string) platform.ObjectChange {
@@ -35,11 +36,13 @@ func (w *world) addToGroup(group ids.Object, members ...*meter) {
 }
 
 func (w *world) renameGroup(group ids.Object, name string) {
+	w.ok(w.api().selections.Prepare(w.Context(), "", groups.Change{Kind: groups.Rename, Group: group, Name: name}))
 	_, err := w.api().fleet.UpdateObject(w.Context(), group, w.named(name))
 	w.ok(err)
 }
 
 func (w *world) deleteGroup(group ids.Object) {
+	w.ok(w.api().selections.Prepare(w.Context(), "", groups.Change{Kind: groups.Removal, Group: group}))
 	w.ok(w.api().fleet.DeleteObject(w.Context(), group, api.Cascade{}))
 }
 
@@ -61,7 +64,7 @@ func TestChangesOfGroupsSpareNoFewerDevices(t *testing.T) {
 	suite.Integration(t)
 	replace := func(r simulatedRollout, group ids.Object, name string, spared *meter) {
 		r.deleteGroup(group)
-		r.pausesWith(`"` + name + `" no longer exists.`)
+		r.pausesWith(`"` + name + `" has been removed.`)
 		r.refusesResume()
 		r.group(name, spared)
 		r.resume()
@@ -77,13 +80,10 @@ func TestChangesOfGroupsSpareNoFewerDevices(t *testing.T) {
 			r.pass(time.Minute)
 			r.addToGroup(v1, spared)
 		}},
-		"one group of a pattern is deleted": {`"requires":"-group:V*"`, func(r simulatedRollout, v1 ids.Object, spared *meter) {
-			replace(r, v1, "V1", spared)
-		}},
-		"a group that a pattern found later is deleted": {`"requires":"-group:V*"`, func(r simulatedRollout, _ ids.Object, spared *meter) {
-			later := r.group("V3", spared)
-			r.pass(2 * time.Minute)
-			replace(r, later, "V3", spared)
+		"a group that a pattern found later cannot be deleted": {`"requires":"-group:V*"`, func(r simulatedRollout, _ ids.Object, spared *meter) {
+			removal := groups.Change{Kind: groups.Removal, Group: r.group("V3", spared), HasMembers: true}
+			err := r.api().selections.Prepare(r.Context(), "", removal)
+			r.expect(errors.Is(err, api.ErrConflict), "the removal is rejected: %v", err)
 		}},
 		"a renamed group is deleted, and another has its first name": {`"requires":"-group:V1"`, func(r simulatedRollout, v1 ids.Object, spared *meter) {
 			r.renameGroup(v1, "W")
@@ -97,7 +97,7 @@ func TestChangesOfGroupsSpareNoFewerDevices(t *testing.T) {
 			r.deleteGroup(v1)
 			anew := r.group("V1")
 			r.refusesResume()
-			r.pausesWith("another group now has its name", "Paused by management/ann")
+			r.pausesWith("has been removed", "Paused by management/ann")
 			r.addToGroup(anew, spared)
 			r.resume()
 		}},

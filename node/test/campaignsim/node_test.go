@@ -22,6 +22,7 @@ import (
 	"dormouse/node/service/credentials"
 	"dormouse/node/service/fleet"
 	"dormouse/node/service/searchindex"
+	"dormouse/node/service/selections"
 	"dormouse/node/service/selections/selectionstest"
 	"dormouse/node/service/telemetry"
 	"dormouse/persistence/seal"
@@ -37,12 +38,13 @@ type node struct {
 	dead   atomic.Bool
 	stop   func()
 
-	env       *endpoint.Env
-	door      *owner.Door
-	fleet     *fleet.Fleet
-	roster    *searchindex.Roster
-	telemetry *telemetry.Service
-	jobs      *campaigns.Service
+	env        *endpoint.Env
+	door       *owner.Door
+	fleet      *fleet.Fleet
+	roster     *searchindex.Roster
+	telemetry  *telemetry.Service
+	jobs       *campaigns.Service
+	selections *selections.Registry
 
 	// The world's lock guards these.
 	shards [shards]*endpoint.Shard
@@ -99,8 +101,9 @@ func (w *world) newNode(number int) *node {
 		Lives: func(tenant string) api.Events { return n.fleet.In(tenant) },
 		Kept:  func(_ string, now time.Time) telemetry.Kept { return telemetry.KeptSince(now.AddDate(-1, 0, 0)) },
 	})
+	n.selections = selectionstest.On(n.fleet.In(""))
 	n.jobs = campaigns.New(campaigns.Options{
-		Door: n.door, State: w.disk, Logger: logger, Selections: selectionstest.On(n.fleet.In("")),
+		Door: n.door, State: w.disk, Logger: logger, Selections: n.selections,
 		Fleet: func(tenant string) campaigns.Fleet { return n.fleet.In(tenant) },
 		Campaigns: campaigns.CampaignOptions{
 			Fleet:  func(tenant string) campaigns.CampaignFleet { return quotaFleet{n.fleet.In(tenant), &w.quotaFull} },
