@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/api"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
@@ -12,6 +13,8 @@ import (
 )
 
 func TestActionsSayHowManyDevicesTheySpare(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
 	d := newDistricts(t) // none of its six devices has reported a model
 	const note = "6 devices are left out"
 	d.wantAnswer(http.StatusOK, "GET", platform.DevicesPath+"?strict=true&q=-hw:M200", "", `"total":6`)
@@ -22,7 +25,7 @@ func TestActionsSayHowManyDevicesTheySpare(t *testing.T) {
 	d.command(cli.Done, "credentials status --filter=-hw:M200", note)
 	newFormFiller(t, d.node, "admin", apptest.AdminPassword).open("/ui/bulk/change?kind=suspend&q=-hw:M200", note)
 
-	d.await(platform.DevicesPath+"?q=waiting:>0", `"total":6`)
+	d.await(platform.DevicesPath+"?strict=true&q=waiting:>0", `"total":6`)
 	d.do("POST", api.CancelOperationsPath, `{"q":"-hw:M200"}`, platform.ConfirmHeader, coverage.UnmatchedExclusion)
 	d.wantAnswer(http.StatusOK, "GET", platform.DevicesPath+"?strict=true&q=waiting:>0", "", `"total":6`)
 }

@@ -133,7 +133,7 @@ func TestDraftWhoseGroupWasReplacedPausesAtItsStart(t *testing.T) {
 		w.expect(errors.Is(err, api.ErrUnprocessable), "a start without the group: %v", err)
 		group = w.group("V")
 		r.must(w.campaigns().Start(w.Context(), ann, r.id))
-		r.pausesWith("another group now has its name")
+		r.pausesWith("has been removed")
 		w.addToGroup(group, meters[0])
 		r.resume()
 		r.becomes(time.Hour, "ENDED succeeded=1 skipped=1")
