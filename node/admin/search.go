@@ -24,7 +24,7 @@ func (s *site) searchRoutes() []route {
 			summary: "Find and sort devices with a search filter; by default, late devices come " +
 				"first, followed by the others in order of their next check-in", query: "q pageSize cursor withGroups",
 			parameters: []parameter{valuesParameter, withAttributesParameter, strictParameter, forActionParameter, includeUnknownParameter, looseParameter},
-			answer: foundDevicesSchema},
+			answer:     foundDevicesSchema},
 		{id: "countDevices", method: "GET", path: platform.DevicesPath + "/count", serve: need(access.InventoryRead, s.countDevices), scope: filtered, selects: byQ,
 			summary: "Count devices by state, type, firmware, hardware, cell and group", query: "q", answer: deviceCountSchema},
 	})

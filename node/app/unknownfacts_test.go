@@ -25,7 +25,12 @@ func TestActionsSayHowManyDevicesTheySpare(t *testing.T) {
 	d.command(cli.Done, "credentials status --filter=-hw:M200", note)
 	newFormFiller(t, d.node, "admin", apptest.AdminPassword).open("/ui/bulk/change?kind=suspend&q=-hw:M200", note)
 
-	d.await(platform.DevicesPath+"?strict=true&q=waiting:>0", `"total":6`)
+	d.command(cli.Done, "devices add absent", "")
+	d.command(cli.Done, "bulk run --device absent read /3/0/0", "Devices: 1")
+	const waiting = platform.DevicesPath + "?strict=true&q=absent+waiting:>0"
+	d.await(waiting, `"total":1`)
 	d.do("POST", api.CancelOperationsPath, `{"q":"-hw:M200"}`, platform.ConfirmHeader, coverage.UnmatchedExclusion)
-	d.wantAnswer(http.StatusOK, "GET", platform.DevicesPath+"?strict=true&q=waiting:>0", "", `"total":6`)
+	d.wantAnswer(http.StatusOK, "GET", waiting, "", `"total":1`)
+	d.do("POST", api.CancelOperationsPath, `{"q":"-hw:M200","includeUnknown":true}`, platform.ConfirmHeader, coverage.UnmatchedExclusion)
+	d.wantAnswer(http.StatusOK, "GET", waiting, "", `"total":0`)
 }
