@@ -36,14 +36,20 @@ var (
 			description: "A search filter, which must not have an invalid term. It requires the permission inventory:read. " +
 				"A device must meet all of the parameters device, group and filter that are given."},
 	}
-	filterSynonym = parameter{name: "q", schema: tree{"type": "string"}, filter: true, description: "The same as filter."}
+	// setParameters are the further parameters of a route that selects bySet.
+	setParameters = []parameter{
+		{name: "q", schema: tree{"type": "string"}, filter: true, description: "The same as filter."},
+		{name: "includeUnknown", schema: tree{"type": "boolean"}, filter: true,
+			description: "Selects the devices that have not reported a fact, such as their model, which an exclusion in the filter tests. " +
+				"The default is true, unless the request changes something or exports keys."},
+	}
 )
 
 // addSelection declares the parameters of a route that selects devices.
 func (s *site) addSelection(m *route) {
 	m.parameters = slices.Concat(m.parameters, selectionParameters)
 	if m.selects == bySet {
-		m.parameters = append(m.parameters, filterSynonym)
+		m.parameters = append(m.parameters, setParameters...)
 		return
 	}
 	inner := m.serve
@@ -214,6 +220,9 @@ func (s *site) devicesOf(r *http.Request, q *parameters, d deviceSelection, isAc
 	var parsed search.Search
 	parsed, q.err = groups.ParseSelection("Correct the filter first: ", d.text())
 	parsed.Current = q.values.Get("cursor") == ""
+	if isAction || q.text("includeUnknown") != "" {
+		parsed = parsed.ForAction(q.bool("includeUnknown"))
+	}
 	if !isAction {
 		parsed.Mode = search.Watch
 	} else if d.filter != "" && q.err == nil {

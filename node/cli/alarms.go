@@ -40,6 +40,7 @@ func declareAlarms(inv *invocation) command {
 	}
 	changeFlags := func(statusHelp string) func(*flagSet) {
 		return func(f *flagSet) {
+			a.selected.unknownFlag(f)
 			filterFlags(f, statusHelp)
 			f.BoolVar(&a.all, "all", false, "select all alarms of the tenant, instead of selecting them by ID or with a filter")
 		}
@@ -161,11 +162,9 @@ func (a *alarmsCommand) change(to series.Status, from []string) error {
 	if err != nil {
 		return err
 	}
-	if a.selected.filter != "" {
-		err = a.confirmFilter(query.Get("q"))
-		if err != nil {
-			return err
-		}
+	err = a.selected.confirm(a.invocation, query)
+	if err != nil {
+		return err
 	}
 	changed, err := a.changeMatching(to, query)
 	if changed > 0 || err == nil {

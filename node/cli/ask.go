@@ -56,6 +56,7 @@ The exit status is 0 if the device responded successfully to all commands, 1 if 
 		Run: a.run, DashedWords: true,
 		Flags: func(f *flagSet) {
 			a.selected.commandFlags(f)
+			a.selected.unknownFlag(f)
 			f.Func("timeout", "wait up to this `DURATION` for the response, such as 30s or 2h; the default is 10m if the "+
 				"device is awake", a.setTimeout)
 			f.BoolVar(&a.noWait, "no-wait", false, "print the ID of the operation, and exit without waiting for the response")

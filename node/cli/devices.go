@@ -78,6 +78,7 @@ To read a certificate or key from a file, write @FILE as the value, for example 
 				Long: "Devices without a configuration of their own, such as the end devices of gateways, are not in the file.",
 				Run:  func() error { return p.export(&selected, file.keys) }, Flags: func(f *flagSet) {
 					selected.flags(f)
+					selected.unknownFlag(f)
 					f.BoolVar(&file.keys, "keys", false, "include the devices' keys; this requires the role platform-admin, and is "+
 						"recorded in the audit log")
 				}},

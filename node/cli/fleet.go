@@ -243,18 +243,18 @@ func (p *people) tellOtherGroups(devices []string) {
 
 func (p *people) export(selected *selection, keys bool) error {
 	filter, err := selected.reviewForExport(p)
-	if err == nil && keys && selected.filter != "" {
-		err = p.confirmFilter(filter)
+	query := url.Values{"keys": {strconv.FormatBool(keys)}}
+	if filter != "" {
+		query.Set("q", filter)
+	}
+	if err == nil && keys {
+		err = selected.confirm(p, query)
 	}
 	if err != nil {
 		return err
 	}
 	if keys {
 		p.warnOfMissingKeys(filter)
-	}
-	query := url.Values{"keys": {strconv.FormatBool(keys)}}
-	if filter != "" {
-		query.Set("q", filter)
 	}
 	return p.printCSV(bulkPath + "?" + query.Encode())
 }

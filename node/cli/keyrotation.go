@@ -30,7 +30,6 @@ type keysCommand struct {
 	plan                       planFlags
 	bootstrapKey, dryRun, json bool
 	withoutBackup              bool
-	includeUnknown             bool
 	always, revoke, unused     bool
 }
 
@@ -68,7 +67,7 @@ func keyVerbs(inv *invocation) []command {
 
 func (k *keysCommand) selectionFlags(f *flagSet) {
 	k.selected.flags(f)
-	f.BoolVar(&k.includeUnknown, "include-unknown", false, includeUnknownHelp)
+	k.selected.unknownFlag(f)
 }
 
 func (k *keysCommand) rotateFlags(f *flagSet) {
@@ -84,7 +83,7 @@ func (k *keysCommand) rotateFlags(f *flagSet) {
 func (k *keysCommand) selections() (list []credentials.RotationSelection, err error) {
 	if len(k.arguments) == 0 && !k.selected.isOnlyDevices() {
 		filter, _, err := k.selected.review(k.invocation)
-		return []credentials.RotationSelection{{Filter: cmp.Or(filter, platform.AllDevices), IncludeUnknown: k.includeUnknown}}, err
+		return []credentials.RotationSelection{{Filter: cmp.Or(filter, platform.AllDevices), IncludeUnknown: k.selected.includeUnknown}}, err
 	}
 	if k.selected.isSet() && !k.selected.isOnlyDevices() {
 		return nil, wrong("DEVICE cannot be combined with --group or --filter; use --device instead")

@@ -48,6 +48,7 @@ until the device can be reached, then executing, and finally successful or faile
 				Long: "A cancelled operation gets the status failed, and is not sent to the device any more. " +
 					"If the device has already received the request without responding, it may still carry it out.", Flags: func(f *flagSet) {
 					o.selected.flags(f)
+					o.selected.unknownFlag(f)
 					f.StringVar(&o.since, "since", "", "with --device, --group or --filter, "+since)
 				}},
 		},
@@ -230,8 +231,8 @@ func (o *operationsCommand) cancel() error {
 	case o.selected.isSet():
 		o.status = string(platform.Pending)
 		query, err := o.query()
-		if err == nil && o.selected.filter != "" {
-			err = o.confirmFilter(query.Get("q"))
+		if err == nil {
+			err = o.selected.confirm(o.invocation, query)
 		}
 		if err != nil {
 			return err

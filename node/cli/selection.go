@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/url"
+	"strconv"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -15,8 +16,9 @@ import (
 
 // selection holds the flags --device, --group and --filter. A device must meet all of those that are given.
 type selection struct {
-	devices       []string
-	group, filter string
+	devices        []string
+	group, filter  string
+	includeUnknown bool // see unknownFlag
 
 	// rejectsNamesakes makes a group's name ambiguous even if it is the whole path of one of the groups. The commands
 	// that send something to devices set it.
@@ -33,6 +35,11 @@ func (s *selection) flags(f *flagSet) {
 func (s *selection) commandFlags(f *flagSet) {
 	s.rejectsNamesakes = true
 	s.flags(f)
+}
+
+// unknownFlag declares --include-unknown for a command that calls confirm.
+func (s *selection) unknownFlag(f *flagSet) {
+	f.BoolVar(&s.includeUnknown, "include-unknown", false, includeUnknownHelp)
 }
 
 func (s *selection) isSet() bool { return len(s.devices) > 0 || s.group != "" || s.filter != "" }
@@ -151,16 +158,31 @@ func (s *selection) reviewForExport(inv *invocation) (text string, err error) {
 	return text, err
 }
 
-// confirmFilter lets the node reject a doubtful filter that the user has not confirmed.
-func (inv *invocation) confirmFilter(filter string) error {
-	return inv.fetch(platform.DevicesPath, url.Values{"q": {filter}, "pageSize": {"1"}, "forAction": {"true"}}, nil)
+// confirm prepares the query of an action, whose parameter q has the selection. It lets the node reject a doubtful filter that
+// the user has not confirmed, and names the devices that the action spares.
+func (s *selection) confirm(inv *invocation, query url.Values) error {
+	if s.filter == "" {
+		return nil
+	}
+	check := url.Values{"q": query["q"], "pageSize": {"1"}, "forAction": {"true"}}
+	if len(new(search.Selection{Text: s.filter}.Search()).FactExclusions()) > 0 {
+		query.Set("includeUnknown", strconv.FormatBool(s.includeUnknown))
+		check["includeUnknown"] = query["includeUnknown"]
+	}
+	var found api.Found
+	err := inv.fetch(platform.DevicesPath, check, &found)
+	if found.Spared > 0 {
+		inv.printWarnings([]string{found.SparedNote() + " To include such devices, add --include-unknown."})
+	}
+	return err
 }
 
 // list returns the selected devices, sorted by name. If isAction is set, a doubtful filter must be confirmed.
 func (s *selection) list(inv *invocation, isAction bool) (devices []*api.FoundDevice, err error) {
 	found, err := s.lookUp(inv)
-	if err == nil && isAction && s.filter != "" {
-		err = inv.confirmFilter(found.text())
+	action := url.Values{"q": {found.text()}}
+	if err == nil && isAction {
+		err = s.confirm(inv, action)
 	}
 	if err != nil {
 		return nil, err
@@ -173,6 +195,7 @@ func (s *selection) list(inv *invocation, isAction bool) (devices []*api.FoundDe
 	parsed.Order = search.Name
 	get := func(path string, query url.Values, result any) error {
 		query.Set("strict", "true")
+		query["includeUnknown"] = action["includeUnknown"]
 		return inv.fetch(path, query, result)
 	}
 	for device, err := range (view.Columns{}).All(context.Background(), get, parsed) {
