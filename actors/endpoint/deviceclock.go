@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"hash/crc32"
 	"slices"
 	"time"
 
@@ -18,26 +19,31 @@ func (e *Endpoint) noteSetbacks(arrival time.Time, nodes []lwm2m.Node, from *ori
 		return
 	}
 	message := e.delivery(arrival, from)
-	var behind []lwm2m.Path
+	var behind []lwm2m.Node
 	for p, r := range from.readings {
 		isNewest := func(n lwm2m.Node) bool { return n.Path == p && absoluteStamp(arrival, n.At) == r.Newest() }
-		if r.IsBehind(arrival.UnixNano(), message) && slices.ContainsFunc(nodes, isNewest) {
-			behind = append(behind, p)
+		if !r.IsBehind(arrival.UnixNano(), message) {
+			continue
+		}
+		newest := slices.IndexFunc(nodes, isNewest)
+		if newest >= 0 {
+			behind = append(behind, nodes[newest])
 		}
 	}
-	slices.SortFunc(behind, lwm2m.Path.Compare) // keep the order of the effects deterministic
+	lwm2m.SortNodes(behind) // keep the order of the effects deterministic
 	var stamps newestStamps
 	if len(behind) > 0 {
 		stamps = e.newestStamps(arrival, from.readings)
 	}
-	for _, p := range behind {
-		e.noteSetback(p, arrival.UnixNano(), from.readings[p], stamps, fx)
+	for _, n := range behind {
+		e.noteSetback(n, arrival.UnixNano(), from.readings[n.Path], stamps, fx)
 	}
 }
 
-// noteSetback counts a message in the setback of the resource p. If the setback has lasted, it sets r.IsSetBack.
-func (e *Endpoint) noteSetback(p lwm2m.Path, arrival int64, r *resourceReadings, stamps newestStamps, fx *Effects) {
-	key := wire.ValueKey(e.id, p)
+// noteSetback counts a message in the setback of a resource, whose newest reading in that message is n. If the setback
+// has lasted, it sets r.IsSetBack.
+func (e *Endpoint) noteSetback(n lwm2m.Node, arrival int64, r *resourceReadings, stamps newestStamps, fx *Effects) {
+	key := wire.ValueKey(e.id, n.Path)
 	record, _, err := e.shard.state().Get(e.shard.ID, wire.ClassValue, key, nil)
 	fx.Fail(err)
 	v, err := ParseLastValue(record)
@@ -47,7 +53,7 @@ func (e *Endpoint) noteSetback(p lwm2m.Path, arrival int64, r *resourceReadings,
 	if stamps.hasLater(r.Last.Order(), v.setback.First.Arrival) { // the clock is not behind, so this is a late upload
 		v.setback = reading.Setback{}
 	}
-	v.setback = v.setback.After(reading.Time{Stamp: r.Newest(), Arrival: arrival})
+	v.setback = v.setback.After(&r.Resource, arrival, crc32.ChecksumIEEE(lwm2m.AppendValue(nil, n.Value)))
 	r.IsSetBack = v.setback.IsLasting(arrival)
 	fx.Batch.Put(wire.ClassValue, key, v.Append(nil))
 }
@@ -76,11 +82,19 @@ func (all newestStamps) hasLater(stamp, since int64) bool {
 	return false
 }
 
-// rememberStoppedClock is called for a last known value that is being erased. If that value shows that the device's
-// clock stands still, the contact record keeps this fact, so that the device's next readings are not taken for erased ones.
-func (e *Endpoint) rememberStoppedClock(v *LastValue) {
-	if v.HasStoppedClock() && e.shard.Env.FormatLevel() >= format.Ninth {
+// rememberStoppedClock is called for each last known value when the data before until is erased. If the value, or the
+// messages that were dated before it, show that the device's clock stands still, the contact record keeps this fact, so
+// that the device's next readings are not taken for erased ones.
+func (e *Endpoint) rememberStoppedClock(v *LastValue, until time.Time) {
+	switch {
+	case e.shard.Env.FormatLevel() < format.Ninth:
+		return
+	case v.setback.Doubt == reading.Still && v.setback.First.Stamp < until.UnixNano():
+		e.at.StoppedAt = v.setback.First.Stamp
+	case v.HasStoppedClock() && v.isBefore(until):
 		e.at.StoppedAt = v.At.UnixNano()
-		e.saveContact = true
+	default:
+		return
 	}
+	e.saveContact = true
 }

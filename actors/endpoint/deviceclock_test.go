@@ -295,3 +295,33 @@ func TestNoClockIsStoredBeforeTheUpgradeIsFinalized(t *testing.T) {
 		t.Errorf("the contact record has version %d", version)
 	}
 }
+
+func TestAnErasureRecognizesAStoppedClockAfterAValueWithoutATimestamp(t *testing.T) {
+	for _, c := range []struct {
+		clock  string
+		values []int
+		isKept bool
+	}{
+		{"stopped", []int{4, 5, 6}, true},
+		{"stopped", []int{4, 5, 4}, true},
+		{"stopped", []int{4, 5}, false},
+		{"stopped", []int{4, 4, 4, 4}, false}, // one reading that is sent again says nothing about the clock
+		{"two days slow", []int{4, 5, 6}, false},
+	} {
+		for _, ago := range []time.Duration{0, 24 * time.Hour} {
+			r := newReporter(t, `{"1":{`+heatSeries+`}}`)
+			r.answer("read /40000/0/1", "/40000/0/1=3")
+			for _, value := range c.values {
+				r.sendByClock(time.Second, wrongClocks[c.clock], value)
+			}
+			r.advance(time.Second)
+			r.eraseUntil(r.now.Add(-ago))
+			r.sendByClock(time.Second, wrongClocks[c.clock], 21)
+			r.sendByClock(time.Second, wrongClocks[c.clock], 22)
+			got := strings.Join(r.stored("series"), " ")
+			if strings.HasSuffix(got, "T=21 T=22") != c.isKept {
+				t.Errorf("%+v, erased until %v ago: stored %s", c, ago, got)
+			}
+		}
+	}
+}

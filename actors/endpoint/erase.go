@@ -88,11 +88,23 @@ func eraseState(e *Endpoint, now, until time.Time, fx *Effects) {
 
 // EachValueBefore calls visit for each of a device's last values that has arrived before until, or is dated before it.
 func EachValueBefore(s wire.Scanner, shard ids.Shard, id ids.Endpoint, until time.Time, visit func(lwm2m.Path, *LastValue)) error {
+	return eachIntactValue(s, shard, id, func(p lwm2m.Path, v *LastValue) {
+		if v.isBefore(until) {
+			visit(p, v)
+		}
+	})
+}
+
+func (v *LastValue) isBefore(until time.Time) bool {
+	return v.Received.Before(until) || v.Time().Before(until)
+}
+
+func eachIntactValue(s wire.Scanner, shard ids.Shard, id ids.Endpoint, visit func(lwm2m.Path, *LastValue)) error {
 	prefix := wire.EndpointKey(id)
 	return wire.EachRecord(s, shard, wire.ClassValue, prefix, func(key, record []byte) error {
 		p, _, pathErr := lwm2m.ParseStoredPath(key[len(prefix):])
 		v, err := ParseLastValue(record)
-		if errors.Join(pathErr, err) == nil && (v.Received.Before(until) || v.Time().Before(until)) { // nothing shows a damaged value
+		if errors.Join(pathErr, err) == nil { // nothing shows a damaged value
 			visit(p, &v)
 		}
 		return nil
@@ -102,9 +114,12 @@ func EachValueBefore(s wire.Scanner, shard ids.Shard, id ids.Endpoint, until tim
 func eraseValues(e *Endpoint, until time.Time, fx *Effects) {
 	const location, latitude = 6, 0
 	erased := map[lwm2m.Path]bool{}
-	fx.Fail(EachValueBefore(e.shard.state(), e.shard.ID, e.id, until, func(p lwm2m.Path, v *LastValue) {
+	fx.Fail(eachIntactValue(e.shard.state(), e.shard.ID, e.id, func(p lwm2m.Path, v *LastValue) {
+		e.rememberStoppedClock(v, until)
+		if !v.isBefore(until) {
+			return
+		}
 		erased[p] = true
-		e.rememberStoppedClock(v)
 		if p.Object() == location && p.Resource() == latitude {
 			erasePosition(e, v.Value)
 		}

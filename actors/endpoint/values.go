@@ -65,6 +65,8 @@ func (v *LastValue) Append(dst []byte) []byte {
 		dst = append(dst, v.setback.Messages)
 		dst = binary.AppendVarint(dst, v.setback.First.Stamp)
 		dst = binary.AppendVarint(dst, v.setback.First.Arrival)
+		dst = append(dst, byte(v.setback.Doubt))
+		dst = binary.AppendVarint(dst, int64(v.setback.Sum))
 	}
 	return lwm2m.AppendValue(dst, v.Value)
 }
@@ -82,6 +84,8 @@ func ParseLastValue(b []byte) (v LastValue, err error) {
 	if flags&valueSetback != 0 {
 		v.setback.Messages = f.Byte()
 		v.setback.First = reading.Time{Stamp: f.Varint(), Arrival: f.Varint()}
+		v.setback.Doubt = reading.Doubt(f.Byte())
+		v.setback.Sum = uint32(f.Varint())
 	}
 	value, n, err := lwm2m.ParseValue(f.Peek())
 	if err != nil {

@@ -9,6 +9,10 @@ import "time"
 type Setback struct {
 	First    Time // the arrival and the newest timestamp of the first message
 	Messages uint8
+	// Doubt is First while the messages have had one timestamp and one value, Vague once the value has changed under that
+	// timestamp, and Still if that shows a stopped clock. It is NoDoubt once there has been another timestamp.
+	Doubt Doubt
+	Sum   uint32 // a checksum of the first message's value
 }
 
 const (
@@ -35,14 +39,25 @@ func (r *Resource) IsBehind(arrival int64, m Message) bool {
 	return gap > leastSetback && !isUsualUpload && r.Last.Outdates(Time{Stamp: r.newest, Arrival: arrival}, m)
 }
 
-// After returns the setback after a further message, whose newest reading has the time t. The count begins again if
-// the timestamps go backwards or catch up with the arrivals, as those of a buffer that is being emptied do.
-func (s Setback) After(t Time) Setback {
+// After returns the setback after a further message with the readings r, the newest of which has a value with the
+// checksum sum. The count begins again if the timestamps go backwards or catch up with the arrivals, as those of a buffer
+// that is being emptied do.
+func (s Setback) After(r *Resource, arrival int64, sum uint32) Setback {
+	t := Time{Stamp: r.newest, Arrival: arrival}
 	advanced := t.Stamp - s.First.Stamp
 	if s.Messages == 0 || advanced < 0 || advanced > t.Arrival-s.First.Arrival+delayJitter {
-		return Setback{First: t, Messages: 1}
+		s = Setback{First: t, Doubt: First, Sum: sum}
 	}
 	s.Messages = min(s.Messages+1, lastingMessages)
+	hasChanged := s.Doubt == Vague || sum != s.Sum
+	switch {
+	case s.Doubt == NoDoubt || r.oldest != s.First.Stamp || r.newest != s.First.Stamp:
+		s.Doubt = NoDoubt
+	case hasChanged && s.Messages == lastingMessages && !clockMayStillShow(t.Stamp, arrival):
+		s.Doubt = Still
+	case hasChanged:
+		s.Doubt = Vague
+	}
 	return s
 }
 
