@@ -137,6 +137,7 @@ func TestRequestsThatWouldLoseAField(t *testing.T) {
 		{"PUT " + registrationsPath + "/meter", `{"name":"\u00a0\u200b"}`, blank},
 		{"PUT " + platform.ObjectsPath + "/" + device, `{"name":" "}`, blank},
 		{"PUT " + platform.ObjectsPath + "/" + group, `{"name":"\t"}`, blank},
+		{"PUT " + platform.ObjectsPath + "/" + group, `{"name":"\u3164\u2800"}`, blank},
 		{"PUT " + platform.ObjectsPath + "/" + group, `{"name":""}`, "must have a name"},
 		{"POST " + platform.ObjectsPath, `{"c8y_IsDeviceGroup":{}}`, "must have a name"},
 		{"POST " + platform.ObjectsPath + "/" + group + "/childAssets", `{"name":"","c8y_IsDeviceGroup":{}}`, "must have a name"},

@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
@@ -27,11 +28,11 @@ var (
 )
 
 // Guard makes text safe to use as a CSV cell. It inserts an apostrophe before anything that a
-// spreadsheet would evaluate as a formula, and escapes control characters as \uXXXX, as well as the # of a text that
-// looks like the result of a failed formula. Unguard reverses these changes.
+// spreadsheet would evaluate as a formula, and escapes control characters as \uXXXX, as well as the first character of a
+// text that looks like the result of a failed formula. Unguard reverses these changes.
 func Guard(text string) string {
-	if strings.HasPrefix(text, "#") && errorValue.MatchString(text) {
-		return `\u0023` + text[1:]
+	if isErrorValue(text) {
+		return fmt.Sprintf(`\u%04x%s`, text[0], text[1:])
 	}
 	if strings.Contains(text, `\u`) {
 		text = escape.ReplaceAllString(text, `\u005cu$1`)

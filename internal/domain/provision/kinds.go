@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"dormouse/codec/wire"
@@ -54,7 +55,13 @@ func visibleText[T any](at func(*T) *string) ops[T] {
 const BlankReason = "must not consist only of spaces or invisible characters"
 
 // IsBlank reports whether a name has characters, but none that can be seen.
-func IsBlank(name string) bool { return name != "" && GroupName(name) == "" }
+func IsBlank(name string) bool { return name != "" && !strings.ContainsFunc(name, isVisible) }
+
+func isVisible(r rune) bool {
+	const blankBraille = '\u2800'
+	return r != blankBraille &&
+		!unicode.In(r, unicode.White_Space, unicode.Cc, unicode.Cf, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector)
+}
 
 func (c check) length(s string) string {
 	switch {

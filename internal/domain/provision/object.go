@@ -47,7 +47,8 @@ func (d *Device) UntouchedFragments(changed *Device, request platform.Fragments)
 		isSame := bytes.Equal(f.Raw, before.Get(f.Name))
 		if f.Name == requiredAvailability {
 			field = "availabilityRequiredInterval"
-			isSame = isSame && d.AutoAvailabilityInterval.Value == changed.AutoAvailabilityInterval.Value
+			isSame = d.AvailabilityInterval == changed.AvailabilityInterval &&
+				d.AutoAvailabilityInterval.Value == changed.AutoAvailabilityInterval.Value
 		}
 		if isSame && !isAbsent(request.Get(field)) {
 			names = append(names, f.Name)
@@ -84,8 +85,9 @@ func (d Device) WithFragments(f platform.Fragments) Device {
 			c.clear(&d)
 		}
 	}
-	if !d.AutoAvailabilityInterval.Value {
-		d.AvailabilityInterval = intervalOf(f.Get(requiredAvailability))
+	required := f.Get(requiredAvailability)
+	if !d.AutoAvailabilityInterval.Value || required != nil && !isAbsent(required) {
+		d.AvailabilityInterval = intervalOf(required)
 	}
 	return d
 }

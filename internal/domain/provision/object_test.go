@@ -2,6 +2,7 @@ package provision
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
@@ -50,5 +51,22 @@ func TestAnAutomaticIntervalFollowsTheLifetime(t *testing.T) {
 	}
 	if got := d.WithFragments(d.Fragments()); !reflect.DeepEqual(got, d) {
 		t.Errorf("%+v", got)
+	}
+}
+
+func TestAnIntervalEndsMaintenanceModeAlthoughItIsAutomatic(t *testing.T) {
+	object, err := platform.ParseFragments([]byte(`{"autoManageAvailabilityRequiredInterval":true,"c8y_RequiredAvailability":{"responseInterval":-1}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	interval := Some(45 * time.Minute)
+	current := Device{AvailabilityInterval: interval}.WithFragments(object)
+	if current.AvailabilityInterval.Given || !slices.Contains(current.UntouchedFragments(&current, nil), requiredAvailability) {
+		t.Error("writing the configuration back would end maintenance mode")
+	}
+	changed := current
+	changed.AvailabilityInterval = interval
+	if slices.Contains(current.UntouchedFragments(&changed, nil), requiredAvailability) {
+		t.Error("setting the interval leaves the device in maintenance mode")
 	}
 }

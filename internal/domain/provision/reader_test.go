@@ -368,11 +368,11 @@ func TestASecondHeader(t *testing.T) {
 }
 
 func TestErrorValuesOfSpreadsheets(t *testing.T) {
-	for _, value := range []string{"#N/A", "#NV", "#REF!", "#DIV/0!", "#NAME?", "#¡VALOR!"} {
+	for _, value := range []string{"#N/A", "#NV", "#REF!", "#DIV/0!", "#NAME?", "#¡VALOR!", "########", "Err:502"} {
 		expect(t, "endpoint id;securityMode;PATH;other\ne1;NO_SEC;"+value+";\ne2;NO_SEC;#1;"+value, "2 PATH "+CellError.reason(), "3 e2")
 	}
 	expect(t, "endpoint id;securityMode;attr.a;remark\ne1;NO_SEC;#N/A;", "2 attr.a "+CellError.reason())
-	exported := Device{Endpoint: "#REF!", Name: "#N/A", Mode: NoSec}
+	exported := Device{Endpoint: "#REF!", Name: "Err:502", Mode: NoSec}
 	d := readFirst(t, string(exported.AppendCSV(AppendHeader(nil))))
 	if d.Endpoint != exported.Endpoint || d.Name != exported.Name {
 		t.Errorf("the export was read as %q with the name %q", d.Endpoint, d.Name)

@@ -138,8 +138,13 @@ func (r *Reader) rejectFaultyCells(line *Line) bool {
 	return len(line.Faults) > 0
 }
 
-// errorValue matches what spreadsheets in various languages save in CSV for a failed formula, such as #N/A, #NV or #REF!.
-var errorValue = regexp.MustCompile(`^#(N/[ABDV]|NV|[¡¿]?\p{Lu}{3,}(/0)? ?[!?])$`)
+// errorValue matches what spreadsheets in various languages save in CSV for a failed formula, such as #N/A, #NV, #REF! or
+// Err:502, and for a number that does not fit into its column.
+var errorValue = regexp.MustCompile(`^(#(N/[ABDV]|NV|[¡¿]?\p{Lu}{3,}(/0)? ?[!?]|##+)|Err:5[0-9]{2})$`)
+
+func isErrorValue(text string) bool {
+	return (strings.HasPrefix(text, "#") || strings.HasPrefix(text, "Err:")) && errorValue.MatchString(text)
+}
 
 // faultOf returns the fault of a cell, or 0. A list of names stores nothing, so a text such as #N/A can be a name there.
 // An export has such a text only in the form that Guard gives it.
@@ -149,7 +154,7 @@ func (r *Reader) faultOf(cell string) CellFault {
 		return 0
 	case r.isSheet && cell[0] == SheetFaultMark:
 		return CellFault(cell[len(cell)-1])
-	case cell[0] == '#' && !r.names && errorValue.MatchString(cell):
+	case !r.names && isErrorValue(cell):
 		return CellError
 	}
 	return 0

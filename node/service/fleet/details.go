@@ -127,7 +127,7 @@ var errNamelessGroup = api.RefuseField(api.ErrUnprocessable, "name", "a group mu
 // checkNewName rejects a change that leaves a managed object without a visible name. Only a group needs a name, because
 // its path consists of names. The name that the object already has may be sent back unchanged.
 func (f *Fleet) checkNewName(ctx context.Context, id ids.Object, c platform.ObjectChange) error {
-	if c.Name == nil && !isGroupAfter(nil, c) || c.Name != nil && provision.GroupName(*c.Name) != "" {
+	if c.Name == nil && !isGroupAfter(nil, c) || c.Name != nil && *c.Name != "" && !provision.IsBlank(*c.Name) {
 		return nil
 	}
 	m, err := f.Object(ctx, id)
