@@ -31,6 +31,7 @@ func CheckSuccess(pattern string) error {
 // against it. The pattern success, which has passed CheckSuccess, alone decides unless it is empty. The result can quote
 // the body, so the function excerpt must remove secrets.
 func Objection(success, body string, excerpt func(string) string) string {
+	body = strings.TrimPrefix(body, "\ufeff") // a byte order mark
 	if success != "" {
 		pattern, err := regexp.Compile(success)
 		if err == nil && (pattern.MatchString(body) || pattern.MatchString(Compact(body))) {
@@ -67,6 +68,7 @@ func HideCredentials(body string) string { return credential.ReplaceAllString(bo
 type field struct {
 	name, value string
 	isInError   bool // the field, or one that contains it, is named like an error
+	depth       int  // 1 for a field that no other contains
 }
 
 var (
@@ -76,7 +78,9 @@ var (
 	noError     = regexp.MustCompile(`(?i)^(0+|20[0-2]|ok|success(ful)?|no[ _-]?errors?)$`)
 	emptyValue  = regexp.MustCompile(`(?i)^(|false|null|none)$`)
 	// failure matches the name, an equals sign and the value of a field that states the outcome.
-	failure = regexp.MustCompile(`(?i)^((success|ok|accepted)=false|(status|state|result|groupName)=(error|fail|failed|failure|rejected))$`)
+	failure = regexp.MustCompile(`(?i)^((success|ok|accepted)=false|success=0|(status|state|result|groupName)=(error|fail|failed|failure|rejected))$`)
+	// httpFailure matches an HTTP status of failure. It counts only in the outermost fields, because others can be country codes.
+	httpFailure = regexp.MustCompile(`(?i)^(code|status|(status|http)[-_]?code)=[45][0-9]{2}$`)
 )
 
 // findError returns a field that reports a failure. Fields that are named like an error do not count if one of them says
@@ -84,7 +88,8 @@ var (
 func findError(fields []field) (f field, found bool) {
 	hasNoError := slices.ContainsFunc(fields, func(f field) bool { return f.isInError && noError.MatchString(f.value) })
 	i := slices.IndexFunc(fields, func(f field) bool {
-		return failure.MatchString(f.name+"="+f.value) || f.isInError && !hasNoError && !emptyValue.MatchString(f.value)
+		pair := f.name + "=" + f.value
+		return failure.MatchString(pair) || f.depth == 1 && httpFailure.MatchString(pair) || f.isInError && !hasNoError && !emptyValue.MatchString(f.value)
 	})
 	if i < 0 {
 		return field{}, false
@@ -110,7 +115,12 @@ func fieldsOf(body string) (fields []field) {
 }
 
 func (f field) child(name, value string) field {
-	return field{name, strings.TrimSpace(value), f.isInError || errorName.MatchString(name)}
+	return field{name, "", f.isInError || errorName.MatchString(name), f.depth + 1}.with(value)
+}
+
+func (f field) with(value string) field {
+	f.value = strings.TrimSpace(value)
+	return f
 }
 
 func appendJSON(fields []field, at field, value any) []field {
@@ -124,10 +134,10 @@ func appendJSON(fields []field, at field, value any) []field {
 			fields = appendJSON(fields, at, element)
 		}
 	case string:
-		fields = append(fields, at.child(at.name, value))
+		fields = append(fields, at.with(value))
 	default:
 		text, _ := json.Marshal(value) // it has been decoded from JSON
-		fields = append(fields, at.child(at.name, string(text)))
+		fields = append(fields, at.with(string(text)))
 	}
 	return fields
 }
@@ -155,7 +165,7 @@ func xmlFields(body string) (fields []field) {
 		case xml.EndElement:
 			open = open[:len(open)-1]
 		case xml.CharData:
-			fields = append(fields, at.child(at.name, string(token)))
+			fields = append(fields, at.with(string(token)))
 		}
 	}
 }
