@@ -216,6 +216,18 @@ func TestAnErasureLeavesNoTraceOfTheFormerCustomer(t *testing.T) {
 	expectNoTrace("after late uploads")
 }
 
+func TestTheConfirmationOfAnErasureNamesMeasurementsInTheFuture(t *testing.T) {
+	t.Parallel()
+	n := start(t, settings(t.TempDir()), app.Options{})
+	admin := caller{t, n.api}
+	id := n.object(t, n.device(t, "meter")).ID.String()
+	request := fmt.Sprintf(`{"until":%q}`, stampOf(cutoffNow(t)))
+	ahead := time.Now().Add(2 * time.Hour).UTC()
+	admin.postReading(id, ahead.Add(-time.Minute), 1)
+	admin.postReading(id, ahead, 2)
+	n.refused(t, 409, "erase again until "+ahead.Add(time.Second).Format(time.RFC3339), "POST", erasurePath(id), request)
+}
+
 func TestAnErasureIsCheckedAndConfirmed(t *testing.T) {
 	t.Parallel()
 	n := start(t, settings(t.TempDir()), app.Options{})

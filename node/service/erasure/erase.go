@@ -52,6 +52,11 @@ func (s *Service) Erase(ctx context.Context, device ids.Object, request api.Eras
 	if d == nil {
 		return api.ErasureResult{}, api.Refuse(api.ErrNotFound, "There is no device with ID %s.", device)
 	}
+	note, err := s.noteOnFuture(device)
+	if err != nil {
+		return api.ErasureResult{}, err
+	}
+	d.notes += note
 	return s.confirmAndErase(ctx, deviceArgs{Device: device, Endpoint: d.name}, request, d.describe, audit)
 }
 
