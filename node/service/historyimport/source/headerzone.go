@@ -7,11 +7,13 @@ import (
 	"time"
 
 	"dormouse/node/api"
+	"dormouse/node/core/table"
 )
 
-// headerZone is the time zone that the name of a column of times or dates states, as in "Time (UTC)".
+// headerZone is the time zone that the name of a column of times or dates states, as in "Time (UTC)". A title or a
+// column of zones can state one too.
 type headerZone struct {
-	column   int
+	place    string // where the file states the zone, for messages
 	zone     *time.Location
 	nickname string // such as CET, which people also use for summer time
 
@@ -32,7 +34,7 @@ func (l *layout) findHeaderZone() *headerZone {
 		}
 		zone, nickname := zoneInName(l.columnName(column))
 		if zone != nil {
-			return &headerZone{column: column, zone: zone, nickname: nickname, checkedDay: -1}
+			return &headerZone{place: "the name of the column " + quote(l.columnName(column)), zone: zone, nickname: nickname, checkedDay: -1}
 		}
 	}
 	return nil
@@ -74,12 +76,55 @@ func (l *layout) checkHeaderZone(wall int64) (cause string) {
 		h.checkedDay = day
 		return ""
 	}
+	return h.objection(l.zone)
+}
+
+// zoneInCell returns the zone that a cell states, or nil. A name such as "(UTC+01:00) Berlin" states none, because it
+// has the offset of the winter throughout the year.
+func zoneInCell(text, place string) *headerZone {
+	if strings.HasPrefix(text, "+") || strings.HasPrefix(text, "-") {
+		text = "UTC" + text
+	}
+	zone, nickname := zoneInName(text)
+	if zone == nil || strings.HasPrefix(text, "(") {
+		return nil
+	}
+	return &headerZone{place: place, zone: zone, nickname: nickname, checkedDay: -1}
+}
+
+// checkRowZone returns a cause if a row has a local time, and states another zone for it than the options do.
+func (r *Reader) checkRowZone(cells []table.Value, s *stamp, day int64) (cause string) {
+	l := r.layout
+	if l.zoneColumn == absent || l.zoneColumn >= len(cells) || l.zone == nil || s.hasOffset || len(cells[l.zoneColumn].Text) > maxName {
+		return ""
+	}
+	text := cells[l.zoneColumn].Text
+	h, isKnown := r.rowZones[text]
+	if !isKnown {
+		if len(r.rowZones) == maxMeanings {
+			clear(r.rowZones)
+		}
+		h = zoneInCell(text, "the column "+quote(l.columnName(l.zoneColumn)))
+		r.rowZones[strings.Clone(text)] = h
+	}
+	if h == nil || h.agreesWith(l.zone, day) {
+		return ""
+	}
+	wall := day + s.clock
+	offset := offsetAt(wall-offsetAt(wall, h.zone), h.zone)
+	if offsetAt(wall-offset, l.zone) == offset { // a fixed offset is right for only a part of a day on which the clocks change
+		return ""
+	}
+	return h.objection(l.zone)
+}
+
+// objection returns the cause why local times cannot be read in the zone of the options.
+func (h *headerZone) objection(zone *time.Location) string {
 	remedy := "set the option timeZone to " + h.zone.String()
 	if h.nickname != "" {
 		remedy = "specify a zone that uses " + h.nickname + " with the option timeZone"
 	}
-	return fmt.Sprintf("the name of the column %s states another time zone than %s: %s, or rename the column if its name is wrong",
-		quote(l.columnName(h.column)), l.zone, remedy)
+	return fmt.Sprintf("%s states another time zone than %s: %s, or correct the file if it is wrong", h.place, zone, remedy)
 }
 
 func (h *headerZone) agreesWith(zone *time.Location, day int64) bool {

@@ -146,7 +146,7 @@ func (r *Reader) endOfInterval(start int64) (end int64, cause string) {
 
 // namesStart matches the name of a column that holds the starts of intervals. The Dutch "van" also means "of", so no word
 // may follow it.
-var namesStart = regexp.MustCompile(`(?i:(^|\PL)(start|begin|począt|d[eé]but|in[ií][cz]i|alku|` +
+var namesStart = regexp.MustCompile(`(?i:beginn|anfang|(^|\PL)(start|begin|począt|d[eé]but|in[ií][cz]i|alku|` +
 	`(from|von|ab|od|vanaf|desde|dal|dalle|fra|från)($|\PL)|van *($|[(\[])))|\p{Ll}(Start|Begin|From|D[eé]but)`)
 
 // checkIntervalStarts refuses a table whose header says that its times are starts, unless an option says what to do.

@@ -112,6 +112,7 @@ func TestTheStartsOfIntervals(t *testing.T) {
 	}
 	for name, want := range map[string]bool{"intervalStart": true, "Zeit von": true, "from_time": true, "Beginn": true,
 		"Date de début": true, "Van": true, "Van (UTC)": true, "Desde": true, "Inizio": true, "Início": true, "Zeit (ab)": true,
+		"Intervallbeginn": true, "Messbeginn": true, "Lieferbeginn": true, "Anfang": true,
 		"Tijd van meting": false, "Ablesung": false, "Period": false, "Last restart": false} {
 		if namesStart.MatchString(name) != want {
 			t.Errorf("the column %q holds starts: got %t", name, !want)

@@ -36,7 +36,10 @@ type layout struct {
 	time, date         int         // date is absent unless the time of day has its own column
 	deviceTime         int         // absent unless the table is an export
 	unusedClock        int         // a column that is not imported, although its name suggests a time of day
-	headerZone         *headerZone // nil unless the header states a zone
+	headerZone         *headerZone // nil unless the header or a title states a zone
+	zoneColumn         int         // a column that states the zone of each row
+	ends               []int       // the columns that are not imported, and whose names say that they hold the ends of intervals
+	unitMayBeAmount    bool        // the column of units has a name that bills also use for the amount consumed
 	series, unit, kind int
 	values             []valueColumn
 	isWide             bool                     // each series has a column, so an empty cell is no problem
@@ -57,7 +60,9 @@ var (
 	dateNames   = []string{"date", "datum", "data"}
 	valueNames  = []string{"value", "wert", "messwert", "wartość", "wartosc"}
 	seriesNames = []string{readingfile.ColumnSeries, "series"}
-	unitNames   = []string{"unit", "einheit", "jednostka"}
+	unitNames   = []string{"unit", "einheit", "jednostka", "uom", "unitofmeasure", "unitofmeasurement", "maßeinheit", "masseinheit",
+		"mengeneinheit", "unité", "unità", "unidad", "eenheid", "units"}
+	zoneNames = []string{"timezone", "tz", "utcoffset", "zeitzone", "strefaczasowa", "fuseauhoraire"}
 )
 
 // headerReader finds the layout for one row that may be the header.
@@ -88,6 +93,8 @@ func readHeader(s *settings, header []string) *headerReader {
 	h.findDevice()
 	h.findTime()
 	h.findValues()
+	h.zoneColumn = h.free(zoneNames)
+	h.findEnds()
 	for i, use := range h.uses {
 		if use != "" {
 			h.width = i + 1
@@ -241,13 +248,14 @@ func (h *headerReader) findTime() {
 
 func (h *headerReader) findValues() {
 	namesColumn := func(m mapping) bool { return h.lookUp(cmp.Or(m.from, readingfile.SeriesName(m.to))) != absent }
-	h.recognize(&h.unit, h.UnitColumn, unitNames, "unit")
 	isLong := len(h.values) > 0 || h.series != absent
 	if !isLong && slices.ContainsFunc(h.mappings, namesColumn) {
 		h.claimSeriesColumns()
 	} else {
 		h.findValueColumn()
 	}
+	h.recognize(&h.unit, h.UnitColumn, unitNames, "unit")
+	h.unitMayBeAmount = h.unit != absent && h.UnitColumn == "" && h.bare[h.unit] == "units"
 	if len(h.values) == 0 && len(h.mappings) == 0 && h.series == absent {
 		h.recognizeSeriesColumns()
 	}
@@ -347,7 +355,8 @@ func (h *headerReader) recognizeSeriesColumns() {
 
 // describeValues completes a column of values, and its use.
 func (h *headerReader) describeValues(column *valueColumn) {
-	_, column.headerUnit = cutUnit(h.header[column.index], "[]()")
+	name, unit := cutUnit(h.header[column.index], "[]()")
+	column.headerUnit = cmp.Or(unit, rivalUnit(lastWord.FindString(name), h.Unit))
 	if h.series != absent {
 		return
 	}

@@ -3,6 +3,7 @@ package source
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -38,6 +39,36 @@ func cutUnit(text, brackets string) (name, unit string) {
 		}
 	}
 	return text, ""
+}
+
+// unitFamilies lists, in lower case, usual units that can be mistaken for each other.
+var unitFamilies = [][]string{
+	{"wh", "kwh", "mwh", "gwh", "w", "kw", "mw", "kj", "mj", "gj", "varh", "kvarh"},
+	{"ml", "l", "hl", "m³", "gal", "ft3", "ccf"},
+	{"°c", "°f"},
+	{"pa", "hpa", "kpa", "mbar", "bar", "psi"},
+}
+
+var lastWord = regexp.MustCompile(`[^\s_,:]*$`)
+
+// rivalUnit returns word if it is a unit of the same family as the stated unit, but not the same one, and otherwise "".
+// It is for texts that need not be units at all, such as the end of the name "energy_Wh".
+func rivalUnit(word, stated string) string {
+	a := strings.ToLower(series.UnitSymbol(word))
+	b := strings.ToLower(series.UnitSymbol(stated))
+	hasBoth := func(family []string) bool { return slices.Contains(family, a) && slices.Contains(family, b) }
+	if a == b || !slices.ContainsFunc(unitFamilies, hasBoth) {
+		return ""
+	}
+	return word
+}
+
+// unitAt returns the unit that a row has in the column of units, or "".
+func (l *layout) unitAt(cells []table.Value) string {
+	if l.unitMayBeAmount && isNumber(&cells[l.unit]) {
+		return ""
+	}
+	return nameAt(cells, l.unit)
 }
 
 // labels are the cells of a row that say what its value is.

@@ -46,13 +46,22 @@ func (r *Reader) readNumber(cell *table.Value, unit string) (n series.Number, ca
 		text, cause = r.spellNumber(withoutUnit(text, unit))
 	}
 	if cause != "" {
-		return n, cause
+		return n, cause + adviceOnUnit(cell, unit)
 	}
 	n, err := series.ParseNumber(text)
 	if err != nil {
 		return n, fmt.Sprintf("the number %s is too large", quote(cell.Text))
 	}
 	return n, ""
+}
+
+// adviceOnUnit returns the remedy for a cell such as "12,5 l" in a series without a unit, and "" for other cells.
+func adviceOnUnit(cell *table.Value, unit string) string {
+	_, written := tabletext.CutUnit(cell.Text)
+	if unit != "" || written == "" || !isNumber(cell) {
+		return ""
+	}
+	return fmt.Sprintf(": if %s is its unit, specify that with the option unit", quote(written))
 }
 
 // isPlainNumber is a fast path for the usual numbers, which are JSON numbers and have only one meaning.

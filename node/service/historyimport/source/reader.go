@@ -35,8 +35,9 @@ type Reader struct {
 	hasWatched  bool             // a row has been accepted on the strength of soFar
 	refusal     error            // of the whole file
 	offsets     dayOffsets
-	lastDate    writtenDate // the last valid date, which the next row usually has too
-	lastDay     int64       // the result of readDay for lastDate
+	rowZones    map[string]*headerZone // by the text in the column of zones
+	lastDate    writtenDate            // the last valid date, which the next row usually has too
+	lastDay     int64                  // the result of readDay for lastDate
 
 	visit      func(*Reading) error
 	report     func(Problem) error
@@ -52,13 +53,18 @@ type Reader struct {
 
 // adopt completes r with a valid header, and returns r.
 func (r *Reader) adopt(header candidate) (*Reader, error) {
-	err := cmp.Or(header.checkIntervalStarts(), header.checkUnits())
+	header.headerZone = header.findHeaderZone()
+	if header.headerZone != nil { // a column of zones then says where the devices are
+		header.zoneColumn = absent
+	}
+	err := header.readTitles(r.rows)
+	err = cmp.Or(err, header.checkIntervalStarts(), header.checkUnits())
 	if err != nil {
 		return nil, err
 	}
 	r.layout = header.layout
-	r.layout.headerZone = header.findHeaderZone()
 	r.meanings = meanings{}
+	r.rowZones = map[string]*headerZone{}
 	r.description.IsExport = header.isExport
 	r.description.HeaderRow = header.row
 	r.description.Columns = header.columns()
@@ -281,7 +287,7 @@ func (r *Reader) readValue(column *valueColumn, cells []table.Value, at instant)
 				return r.problem(i, "the cell "+cells[i].Fault.Reason())
 			}
 		}
-		m = r.meanings.get(l, column, labels{column.index, nameAt(cells, l.series), nameAt(cells, l.unit), nameAt(cells, l.kind)})
+		m = r.meanings.get(l, column, labels{column.index, nameAt(cells, l.series), l.unitAt(cells), nameAt(cells, l.kind)})
 	}
 	if m.cause != "" {
 		return r.problem(absent, m.cause)
@@ -295,6 +301,7 @@ func (r *Reader) readValue(column *valueColumn, cells []table.Value, at instant)
 	}
 	if timeCause == "" && l.interval.Count > 0 {
 		r.reading.Time, timeCause = r.endOfInterval(r.reading.Time)
+		timeCause = cmp.Or(timeCause, r.checkStatedEnd(cells, r.reading.Time))
 	}
 	if timeCause != "" {
 		return r.problem(l.time, timeCause)

@@ -94,7 +94,7 @@ func (r *Reader) readTime(cells []table.Value) (at instant, cause string) {
 		day, cause = r.dayOfEnd(cells, &s, day, text)
 	}
 	if cause == "" {
-		cause = r.checkEndAtChange(cells, &s, day)
+		cause = cmp.Or(r.checkEndAtChange(cells, &s, day), r.checkRowZone(cells, &s, day))
 	}
 	if cause != "" {
 		return at, cause
