@@ -16,6 +16,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/search"
 )
 
 // Kinds is a bit set of the kinds of entries in the change log, such as alarms or events. The bit values are
@@ -88,14 +89,31 @@ type Change struct {
 	// Parents lists the managed objects that had Device as a child device or child asset at the time of
 	// the change. It is set only for events and alarms.
 	Parents []ids.Object
+	// Line has the ID and the endpoint name of each device in whose place Device served at the time of the change.
+	Line search.Predecessors
+	// IsDated is true if the log has kept the former facts of the tenant's objects since this change (see [Former]).
+	IsDated bool
 }
+
+// These flags share a byte with the action of a stored change, from format level 9 on.
+const (
+	flagDated = 0x40
+	flagLine  = 0x80
+)
 
 // withParents is the set of change kinds whose log entries also list the device's parent objects, in the
 // field Change.Parents.
 const withParents = Events | Alarms
 
 func (c *Change) append(dst []byte) []byte {
-	dst = append(binary.AppendUvarint(dst, uint64(c.Kind)), byte(c.Action))
+	action := byte(c.Action)
+	if c.IsDated {
+		action |= flagDated
+	}
+	if len(c.Line) > 0 {
+		action |= flagLine
+	}
+	dst = append(binary.AppendUvarint(dst, uint64(c.Kind)), action)
 	dst = binary.BigEndian.AppendUint64(dst, uint64(c.Device))
 	dst = wire.AppendTime(wire.AppendText(dst, c.Endpoint), c.Time)
 	dst = appendBytes(dst, c.Body)
@@ -105,15 +123,31 @@ func (c *Change) append(dst []byte) []byte {
 			dst = parent.Append(dst)
 		}
 	}
+	if len(c.Line) > 0 {
+		dst = binary.AppendUvarint(dst, uint64(len(c.Line)))
+		for _, p := range c.Line {
+			dst = wire.AppendText(p.ID.Append(dst), p.Endpoint)
+		}
+	}
 	return dst
 }
 
 // readChange decodes a Change that Change.append encoded. The Body of the result aliases the input.
 func readChange(f *wire.Fields) Change {
-	c := Change{Kinds(f.Uvarint()), Action(f.Byte()), ids.Object(f.Uint64()), f.Text(), f.Time(), f.Bytes(), nil}
+	kind := Kinds(f.Uvarint())
+	action := f.Byte()
+	c := Change{
+		Kind: kind, Action: Action(action &^ (flagDated | flagLine)), IsDated: action&flagDated != 0,
+		Device: ids.Object(f.Uint64()), Endpoint: f.Text(), Time: f.Time(), Body: f.Bytes(),
+	}
 	if c.Kind&withParents != 0 {
 		for n := f.Uvarint(); n > 0 && !f.CutOff(); n-- {
 			c.Parents = append(c.Parents, ids.Object(f.Uint64()))
+		}
+	}
+	if action&flagLine != 0 {
+		for n := f.Uvarint(); n > 0 && !f.CutOff(); n-- {
+			c.Line = append(c.Line, search.Predecessor{ID: ids.Object(f.Uint64()), Endpoint: f.Text()})
 		}
 	}
 	return c

@@ -67,7 +67,7 @@ const maxSpare = 256 << 10
 // the loss instead.
 func (w *Writer) addChange(out *wire.Batch, now time.Time, change wire.Write, drop bool) {
 	l := w.logs[string(change.Key)]
-	kind, _ := binary.Uvarint(change.Value)
+	kind, actionAt := binary.Uvarint(change.Value)
 	switch {
 	case l == nil: // the tenant's last reader was removed after the change was appended
 		return
@@ -81,7 +81,11 @@ func (w *Writer) addChange(out *wire.Batch, now time.Time, change wire.Write, dr
 		w.finishRow(out, now, l)
 	}
 	l.row.Kinds |= Kinds(kind)
+	actionAt += len(l.row.changes)
 	l.row.changes = append(l.row.changes, change.Value...)
+	if w.isDated {
+		l.row.changes[actionAt] |= flagDated
+	}
 }
 
 func (w *Writer) finishRow(b *wire.Batch, now time.Time, l *openLog) {

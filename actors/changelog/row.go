@@ -26,13 +26,14 @@ const (
 	NotLogged                  // no reader wanted changes of that kind at the time
 	DiskFull                   // a full store committed deletions without their log rows
 	Restored                   // the data was restored from a backup, which does not contain the log
+	Undated                    // never stored: a reader with a selection cannot tell what the device was at the time
 )
 
 func (c Cause) String() string {
-	if c < Trimmed || c > Restored {
+	if c < Trimmed || c > Undated {
 		return "unknown"
 	}
-	return [...]string{"trimmed", "notLogged", "diskFull", "restored"}[c-1]
+	return [...]string{"trimmed", "notLogged", "diskFull", "restored", "undated"}[c-1]
 }
 
 // Gap tells readers of a change log that changes may be missing. The field Kinds says which kinds of changes

@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/search"
 )
 
 // Subject identifies the managed object, the tenant and the time for which changes are logged. Its
@@ -20,9 +21,9 @@ type Subject struct {
 	Endpoint string // the endpoint name; empty if the managed object is not an LwM2M device
 	Time     time.Time
 
-	// Named, if not nil, returns the endpoint name and takes the place of Endpoint. It lets a caller
-	// avoid reading the name unless a change is logged.
-	Named func() string
+	// Named, if not nil, returns the endpoint name and the device's line, and takes the place of Endpoint. It lets a caller
+	// avoid reading them unless a change is logged.
+	Named func() (string, search.Predecessors)
 	// Name returns the name of the managed object. It is called only for changes that include the name.
 	Name func() string
 	// Model determines which resources hold secrets. If it is nil, the built-in definitions are used.
@@ -100,7 +101,10 @@ func (s *Subject) Append(b *wire.Batch, kind Kinds, action Action, body []byte) 
 func (s *Subject) appendWithParents(b *wire.Batch, kind Kinds, action Action, body []byte, parents []ids.Object) {
 	c := Change{Kind: kind, Action: action, Device: s.Device, Endpoint: s.Endpoint, Time: s.Time, Body: body, Parents: parents}
 	if s.Named != nil {
-		c.Endpoint = s.Named()
+		c.Endpoint, c.Line = s.Named()
+	}
+	if s.Home.Tenant != s.Tenant { // the line names devices of the tenant that the device is leaving
+		c.Line = nil
 	}
 	s.Log.Append(b, s.Tenant, &c)
 }

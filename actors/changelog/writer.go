@@ -22,6 +22,8 @@ type Writer struct {
 	ever Kinds               // the kinds that any tenant has ever wanted
 	owes bool                // some log may have a loss that has yet to be announced
 
+	isDated bool // MakeDatedRows has been called
+
 	scratch []byte
 	spare   wire.Batch // a reusable buffer for MakeRows
 	filling []*openLog // during MakeRows, the logs whose current row has changes

@@ -6,6 +6,7 @@ import (
 	"dormouse/actors/changelog"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/search"
 )
 
 // wants reports whether the device's tenant has a subscriber for any of the given kinds of changes.
@@ -28,9 +29,16 @@ func (e *Endpoint) subject(now time.Time) *changelog.Subject {
 	}
 	// The complete registration is loaded only when a change is actually logged.
 	if e.whole == nil {
-		s.Named, s.Name = e.endpointName, func() string { return e.reg().objectName() }
+		s.Named = func() (string, search.Predecessors) { return e.reg().nameAndLine() }
+		s.Name = func() string { return e.reg().objectName() }
+	} else if r.Replacement().IsReplacement() {
+		s.Named = r.nameAndLine
 	}
 	return s
+}
+
+func (r *Registration) nameAndLine() (string, search.Predecessors) {
+	return r.Name, r.Replacement().Previous.Line
 }
 
 // objectName returns the device's display name in the inventory, which defaults to its LwM2M endpoint name.

@@ -143,6 +143,8 @@ type Env struct {
 	// It must not block.
 	Ages func(tenant string, device ids.Object) Ages
 
+	// FindFormerFacts returns the committed facts of the devices and groups whose facts a batch changes. It may be nil.
+	FindFormerFacts func(ids.Shard, *wire.Batch) []changelog.Former
 	// AlarmRules are those of a tenant, by the name that records have for it; nil: none has any. It is
 	// called with each message that has values, concurrently, and must not block.
 	AlarmRules func(now time.Time, tenant string) *alarmrule.Set
@@ -349,7 +351,11 @@ func NewShard(env *Env, id ids.Shard) (*Shard, error) {
 // FinishBatch adds what is derived from the writes of a batch: the rows of the log of changes, and the entries of
 // the time index. Whoever runs the shard calls it before proposing the batch.
 func (s *Shard) FinishBatch(b *wire.Batch, now time.Time) {
-	s.Log.MakeRows(b, now, s.Env.Full)
+	if s.Log.HasReaders() && s.Env.FindFormerFacts != nil && s.Env.FormatLevel() >= format.Ninth {
+		s.Log.MakeDatedRows(b, now, s.Env.Full, s.Env.FindFormerFacts(s.ID, b))
+	} else {
+		s.Log.MakeRows(b, now, s.Env.Full)
+	}
 	s.Timeline.Index(b)
 }
 

@@ -37,6 +37,7 @@ func changeVariantSchema(changeType string) *schema {
 			"specversion":     tree{"type": "string"},
 			"id":              tree{"type": "string", "description": "Two messages with the same source and id are duplicates."},
 			"source":          tree{"type": "string", "description": "The cluster and the tenant."},
+			"endpoint":        tree{"type": "string", "description": "The endpoint name of the device. Percent signs and unprintable bytes are percent-encoded."},
 			"type":            tree{"type": "string", "enum": []string{changeType}},
 			"subject":         tree{"type": "string", "description": "The ID of the managed object."},
 			"time":            tree{"type": "string", "format": "date-time"},

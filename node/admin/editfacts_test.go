@@ -97,7 +97,7 @@ var editFacts = map[string]editFact{
 	"updateSubscription": {
 		generated: "id secrets status warnings", replaced: "target", follows: byField{"*": "status", "target.headers": "secrets"},
 		hidden:   "target.headers target.tls", // the URL implies TLS
-		values:   byField{"filter": `"endpoint eq 'a*'"`, "kinds": `["events"]`, "target.format": `"data"`, "target.connections": "2"},
+		values:   byField{"filter": `"endpoint eq 'a*'"`, "selection": `"type:meter"`, "attributes": `["customer"]`, "kinds": `["events"]`, "target.format": `"data"`, "target.connections": "2"},
 		restarts: "target.batch",
 	},
 	"updateWaking": {

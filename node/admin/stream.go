@@ -37,6 +37,9 @@ func StreamRoutes(hub *streams.Hub) RouteSet {
 				{name: "kinds", schema: tree{"type": "array", "items": tree{"type": "string", "enum": changelog.AllKinds.Names()}},
 					description: "Required. The kinds of changes to stream. Separate them with commas, or repeat the parameter."},
 				{name: "filter", schema: tree{"type": "string"}, description: "A condition in the query language of the inventory, such as severity eq 'MAJOR'."},
+				{name: "selection", schema: tree{"type": "string"}, description: "Send only the changes of the devices that match this search filter, such as group:North."},
+				{name: "includeUnknown", schema: tree{"type": "boolean"}, description: "Also select the devices that an exclusion may cover, because a fact is unknown."},
+				{name: "attributes", schema: tree{"type": "array", "items": tree{"type": "string"}}, description: "Add these attributes of the device to each change."},
 				{name: "device", schema: tree{"type": "array", "items": tree{"type": "string"}}, description: "Send only the changes of the managed objects with these IDs."},
 				{name: "lastEventId", schema: tree{"type": "string"}, description: "Resume the stream after the event with this ID. The header Last-Event-ID takes precedence."},
 			}}}
@@ -64,8 +67,8 @@ func grantOf(hub *streams.Hub, r *http.Request) (streams.Grant, error) {
 func (s *site) parseStreamRequest(r *http.Request) (want streams.Request, err error) {
 	q := parseQuery(r.URL.RawQuery)
 	for name := range q.values { // ignoring a misspelled filter would stream more than intended
-		if !strings.Contains(" kinds filter device lastEventId ", " "+name+" ") {
-			q.fault("unknown query parameter %.64s: the supported parameters are kinds, filter, device and lastEventId", name)
+		if !strings.Contains(" kinds filter selection includeUnknown attributes device lastEventId ", " "+name+" ") {
+			q.fault("unknown query parameter %.64s: the supported parameters are kinds, filter, selection, includeUnknown, attributes, device and lastEventId", name)
 		}
 	}
 	want.LastEventID = cmp.Or(r.Header.Get("Last-Event-ID"), q.text("lastEventId"))
@@ -80,6 +83,10 @@ func (s *site) parseStreamRequest(r *http.Request) (want streams.Request, err er
 	}
 	if err != nil {
 		q.reject("filter", "%v", err)
+	}
+	want.Choice = feed.Choice{Selection: q.text("selection"), IncludeUnknown: q.bool("includeUnknown"), Attributes: q.list("attributes")}
+	if q.values.Has("selection") && want.Choice.Selection == "" {
+		q.reject("selection", "must not be empty; omit it to receive the changes of all devices")
 	}
 	for _, text := range q.list("device") {
 		id, err := ids.ParseObject(text)

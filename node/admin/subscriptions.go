@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 	"strings"
@@ -78,8 +79,11 @@ var (
 		"": "A new subscription requires name, kinds and target. The fields id, secrets and status are ignored.",
 		"filter": "A condition in the inventory query language. It can refer to the message's data and " +
 			"to endpoint, deviceId, kind and action. null removes the filter.",
-		"target":    "Replaces the whole target. Omitted secrets keep their values, unless the target's server changes.",
-		"rateLimit": "The maximum number of messages per second. 0 or null means no limit.",
+		"selection":      "A search filter. Only the changes that a device has made while it matched are sent. null selects all objects.",
+		"includeUnknown": "Also selects the devices that an exclusion may cover, because they have not reported the fact that it tests.",
+		"attributes":     "The names of the device's attributes that each message gets in data.dormouse_Device.attributes.",
+		"target":         "Replaces the whole target. Omitted secrets keep their values, unless the target's server changes.",
+		"rateLimit":      "The maximum number of messages per second. 0 or null means no limit.",
 	}).enum("kinds", kindNames).member("target", targetSchema)
 	subscriptionSchema = schemaOf[subscriptions.Subscription]("Subscription", notes{
 		"secrets":    "The names of the target's secrets that are stored.",
@@ -135,11 +139,23 @@ func (h subscriptionHandlers) create(w http.ResponseWriter, r *http.Request) (an
 	if err := readSubscriptionJSON(w, r, &c); err != nil {
 		return answer{}, err
 	}
-	warnings := h.site.reviewSelector(r, api.ConfigSubscriptions, c.Name, c.Filter)
+	warnings := h.review(r, c.Name, &c)
 	made, err := h.service.Create(r.Context(), callerOf(r), c)
 	made.Warnings = warnings
 	a, err := jsonAnswer("", made, err)
 	return a.createdAt(r, subscriptions.Path+"/"+url.PathEscape(c.Name)), err
+}
+
+// review returns the warnings about a new filter or selection. It must be called before the subscription is saved.
+func (h subscriptionHandlers) review(r *http.Request, name string, c *subscriptions.Change) []string {
+	if !c.ChangesSelector() {
+		return nil
+	}
+	stored := h.service.Describe(r.Context(), callerOf(r).Tenant, name)
+	planned := api.ConfigItem{
+		Kind: api.ConfigSubscriptions, Name: name, Selector: *cmp.Or(c.Filter, &stored.Filter), Selection: *cmp.Or(c.Selection, &stored.Selection),
+	}
+	return h.site.reviewPlan(r, api.ConfigPlan{Items: []api.ConfigItem{planned}})
 }
 
 func (h subscriptionHandlers) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
@@ -154,7 +170,7 @@ func (h subscriptionHandlers) update(w http.ResponseWriter, r *http.Request) (an
 	if err := readSubscriptionJSON(w, r, &c); err != nil {
 		return answer{}, err
 	}
-	warnings := h.site.reviewSelector(r, api.ConfigSubscriptions, subscriptionName(r), c.Filter)
+	warnings := h.review(r, subscriptionName(r), &c)
 	s, err := h.service.Update(r.Context(), callerOf(r), subscriptionName(r), c)
 	s.Warnings = warnings
 	return jsonAnswer("", s, err)

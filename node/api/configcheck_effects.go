@@ -37,6 +37,8 @@ type ConfigItem struct {
 	Name string `json:"name"`
 	// Selector is the filter of an alarm rule, a decoder, a schedule or a subscription, or the query of a report.
 	Selector string `json:"selector,omitempty"`
+	// Selection is the search filter of a subscription, whose Selector is a condition.
+	Selection string `json:"selection,omitempty"`
 	// Rule is set for a retention rule. It stands for all stored rules that select the same data.
 	Rule    *platform.RetentionRule `json:"rule,omitempty"`
 	Removed bool                    `json:"removed,omitempty"`

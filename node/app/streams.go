@@ -9,7 +9,7 @@ import (
 // newStreamHub creates the hub that distributes changes to server-sent event streams, realtime sessions
 // and Notifications 2.0 consumers.
 func (a *App) newStreamHub() *streams.Hub {
-	hub := streams.New(streams.Options{Log: a.changes, Users: a.access, Logger: a.logger})
+	hub := streams.New(streams.Options{Log: a.changes, Users: a.access, Logger: a.logger, Selections: a.selections})
 	a.metrics.Gauge("streams_open", "Open event streams, WebSockets and long polls that receive changes from this node.", func() float64 { return float64(hub.Open()) })
 	return hub
 }
@@ -29,6 +29,7 @@ func (a *App) newRealtime(hub *streams.Hub) serviceEntry {
 // tenant definitions, and as read positions in the change log.
 func (a *App) newNotifications(hub *streams.Hub) serviceEntry {
 	s := streams.NewNotifications(streams.NotificationOptions{Group: a.access.System(), Log: a.changes, State: a.allShards(), Hub: hub, Seal: a.ring})
+	s.DeclareSelections(a.selections)
 	return serviceEntry{
 		Name: "Notifications 2.0", Methods: s, Routes: admin.NotificationRoutes(s), ForgetTenant: s.ForgetTenant,
 		Caches: caches{"notification subscriptions": ofTenant, "claims of consumers": ofHint},

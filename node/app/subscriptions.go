@@ -26,9 +26,8 @@ func (a *App) openSubscriptions() error {
 		Mail: mail, Attributes: a.fleet.AttributesOf, API: a.commandsAPI(),
 		Door: a.door, Group: a.access.System(), Log: a.changes, State: a.allShards(),
 		Guard: &outbound.Guard{Targets: targets}, Node: a.self.ID.String(),
-		Tenants: a.allTenants, Suspended: a.tenants.Suspended, Alarms: connectorAlarms{a},
+		Tenants: a.allTenants, Suspended: a.tenants.Suspended, Alarms: connectorAlarms{a}, Selections: a.selections,
 	})
-	a.subscriptions.DeclareSelections(a.selections)
 	return nil
 }
 

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,11 +21,12 @@ import (
 // subscriptionsCommand holds the flags of `dormouse subscriptions`.
 type subscriptionsCommand struct {
 	*invocation
-	target       targetFlags
-	kinds        []string
-	filter       string
-	rateLimit    int
-	json, delete bool
+	target         targetFlags
+	forward        forwardFlags
+	kinds, devices []string
+	filter         string
+	rateLimit      int
+	json, delete   bool
 }
 
 func init() { register(declareSubscriptions) }
@@ -34,6 +37,8 @@ func declareSubscriptions(inv *invocation) command {
 	definitionFlags := func(f *flagSet) {
 		f.StringSliceVar(&s.kinds, "kinds", nil, "the comma-separated `KINDS` of changes to send: "+strings.Join(changelog.AllKinds.Names(), ", "))
 		f.StringVar(&s.filter, "filter", "", "send only messages that meet this `CONDITION`, such as \"severity eq 'MAJOR'\"")
+		s.forward.declare(f)
+		f.StringArrayVar(&s.devices, "device", nil, "select this `DEVICE`, by endpoint name or ID; may be repeated")
 		f.IntVar(&s.rateLimit, "rate-limit", 0, "send at most `N` messages per second; 0 means no limit")
 		s.target.declare(f)
 	}
@@ -41,6 +46,7 @@ func declareSubscriptions(inv *invocation) command {
 		Use: "subscriptions", Short: "forward data to webhooks, brokers and databases", Topic: cmdtree.Devices,
 		Long: `A subscription forwards changes, such as new measurements and alarms, to another system, which is called its target.
 Each change is delivered at least once, and the changes of each device are delivered in order. See docs/data-out.md for details.
+The flags --select, --group and --device together make up the selection of devices, and replace an earlier one.
 
   dormouse subscriptions add plant https://example.com/hook --kinds measurements,alarms
   dormouse subscriptions add bus mqtts://broker.example.com --kinds values --set user=dormouse --set-file password=-`,
@@ -133,6 +139,19 @@ func (s *subscriptionsCommand) readChange(saved map[string]any) (c client.Subscr
 	if s.flags.Changed("rate-limit") {
 		c.RateLimit = &s.rateLimit
 	}
+	if s.flags.Changed("include-unknown") {
+		c.IncludeUnknown = &s.forward.includeUnknown
+	}
+	if s.flags.Changed("attributes") {
+		c.Attributes = &s.forward.attributes
+	}
+	if slices.ContainsFunc([]string{"select", "group", "device"}, s.flags.Changed) {
+		selection, err := s.forward.selection(s.invocation, s.devices)
+		if err != nil {
+			return c, err
+		}
+		c.Selection = &selection
+	}
 	c.Target, err = s.target.apply(s.invocation, saved, s.arguments[1:])
 	return c, err
 }
@@ -163,7 +182,7 @@ func (s *subscriptionsCommand) change() error {
 	if err != nil {
 		return err
 	}
-	if c.Kinds == nil && c.Filter == nil && c.RateLimit == nil && c.Target == nil {
+	if reflect.ValueOf(c).IsZero() {
 		return wrong("no change was specified: pass a new URL or at least one flag")
 	}
 	changed, err := s.api.client().UpdateSubscription(context.Background(), s.name(), c)
@@ -211,7 +230,10 @@ func (s *subscriptionsCommand) show() error {
 // printFacts, which skips empty values.
 func describeSubscription(s *client.Subscription) [][]string {
 	status := cmp.Or(s.Status, new(client.SubscriptionStatus))
-	var rate, lastError, unreachable string
+	var rate, lastError, unreachable, unknown string
+	if s.IncludeUnknown {
+		unknown = "included"
+	}
 	if s.RateLimit > 0 {
 		rate = fmt.Sprintf("%d messages per second", s.RateLimit)
 	}
@@ -222,7 +244,8 @@ func describeSubscription(s *client.Subscription) [][]string {
 		unreachable = fmt.Sprintf("%d shards, which are not included in these figures", status.UnreachableShards)
 	}
 	return [][]string{
-		{"name", s.Name}, {"kinds", strings.Join(s.Kinds, ",")}, {"filter", s.Filter},
+		{"name", s.Name}, {"kinds", strings.Join(s.Kinds, ",")}, {"selection", s.Selection}, {"unknown facts", unknown},
+		{"filter", s.Filter}, {"attributes", strings.Join(s.Attributes, ",")},
 		{"target", describeTarget(s.Target)}, {"options", describeTargetOptions(s.Target)}, {"secrets", strings.Join(s.Secrets, ", ")}, {"rate limit", rate},
 		{"state", describeState(status)}, {"paused because", status.PauseReason}, {"lag", describeLag(status)}, {"log left", describeLogLeft(status.HoursLeft)},
 		{"delivered", fmt.Sprint(status.Delivered)}, {"dead letters", fmt.Sprint(status.DeadLetters)}, {"gaps", fmt.Sprint(status.Gaps)},

@@ -20,6 +20,7 @@ type tailFlags struct {
 	kinds, devices []string
 	filter         string
 	asJSON         bool
+	forward        forwardFlags
 }
 
 func declareTail(inv *invocation) command {
@@ -36,6 +37,7 @@ changes were lost. Press Ctrl-C to stop.`,
 			f.StringArrayVar(&o.devices, "device", nil, "print only the changes of this `DEVICE`, specified by endpoint name or ID; "+
 				"may be repeated")
 			f.StringVar(&o.filter, "filter", "", "print only the changes that meet this `CONDITION`, such as \"severity eq 'MAJOR'\"")
+			o.forward.declare(f)
 			f.BoolVar(&o.asJSON, "json", false, "print each change as a CloudEvent")
 		},
 	}
@@ -52,6 +54,11 @@ func (inv *invocation) tail(o *tailFlags) error {
 		return wrong("--kinds and --device must not be empty")
 	}
 	var err error
+	want.IncludeUnknown = o.forward.includeUnknown
+	want.Attributes = o.forward.attributes
+	if want.Selection, err = o.forward.selection(inv, nil); err != nil {
+		return err
+	}
 	if want.Devices, err = inv.findDeviceIDs(o.devices); err != nil {
 		return err
 	}

@@ -36,6 +36,10 @@ type StreamOptions struct {
 	Devices []string
 	// Filter is a condition in the query language of the inventory, or empty.
 	Filter string
+	// Selection, IncludeUnknown and Attributes are as in [Subscription].
+	Selection      string
+	IncludeUnknown bool
+	Attributes     []string
 	// After resumes an earlier stream: set it to the Position of the last change received. If After is
 	// empty, the stream starts at the current time.
 	After string
@@ -52,6 +56,8 @@ type Change struct {
 	Subject string          `json:"subject"` // the ID of the device
 	Time    time.Time       `json:"time"`
 	Data    json.RawMessage `json:"data"`
+	// Endpoint is the device's endpoint name, in which percent signs and unprintable bytes are percent-encoded.
+	Endpoint string `json:"endpoint,omitempty"`
 	// JSON is the complete event as it was received.
 	JSON json.RawMessage `json:"-"`
 	// Position can be passed as After in [StreamOptions] to resume the stream after this change, on any
@@ -151,6 +157,13 @@ func (s *stream) connect(ctx context.Context) (*http.Response, error) {
 	if o.Filter != "" {
 		query.Set("filter", o.Filter)
 	}
+	if o.Selection != "" {
+		query.Set("selection", o.Selection)
+	}
+	if o.IncludeUnknown {
+		query.Set("includeUnknown", "true")
+	}
+	query["attributes"] = o.Attributes
 	if o.After != "" {
 		header.Set("Last-Event-ID", o.After)
 	} else if s.connected {

@@ -17,6 +17,10 @@ type Subscription struct {
 	ID     string   `json:"id"` // differs if the name is reused for a new subscription
 	Kinds  []string `json:"kinds"`
 	Filter string   `json:"filter,omitempty"`
+	// Selection is a search filter. Only the changes that a device has made while it matched are sent.
+	Selection      string   `json:"selection,omitempty"`
+	IncludeUnknown bool     `json:"includeUnknown,omitempty"` // also selects the devices that an exclusion may cover
+	Attributes     []string `json:"attributes,omitempty"`     // the attributes of the device that each message gets
 	// Target holds "type", "url" and the options of that type. It contains no secrets, except for a
 	// webhook's "secret" in the response to the call that made the node generate it.
 	Target    map[string]any      `json:"target"`
@@ -34,6 +38,11 @@ type Subscription struct {
 type SubscriptionChange struct {
 	Kinds  []string `json:"kinds,omitempty"`
 	Filter *string  `json:"filter,omitempty"`
+
+	Selection      *string   `json:"selection,omitempty"`
+	IncludeUnknown *bool     `json:"includeUnknown,omitempty"`
+	Attributes     *[]string `json:"attributes,omitempty"`
+
 	// Target replaces the whole target. Secrets that it omits are kept, unless the target's server
 	// changes.
 	Target    map[string]any `json:"target,omitempty"`

@@ -56,6 +56,11 @@ func prepareSubscription(s *session, wanted, stored *item) (err error) {
 	// A null removes what the file omits. A webhook always has a signing secret, so a null would replace that one.
 	setDefault(wanted.request, "filter", nil)
 	setDefault(wanted.request, "rateLimit", nil)
+	for _, field := range []string{"selection", "includeUnknown", "attributes"} {
+		if stored.get(field) != nil { // a node of an earlier release rejects these fields
+			setDefault(wanted.request, field, nil)
+		}
+	}
 	for _, field := range jsonFields[target.Secrets]() {
 		setDefault(to, field, nil)
 	}
@@ -119,8 +124,8 @@ func resetIncludeUnknown(wanted, stored *item) {
 	}
 }
 
-// reviewReports checks the groups of reports, which must exist, unlike those in other filters.
-func reviewReports(s *session, changes []*change) error {
+// requireGroups checks the groups of reports and subscriptions, which must exist, unlike those in other filters.
+func requireGroups(s *session, changes []*change) error {
 	for _, c := range changes {
 		if c.wanted == nil {
 			continue
@@ -131,9 +136,15 @@ func reviewReports(s *session, changes []*change) error {
 				s.report(c.wanted, invalid(f.field, "%v", err))
 			}
 		}
-		if c.stored == nil && c.wanted.get("paused") == nil {
+	}
+	return nil
+}
+
+func reviewReports(s *session, changes []*change) error {
+	for _, c := range changes {
+		if c.wanted != nil && c.stored == nil && c.wanted.get("paused") == nil {
 			s.notef("The %s sends its first email as soon as it is created.", c.wanted)
 		}
 	}
-	return nil
+	return requireGroups(s, changes)
 }

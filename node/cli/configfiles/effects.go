@@ -68,6 +68,7 @@ func (s *session) plannedItem(c *change) (api.ConfigItem, error) {
 		planned.Rule = new(parseRetention(body))
 	} else {
 		planned.Selector = textOf(body[it.kind.selector])
+		planned.Selection = textOf(body["selection"])
 	}
 	return planned, err
 }

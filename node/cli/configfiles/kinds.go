@@ -120,10 +120,10 @@ var kinds = []*kind{
 	},
 	{ // before the rules, so that the alarms of new rules are forwarded
 		name: "subscriptions", noun: "subscription", path: subscriptions.Path, list: "subscriptions", selector: "filter",
-		fields: "name kinds filter rateLimit paused target", status: "id secrets status warnings",
-		texts:   "name filter user topic commandTopic schema",
+		fields: "name kinds selection includeUnknown filter attributes rateLimit paused target", status: "id secrets status warnings",
+		texts:   "name selection filter user topic commandTopic schema",
 		fromAPI: subscriptionFromAPI, references: translateCondition, hide: hideTargetURL,
-		prepare: prepareSubscription, checkRemoval: (*session).checkRemoval,
+		prepare: prepareSubscription, review: requireGroups, checkRemoval: (*session).checkRemoval,
 	},
 	{
 		name: "rules", noun: "alarm rule", path: alarmrules.Path, list: "alarmRules", selector: "filter",

@@ -211,6 +211,9 @@ var idComparison = regexp.MustCompile(`((?:^|[\s\pZ(=])(?:deviceId|source\.id|do
 	`(?:(\d+)[lL]?\b|'(\d+)'|'name:((?:[^']|'')+)')|'(?:[^'\\]|\\.)*'`)
 
 func translateCondition(body object, t *translator) {
+	if selection := textOf(body["selection"]); selection != "" {
+		body["selection"] = t.convertFilter("selection", selection)
+	}
 	filter, isText := body["filter"].(string)
 	if !isText {
 		return

@@ -210,6 +210,9 @@ func (c *Change) applyEdit(d *editRequest, revision uint64, counts map[*kindRule
 			return api.Refuse(api.ErrLimit, "The tenant has reached its limit of %d items of the kind \"%s\".", counts[k], k.name)
 		}
 		counts[k]++
+		if err := k.checkLevelFor(counts[k], c.Group.FormatLevel()); err != nil {
+			return err
+		}
 	}
 	c.Batch.Put(wire.ClassDefinition, key, c.Group.seal(k, key, revision, d.Record))
 	return c.Note(tenant, k.name+activity, k.name+"/"+d.Name, k.auditValue(before), k.auditValue(d.Record))

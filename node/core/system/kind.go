@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 
+	"dormouse/codec/format"
 	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
@@ -23,6 +24,9 @@ type kindRules struct {
 	limit int
 	check func(record json.RawMessage) error
 	shown func(record json.RawMessage) any // returns the summary for the audit log; if nil, the whole record is logged
+
+	earlyLimit int          // see Kind.LimitedBefore
+	fullFrom   format.Level // the level from which limit applies
 
 	redact func(quoted string) string // see Kind.Sealing; may be nil
 }
@@ -57,6 +61,21 @@ func NewKind[T any](name string, needs access.Permissions, most int, check func(
 	}}}
 	kinds[name] = k.kindRules
 	return k
+}
+
+// LimitedBefore sets a lower limit for the definitions of a tenant, which applies below the given format level. It returns k.
+func (k *Kind[T]) LimitedBefore(level format.Level, most int) *Kind[T] {
+	k.fullFrom = level
+	k.earlyLimit = most
+	return k
+}
+
+// checkLevelFor returns an error if the format level does not allow a tenant to have the given number of definitions.
+func (k *kindRules) checkLevelFor(count int, inForce format.Level) error {
+	if k.earlyLimit == 0 || count <= k.earlyLimit {
+		return nil
+	}
+	return format.Require(inForce, k.fullFrom, fmt.Sprintf("store more than %d items of the kind %q", k.earlyLimit, k.name))
 }
 
 // Showing configures the kind so that audit entries contain the summary returned by f instead of the
@@ -255,5 +274,8 @@ func (g *Group) CheckRoom(by *access.Principal, kind string, added int) error {
 		err = api.Refuse(api.ErrUnprocessable, "The tenant has %d items of the kind %q, and %d more would exceed "+
 			"its limit of %d. Remove some of them first.", stored, kind, added, k.limit)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return k.checkLevelFor(stored+added, g.FormatLevel())
 }

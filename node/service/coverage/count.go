@@ -29,13 +29,8 @@ var errUncounted = errors.New("the devices cannot be counted")
 // counter counts the devices of selections.
 type counter struct {
 	*review
-	listed  []listedDevice
+	listed  []search.Device
 	hasGaps bool
-}
-
-type listedDevice struct {
-	id             ids.Object
-	endpoint, name string
 }
 
 // count returns the number of devices that all the selections cover.
@@ -87,14 +82,14 @@ func (c *counter) countListed(all []selection) (n int64, err error) {
 		}
 	}
 	for _, d := range c.listed {
-		if !slices.ContainsFunc(all, func(s selection) bool { return !s.filter.Covers(d.id, d.endpoint, d.name) }) {
+		if !slices.ContainsFunc(all, func(s selection) bool { return !s.filter.Covers(&d) }) {
 			n++
 		}
 	}
 	return n, nil
 }
 
-func (c *counter) list() (all []listedDevice, err error) {
+func (c *counter) list() (all []search.Device, err error) {
 	total, err := c.count()
 	if err != nil || total > maxListed {
 		return nil, cmp.Or(err, errUncounted)
@@ -107,7 +102,7 @@ func (c *counter) list() (all []listedDevice, err error) {
 		}
 		for _, d := range found.Devices {
 			id, _ := ids.ParseObject(d.ID)
-			all = append(all, listedDevice{id, d.Endpoint, d.Name})
+			all = append(all, search.Device{ID: id, Endpoint: d.Endpoint, Name: d.Name})
 		}
 		if found.Cursor == "" {
 			return all, nil

@@ -96,7 +96,7 @@ func (x *succession) compare(it item, s selection, spare *Device) {
 	isAlike := s.treatsAlike(&x.old, &x.successor)
 	withoutLine := x.successor
 	withoutLine.Predecessors = nil
-	follows := !s.treatsAlike(&withoutLine, &x.successor) || s.condition != "" && it.names(&x.old)
+	follows := !s.treatsAlike(&withoutLine, &x.successor)
 	switch {
 	case isAlike && follows && coversOld:
 		x.followed = append(x.followed, it.subject()+" now also covers "+successor+".")

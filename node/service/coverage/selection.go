@@ -6,7 +6,6 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"dormouse/codec/ids"
@@ -86,12 +85,12 @@ func (s selection) matches(d *search.Device, terms ...search.Word) bool {
 func (s selection) covers(d *Device) bool {
 	isSource := func(p search.Predecessor) bool { return p.ID == s.source }
 	hasSource := s.source == 0 || s.source == d.ID || s.follows && slices.ContainsFunc(d.Predecessors, isSource)
-	return hasSource && s.matches(&d.Device, s.terms...) && s.filter.Covers(d.ID, d.Endpoint, d.Name)
+	return hasSource && s.matches(&d.Device, s.terms...) && s.filter.Covers(&d.Device)
 }
 
 // treatsAlike reports whether the selection covers both devices or neither, and passes the same messages of both.
 func (s selection) treatsAlike(a, b *Device) bool {
-	return s.covers(a) == s.covers(b) && s.filter.Remainder(a.ID, a.Endpoint, a.Name) == s.filter.Remainder(b.ID, b.Endpoint, b.Name)
+	return s.covers(a) == s.covers(b) && s.filter.Remainder(&a.Device) == s.filter.Remainder(&b.Device)
 }
 
 func (s selection) isEverything() bool {
@@ -109,6 +108,6 @@ func (it item) names(d *Device) bool {
 	if it.rule != nil {
 		return it.rule.Source == d.ID.String()
 	}
-	isInCondition := strings.Contains(it.Condition, d.ID.String()) || strings.Contains(it.Condition, "'"+d.Endpoint+"'")
-	return isInCondition || slices.ContainsFunc(it.Selections, func(s search.Selection) bool { return s.Names(&d.Device) })
+	condition, _ := feed.ParseFilter(it.Condition) // the item's service has validated it
+	return condition.Names(d.ID, d.Endpoint) || slices.ContainsFunc(it.Selections, func(s search.Selection) bool { return s.Names(&d.Device) })
 }

@@ -38,6 +38,11 @@ func (u *Use) Within(ctx context.Context, tenant string, limit access.DeviceScop
 	return b
 }
 
+// In returns a Binder for a selection that is not stored, but must keep its meaning while a request lasts.
+func (r *Registry) In(ctx context.Context, tenant string) *Binder {
+	return r.newBinder(ctx, tenant, access.DeviceScope{})
+}
+
 func (r *Registry) newBinder(ctx context.Context, tenant string, limit access.DeviceScope) *Binder {
 	b := &Binder{registry: r, ctx: ctx}
 	b.fleet = sync.OnceValues(func() (Fleet, error) { return r.o.Fleet(ctx, tenant, limit) })

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"flag"
 	"fmt"
+	"log/slog"
 	"os"
 	"runtime"
 	"runtime/debug"
@@ -17,13 +18,18 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"dormouse/actors/alarmrule"
+	"dormouse/actors/changelog"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
+	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/core/owner"
+	"dormouse/node/service/dataout/feed"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write the measured costs to "+budgetFile)
@@ -68,12 +74,15 @@ func TestBudget(t *testing.T) {
 			name    string
 			mapping string
 			message func(*device) *coap.Message
+			prepare func(*cluster) // may be nil
 		}{
-			{"update", "", (*device).update},
-			{"send", "", (*device).send},
-			{"send-of-8", "", (*device).sendEight},
-			{"upload-of-96", "", (*device).upload},
-			{"notification", `,"autoObserve":true`, (*device).notification},
+			{"update", "", (*device).update, nil},
+			{"send", "", (*device).send, nil},
+			{"send-with-rule", "", (*device).send, (*cluster).addRule},
+			{"send-subscribed", "", (*device).send, (*cluster).subscribe},
+			{"send-of-8", "", (*device).sendEight, nil},
+			{"upload-of-96", "", (*device).upload, nil},
+			{"notification", `,"autoObserve":true`, (*device).notification, nil},
 		} {
 			row := fmt.Sprintf("%s-%d-nodes", kind.name, nodes)
 			t.Run(row, func(t *testing.T) {
@@ -81,7 +90,7 @@ func TestBudget(t *testing.T) {
 					suite.Integration(t)
 				}
 				var cost counts
-				synctest.Test(t, func(t *testing.T) { cost = measure(t, nodes, kind.mapping, kind.message) })
+				synctest.Test(t, func(t *testing.T) { cost = measure(t, nodes, kind.mapping, kind.message, kind.prepare) })
 				runtime.GC()
 				fmt.Fprint(rows, row)
 				for i, count := range cost {
@@ -118,9 +127,12 @@ func readBudget(t *testing.T) map[string]counts {
 }
 
 // measure returns the cost of a message from a sleeping device. mapping is added to the mapping of the temperature.
-func measure(t *testing.T, nodes int, mapping string, message func(*device) *coap.Message) (cost counts) {
+func measure(t *testing.T, nodes int, mapping string, message func(*device) *coap.Message, prepare func(*cluster)) (cost counts) {
 	<-time.After(time.Until(time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC))) // the simulated clock begins in 2000
 	c := newCluster(t, nodes, recordTemperature(t, mapping))
+	if prepare != nil {
+		prepare(c)
+	}
 	fleet := make([]*device, fleetSize)
 	for n := range fleet {
 		fleet[n] = connect(c, n)
@@ -155,6 +167,29 @@ func recordTemperature(t *testing.T, more string) *devicetype.Set {
 	return devicetype.NewSet(nil, &devicetype.Uploads{
 		Objects: []*model.Object{o}, Mappings: map[devicetype.Key]devicetype.Mappings{devicetype.KeyOf(o): mappings},
 	})
+}
+
+// addRule adds an alarm rule with a filter, which every Send of the temperature concerns and none violates.
+func (c *cluster) addRule() {
+	members, err := platform.ParseFragments([]byte(`{"name":"hot","filter":"-type:valve","path":"/3303/0/5700","observe":false,
+		"levels":[{"severity":"MAJOR","above":1e9}]}`))
+	check(c.t, err)
+	definition, err := alarmrule.Parse(members)
+	check(c.t, err)
+	rules := alarmrule.NewSet(alarmrule.NewRule(definition, time.Now()))
+	c.env.AlarmRules = func(time.Time, string) *alarmrule.Set { return rules }
+}
+
+// subscribe makes the shards log measurements, as they do for a subscription. Nothing reads the log.
+func (c *cluster) subscribe() {
+	feed.New(feed.Options{Door: owner.NewDoor(owner.Options{Env: c.env, Logger: slog.New(slog.DiscardHandler)})})
+	c.env.Logged = nil // there is no background work to wake
+	for shard := range ids.Shard(shardCount) {
+		check(c.t, c.shell.Do(shard, func(_ time.Time, s *endpoint.Shard, _ *endpoint.Effects) {
+			s.Log.Want("", changelog.Measurements)
+		}, c.succeeds))
+	}
+	c.settle()
 }
 
 // round lets the fleet sleep, and then lets each device send one message. It returns the cost per message, which

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -19,7 +20,10 @@ func (d *subscriptionDraft) storedFields() url.Values {
 	if s == nil {
 		return url.Values{"kinds": {"measurements", "alarms"}}
 	}
-	fields := url.Values{"kinds": s.Kinds, "filter": {s.Filter}}
+	fields := url.Values{"kinds": s.Kinds, "filter": {s.Filter}, "selection": {s.Selection}, "attributes": {strings.Join(s.Attributes, ", ")}}
+	if s.IncludeUnknown {
+		fields.Set("includeUnknown", "true")
+	}
 	if s.RateLimit > 0 {
 		fields.Set("rateLimit", strconv.Itoa(s.RateLimit))
 	}
@@ -83,6 +87,7 @@ func (d *subscriptionDraft) body() (body subscriptionBody, err error) {
 	if filter != web.NormalizeText(d.storedFields().Get("filter")) {
 		body.Filter = &filter
 	}
+	d.addChoice(&body.SubscriptionChange)
 	if d.isMail() {
 		body.Kinds = []string{"alarms"}
 		return body, nil
@@ -98,6 +103,24 @@ func (d *subscriptionDraft) body() (body subscriptionBody, err error) {
 		body.RateLimit = &limit
 	}
 	return body, nil
+}
+
+// addChoice adds the selection and the attributes to a change. It also adds an unchanged selection, because saving that restarts
+// a subscription whose group has been created again.
+func (d *subscriptionDraft) addChoice(c *client.SubscriptionChange) {
+	stored := cmp.Or(d.stored, new(client.Subscription))
+	selection := web.NormalizeText(d.typed.Get("selection"))
+	if selection != "" || stored.Selection != "" {
+		c.Selection = &selection
+	}
+	includeUnknown := d.typed.Get("includeUnknown") != ""
+	if includeUnknown != stored.IncludeUnknown {
+		c.IncludeUnknown = &includeUnknown
+	}
+	names := strings.Fields(strings.ReplaceAll(d.typed.Get("attributes"), ",", " "))
+	if !slices.Equal(names, stored.Attributes) {
+		c.Attributes = &names
+	}
 }
 
 func (d *subscriptionDraft) name() string {

@@ -45,16 +45,16 @@ func readSubscriptionDraft(v *web.Visit) (*subscriptionDraft, error) {
 
 // subscriptionFormPage is the form that adds or changes a subscription.
 type subscriptionFormPage struct {
-	Heading, Button string
-	Back            web.Link
-	Types           []web.Tab // nil when an existing subscription is edited
-	LacksMail       bool      // the target needs a mail server, and the node has none
-	Main            []web.Input
-	Kinds           *web.Input // nil for mail, which is only for alarms
-	Filter          web.Input
-	Folds           []web.FieldFold
-	Test            *testOutcome
-	Unsigned        bool // the test was signed with a secret that the receiver cannot know
+	Heading, Button   string
+	Back              web.Link
+	Types             []web.Tab // nil when an existing subscription is edited
+	LacksMail         bool      // the target needs a mail server, and the node has none
+	Main              []web.Input
+	Kinds             *web.Input // nil for mail, which is only for alarms
+	Selection, Filter web.Input
+	Folds             []web.FieldFold
+	Test              *testOutcome
+	Unsigned          bool // the test was signed with a secret that the receiver cannot know
 }
 
 // generatedSecretPage shows a secret that the node has generated. The secret is shown only once.
@@ -86,12 +86,12 @@ func showSubscriptionForm(v *web.Visit) (web.View, error) {
 
 // fieldNames lists all fields that the form has.
 func (d *subscriptionDraft) fieldNames() []string {
-	names := append(d.form.fieldNames(), "filter")
+	names := append(d.form.fieldNames(), "selection", "includeUnknown", "filter")
 	if d.stored == nil {
 		names = append(names, "name")
 	}
 	if !d.isMail() {
-		names = append(names, "kinds", "rateLimit")
+		names = append(names, "kinds", "attributes", "rateLimit")
 	}
 	return names
 }
@@ -108,14 +108,14 @@ func (d *subscriptionDraft) page() subscriptionFormPage {
 		}
 		return list
 	}
-	p := subscriptionFormPage{Main: views("name " + d.form.main), Filter: views("filter")[0]}
+	p := subscriptionFormPage{Main: views("name " + d.form.main), Selection: views("selection")[0], Filter: views("filter")[0]}
 	if kinds := views("kinds"); kinds != nil {
 		p.Kinds = &kinds[0]
 	}
 	for _, fold := range []web.FieldFold{
 		{Name: "TLS and certificates", Fields: views(d.form.tls)},
 		{Name: "Commands from the broker", Fields: views(d.form.commands)},
-		{Name: "More options", Fields: views(d.form.more + " rateLimit")},
+		{Name: "More options", Fields: views(d.form.more + " attributes includeUnknown rateLimit")},
 	} {
 		fold.Open = slices.ContainsFunc(fold.Fields, func(f web.Input) bool {
 			return f.Value != "" || d.hasSecret(f.Name)

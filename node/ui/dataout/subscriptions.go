@@ -40,16 +40,17 @@ type subscriptionsPage struct {
 
 // subscriptionRow is a subscription with its status in words.
 type subscriptionRow struct {
-	ID, Name, Address string
-	Type, Where       string
-	Kinds, Filter     string
-	State             web.Look
-	Lag               string
-	Late              bool     // the lag needs attention
-	Partial           string   // says that shards are missing from the figures
-	Losses            []string // the counts of dead letters and gaps, unless they are zero
-	Error             string
-	ErrorAt           words.Moment
+	ID, Name, Address     string
+	Type, Where           string
+	Kinds, Filter         string
+	Selection, Attributes string
+	State                 web.Look
+	Lag                   string
+	Late                  bool     // the lag needs attention
+	Partial               string   // says that shards are missing from the figures
+	Losses                []string // the counts of dead letters and gaps, unless they are zero
+	Error                 string
+	ErrorAt               words.Moment
 }
 
 func showSubscriptions(v *web.Visit) (web.View, error) {
@@ -79,15 +80,17 @@ var subscriptionStates = map[string]web.Look{
 func newSubscriptionRow(s *client.Subscription, clock words.Clock) subscriptionRow {
 	status := s.Status
 	row := subscriptionRow{
-		ID:      s.ID,
-		Name:    s.Name,
-		Address: subscriptionAddress(s.Name),
-		Type:    targetFormOf(s).Name,
-		Where:   describeTarget(s.Target),
-		Kinds:   describeKinds(s.Kinds),
-		Filter:  s.Filter,
-		Lag:     describeLag(status),
-		Late:    lagOf(status) >= lateLag,
+		ID:         s.ID,
+		Name:       s.Name,
+		Address:    subscriptionAddress(s.Name),
+		Type:       targetFormOf(s).Name,
+		Where:      describeTarget(s.Target),
+		Kinds:      describeKinds(s.Kinds),
+		Filter:     s.Filter,
+		Selection:  s.Selection,
+		Attributes: strings.Join(s.Attributes, ", "),
+		Lag:        describeLag(status),
+		Late:       lagOf(status) >= lateLag,
 		State: cmp.Or(subscriptionStates[status.State], web.Look{
 			Icon: "s-unknown", Kind: "late", Word: status.State,
 		}),

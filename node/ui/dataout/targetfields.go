@@ -98,6 +98,18 @@ var subscriptionFields = map[string]web.Input{
 		Label: "Name", Hint: "Use letters, digits, dots, hyphens and underscores. The name cannot be changed later.",
 	},
 	"kinds": {Label: "What to send"},
+	"selection": {
+		Label: "Devices", Placeholder: "group:North",
+		Hint: "A search filter, as in the device list. Leave empty to send the messages of all devices.",
+	},
+	"includeUnknown": {
+		Label: "Include devices with unknown facts", Type: "checkbox",
+		Hint: "An exclusion such as -hw:M200 otherwise also leaves out the devices that have not reported a model.",
+	},
+	"attributes": {
+		Label: "Attributes to add", Placeholder: "customer, address",
+		Hint: "Each message gets these attributes of its device. Separate the names with commas.",
+	},
 	"filter": {
 		Label:       "Filter",
 		Type:        "textarea",

@@ -51,6 +51,7 @@ func BenchmarkGoals(b *testing.B) {
 	for _, t := range targets {
 		run("delay-"+t.name, func(b *testing.B, d time.Duration) { measureDelay(b, t.name, d/3) })
 	}
+	run("customers", measureCustomers)
 	run("kill", measureKill)
 	run("backlog", measureBacklog)
 }

@@ -418,7 +418,7 @@ func TestGapAndDataAlone(t *testing.T) {
 		all := s.Received()
 		r := all[slices.IndexFunc(all, func(r Received) bool { return string(r.Payload) == string(m.Data) })]
 		prefix := map[string]string{"webhook": "ce-", "nats": "ce-", "kafka": "ce_"}[c.Type]
-		if h := r.Header; h[prefix+"id"] != m.ID || h[prefix+"type"] != m.Type || h[prefix+"subject"] != "7" || h["content-type"] != "application/json" {
+		if h := r.Header; h[prefix+"id"] != m.ID || h[prefix+"type"] != m.Type || h[prefix+"subject"] != "7" || h[prefix+"endpoint"] != feed.EncodeEndpoint(m.Endpoint, true) || h["content-type"] != "application/json" {
 			t.Errorf("the headers are %v", h)
 		}
 	})

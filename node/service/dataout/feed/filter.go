@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/jsontext"
 	"dormouse/internal/domain/filter"
+	"dormouse/internal/domain/search"
 	"dormouse/node/api/access"
 )
 
@@ -21,7 +22,12 @@ import (
 // the JSON fields of a message's data, and to the names endpoint, deviceId, kind and action, which take
 // precedence over fields with the same names. The zero Filter passes all messages. A Filter is safe for
 // concurrent use.
-type Filter struct{ query filter.Query }
+//
+// A comparison of deviceId, source.id or endpoint that names a device also holds for the devices that have replaced it.
+type Filter struct {
+	query filter.Query
+	named map[string]bool // the literals with which those three names are compared
+}
 
 // ParseFilter parses a filter condition such as "severity eq 'MAJOR'". An empty text yields a Filter
 // that passes all messages.
@@ -35,7 +41,35 @@ func ParseFilter(text string) (Filter, error) {
 			err = fmt.Errorf("%s cannot be %.80s: it must be one of %s", c.name, unknown, strings.Join(c.values, ", "))
 		}
 	}
-	return Filter{query}, err
+	if errors.Is(err, filter.ErrUnsupported) && groupFunction.MatchString(text) {
+		err = fmt.Errorf("%w; %s", err, useSelection)
+	}
+	f := Filter{query, map[string]bool{}}
+	for _, c := range comparisons.FindAllStringSubmatch(query.String(), -1) {
+		if c[1] == "deviceId" || c[1] == "source.id" || c[1] == "endpoint" {
+			f.named[c[3]] = true
+		}
+	}
+	return f, err
+}
+
+// Names reports whether the condition names a device individually.
+func (f Filter) Names(id ids.Object, endpoint string) bool {
+	if len(f.named) == 0 {
+		return false
+	}
+	byEndpoint := comparisons.FindStringSubmatch(filter.Equal("endpoint", endpoint).String())
+	return f.named[id.String()] || f.named["'"+id.String()+"'"] || byEndpoint != nil && f.named[byEndpoint[3]]
+}
+
+// namedIn returns the devices of a line that the condition names. A pattern does not follow a replacement.
+func (f Filter) namedIn(line search.Predecessors) (named search.Predecessors) {
+	for _, p := range line {
+		if f.Names(p.ID, p.Endpoint) {
+			named = append(named, p)
+		}
+	}
+	return named
 }
 
 // choices lists the filter names that have a fixed set of values, so that ParseFilter can reject
@@ -55,7 +89,14 @@ func (f Filter) PassesAll() bool { return f.query.All() }
 // alarm stores only a limited number of earlier states, so the message also passes if a state that was not
 // stored could have matched.
 func (f Filter) Passes(m *Message) bool {
-	if m.Kind == 0 || f.query.All() || f.query.Match(filtered{m}) {
+	if m.Kind == 0 || f.query.All() {
+		return true
+	}
+	if len(m.Line) > 0 {
+		m = new(*m)
+		m.Line = f.namedIn(m.Line)
+	}
+	if f.query.Match(filtered{m}) {
 		return true
 	}
 	return slices.ContainsFunc(m.Earlier, func(data []byte) bool {
@@ -68,13 +109,14 @@ func (f Filter) Passes(m *Message) bool {
 	})
 }
 
-func (f Filter) Covers(device ids.Object, endpoint, name string) bool {
-	return f.query.All() || !f.query.Excludes(anyMessage{device, endpoint, name}, isDeviceField)
+// Covers reports whether some message of a device can pass the filter.
+func (f Filter) Covers(d *search.Device) bool {
+	return f.query.All() || !f.query.Excludes(anyMessage{d, f.namedIn(d.Predecessors)}, isDeviceField)
 }
 
 // Remainder describes which messages of a device pass the filter. It is meant only for comparing two devices.
-func (f Filter) Remainder(device ids.Object, endpoint, name string) string {
-	return f.query.Remainder(anyMessage{device, endpoint, name}, isDeviceField)
+func (f Filter) Remainder(d *search.Device) string {
+	return f.query.Remainder(anyMessage{d, f.namedIn(d.Predecessors)}, isDeviceField)
 }
 
 func isDeviceField(name string) bool {
@@ -83,18 +125,19 @@ func isDeviceField(name string) bool {
 
 // anyMessage has the fields that all messages of a device share.
 type anyMessage struct {
-	device         ids.Object
-	endpoint, name string
+	*search.Device
+	line search.Predecessors
 }
 
 // Value implements filter.Object.
 func (a anyMessage) Value(field string) filter.Value {
 	var m Message
 	m.Kind = changelog.Measurements
-	m.Device = a.device
-	m.Endpoint = a.endpoint
+	m.Device = a.ID
+	m.Endpoint = a.Endpoint
+	m.Line = a.line
 	if field == "source" {
-		m.Data = fmt.Appendf(nil, `{"source":{"id":"%s","name":%s}}`, a.device, jsontext.AppendString(nil, cmp.Or(a.name, a.endpoint)))
+		m.Data = fmt.Appendf(nil, `{"source":{"id":"%s","name":%s}}`, a.ID, jsontext.AppendString(nil, cmp.Or(a.Name, a.Endpoint)))
 	}
 	return filtered{&m}.Value(field)
 }
@@ -136,18 +179,23 @@ type filtered struct{ *Message }
 func (m filtered) Value(name string) (v filter.Value) {
 	switch name {
 	case "endpoint":
-		if m.Endpoint != "" {
+		if len(m.Line) > 0 {
+			names := jsontext.AppendString([]byte("["), m.Endpoint)
+			for _, p := range m.Line {
+				names = jsontext.AppendString(append(names, ','), p.Endpoint)
+			}
+			v = filter.JSONValue(append(names, ']'))
+		} else if m.Endpoint != "" {
 			v = filter.TextValue(m.Endpoint)
 		}
 	case "deviceId": // an array matches if any element does, so the ID matches with or without quotes
-		id := m.Device.String()
-		v = filter.JSONValue([]byte(`["` + id + `",` + id + `]`))
+		v = filter.JSONValue(m.deviceIDs())
 	case "source": // likewise, source.id matches with or without quotes
 		var source struct{ Source json.RawMessage }
 		v = filter.JSONValue(rawMember(m.Data, name))
 		if m.Kind&(changelog.Measurements|changelog.Events|changelog.Alarms) != 0 &&
 			json.Unmarshal(m.Data, &source) == nil && source.Source != nil {
-			v = filter.JSONValue(fmt.Appendf(nil, `[%s,{"id":%s}]`, source.Source, m.Device))
+			v = filter.JSONValue(fmt.Appendf(nil, `[%s,{"id":%s}]`, source.Source, m.deviceIDs()))
 		}
 	case "kind":
 		v = filter.TextValue(m.KindName())
@@ -161,6 +209,15 @@ func (m filtered) Value(name string) (v filter.Value) {
 		v = filter.JSONValue(raw)
 	}
 	return v
+}
+
+// deviceIDs returns a JSON array with the IDs of the message's device and of its line, each as a string and as a number.
+func (m filtered) deviceIDs() []byte {
+	list := fmt.Appendf(nil, `["%s",%[1]s`, m.Device)
+	for _, p := range m.Line {
+		list = fmt.Appendf(list, `,"%s",%[1]s`, p.ID)
+	}
+	return append(list, ']')
 }
 
 // withBareValues rewrites a measurement fragment so that each series becomes an array of the series

@@ -51,7 +51,7 @@ var outlines = map[changelog.Kinds][]outline{
 func (f Filter) CheckFor(kinds changelog.Kinds) error {
 	nameErr := f.checkNames(kinds)
 	spellingErr := f.checkSpelling(kinds)
-	if err := cmp.Or(nameErr, spellingErr); err != nil {
+	if err := cmp.Or(f.checkDeviceFacts(kinds), nameErr, spellingErr); err != nil {
 		return err
 	}
 	for _, name := range kinds.Names() {

@@ -32,7 +32,36 @@ var (
 	// usualPath matches the path of a Cumulocity IoT or dormouse fragment, or of the value of a
 	// measurement series.
 	usualPath = regexp.MustCompile(`^(c8y|dormouse)_|^[^.]+\.[^.]+\.value$`)
+	// groupFunction matches the functions of the inventory's query language that test groups.
+	groupFunction = regexp.MustCompile(`(?i)bygroupid|isinhierarchyof`)
+	// selectionPath matches the paths with which people try to test a device's groups or attributes.
+	selectionPath = regexp.MustCompile(`(?i)^(data\.|source\.|device\.)?(groups?|group_?id|group_?name|attr|attributes|assetParents)(\.|$)`)
+	// deviceFragment matches a path in a fragment that only the managed object of a device has.
+	deviceFragment = regexp.MustCompile(`\b(dormouse_Attributes|c8y_Hardware|assetParents)\b[^ (),]*`)
+	quotedText     = regexp.MustCompile(`'(?:[^'\\]|''|\\(?s:.))*'`)
 )
+
+const useSelection = "to select devices by a group, an attribute or a model, use the selection (--select) instead, " +
+	"as in group:North attr.customer:C1"
+
+// checkDeviceFacts returns an error if the filter tests a fact of the device, which the messages do not have.
+func (f Filter) checkDeviceFacts(kinds changelog.Kinds) error {
+	text := f.query.String()
+	path := ""
+	if kinds&changelog.Devices == 0 {
+		path = deviceFragment.FindString(quotedText.ReplaceAllString(text, "''"))
+	}
+	for _, c := range comparisons.FindAllStringSubmatch(text, -1) {
+		isCustom := strings.Contains(text, "has("+c[1]+")") || kinds&changelog.Devices != 0 && deviceFragment.MatchString(c[1])
+		if selectionPath.MatchString(c[1]) && !isCustom || strings.HasPrefix(c[1], deviceField+".") {
+			path = c[1]
+		}
+	}
+	if path == "" {
+		return nil
+	}
+	return fmt.Errorf("a condition tests the message, which has no field %.80s; %s", path, useSelection)
+}
 
 // checkNames returns an error if a comparison in the filter appears to use the wrong field, and
 // suggests what to write instead. Because custom fields can have any name, a user can override the

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/util/parallel"
 	"dormouse/node/core/owner"
@@ -56,6 +57,7 @@ type core struct {
 	commits commits
 	watches watches
 	shards  []shardFigures
+	groups  groupCache
 
 	// locks serialize the updates to the readers of a tenant's log in one shard, because each update is
 	// based on the committed state. A lock is held until the update is committed. Saving a cursor takes
@@ -85,6 +87,7 @@ func New(o Options) *Log {
 	l.watches.init()
 	l.runner = o.Door.NewRunner("cannot delete old entries from the change log", l.maintainLogs)
 	l.env.Logged = l.noteCommit
+	l.env.FindFormerFacts = l.findFormerFacts
 	o.Door.Handle(owner.KindChanges, l.serveRead)
 	o.Door.Handle(owner.KindWatch, l.serveWatch)
 	return l
@@ -104,6 +107,9 @@ func (l *Log) In(tenant string) *Log { return &Log{l.core, tenant} }
 
 // Shards returns the number of shards in the cluster.
 func (l *Log) Shards() ids.Shards { return l.env.Shards }
+
+// FormatLevel returns the cluster's format level.
+func (l *Log) FormatLevel() format.Level { return l.env.FormatLevel() }
 
 // local returns the change log of a tenant in one shard, as held in this node's store.
 func (l *Log) local(tenant string, shard ids.Shard) changelog.Log {

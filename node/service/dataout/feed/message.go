@@ -3,11 +3,14 @@
 package feed
 
 import (
+	"encoding/json"
+	"slices"
 	"time"
 
 	"dormouse/actors/changelog"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/search"
 )
 
 // Message is a change in the form in which it is sent to other systems, or a notice that changes are
@@ -28,7 +31,9 @@ type Message struct {
 	Time     time.Time  // when the server made the change
 	Data     []byte     // a JSON object in the format of the API
 
-	Parents []ids.Object // see changelog.Change.Parents
+	Parents   []ids.Object        // see changelog.Change.Parents
+	Line      search.Predecessors // see changelog.Change.Line
+	IsUndated bool                // the change was logged before format level 9; see changelog.Change.IsDated
 
 	// Earlier is set only in a message that ends an alarm. It holds a variant of Data for each earlier
 	// state of the alarm that was announced to readers. A filter passes the message if it matches any
@@ -45,3 +50,25 @@ const (
 	TypeGap  = "dormouse.gap"
 	TypeTest = "dormouse.test"
 )
+
+// IsAbout reports whether the message is about an object, or about a device that serves in its place.
+func (m *Message) IsAbout(id ids.Object) bool {
+	return m.Device == id || slices.ContainsFunc(m.Line, func(p search.Predecessor) bool { return p.ID == id })
+}
+
+// deviceField is the field of a message's data that has the chosen attributes of its device.
+const deviceField = "dormouse_Device"
+
+// withAttributes returns the message with the field deviceField. That field comes last, so that it takes precedence over a custom
+// field of the same name.
+func (m *Message) withAttributes(attributes map[string]string) Message {
+	text, _ := json.Marshal(attributes) // strings always encode
+	device := append(object(nil).member("attributes"), text...)
+	var data object
+	if len(m.Data) > len("{}") {
+		data = slices.Clone(m.Data[:len(m.Data)-1])
+	}
+	with := *m
+	with.Data = append(data.member(deviceField), device.close()...).close()
+	return with
+}

@@ -47,6 +47,8 @@ func (r *Renderer) Render(m *Message, tenant string, c *changelog.Change) {
 	m.Endpoint = c.Endpoint
 	m.Time = c.Time
 	m.Parents = c.Parents
+	m.Line = c.Line
+	m.IsUndated = !c.IsDated
 	var err error
 	m.Measurement = nil
 	m.Earlier = nil

@@ -104,6 +104,11 @@ func (l *Log) trim(ctx context.Context, at owner.Here, now time.Time, tenants []
 			return err
 		}
 		log.DeleteBefore(&deletes, floors[i], e.Floor.Number)
+		if e.Floor.Number > floors[i] {
+			if err := l.deleteFormerFacts(&deletes, log, now, e.Floor.Number); err != nil {
+				return err
+			}
+		}
 		kept += e.Bytes()
 	}
 	l.shards[at.Shard()].kept.Store(int64(kept))

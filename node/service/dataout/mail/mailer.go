@@ -42,6 +42,7 @@ type Log interface {
 	Watch(tenant string, wake func(ids.Shard)) (stop func())
 	Place(ctx context.Context, r feed.Reader, shard ids.Shard) (feed.Place, error)
 	Read(ctx context.Context, tenant string, shard ids.Shard, after changelog.Cursor, kinds changelog.Kinds, limits feed.Limits) (feed.Page, error)
+	Select(ctx context.Context, tenant string, s *feed.Selector, condition feed.Filter, messages []feed.Message) ([]feed.Message, error)
 	SaveCursor(ctx context.Context, r feed.Reader, shard ids.Shard, generation uint64, c changelog.Cursor, also func(*wire.Batch)) error
 }
 
@@ -73,6 +74,7 @@ type Mailer struct {
 	Log          Log
 	Reader       feed.Reader
 	Filter       feed.Filter
+	Selector     feed.Selector
 	Home         ids.Shard
 	State        State // initially, the most recently stored state
 
@@ -199,6 +201,9 @@ func (m *Mailer) readShard(ctx context.Context, shard ids.Shard) error {
 	}
 	for {
 		page, err := m.Log.Read(ctx, m.Reader.Tenant, shard, p.read, changelog.Alarms, feed.Limits{Since: p.place.Since})
+		if err == nil {
+			page.Messages, err = m.Log.Select(ctx, m.Reader.Tenant, &m.Selector, m.Filter, page.Messages)
+		}
 		// Discard the page if the Mailer has been stopped, because it may contain alarms that only a
 		// newer filter selects.
 		if err = errors.Join(err, ctx.Err()); err != nil {
@@ -212,7 +217,7 @@ func (m *Mailer) readShard(ctx context.Context, shard ids.Shard) error {
 	}
 }
 
-// addMessages adds the alarm messages that pass the subscription's filter to the summary for the next email.
+// addMessages adds the subscription's alarm messages to the summary for the next email.
 // Messages that report a gap (lost changes) in the log are queued for the ReportGap callback.
 func (m *Mailer) addMessages(messages []feed.Message) {
 	m.mu.Lock()
@@ -220,9 +225,7 @@ func (m *Mailer) addMessages(messages []feed.Message) {
 	for i := range messages {
 		one := &messages[i]
 		before := m.summary.messages()
-		if m.Filter.Passes(one) {
-			m.summary.add(one)
-		}
+		m.summary.add(one)
 		if m.summary.messages() > before {
 			m.last = append(slices.Delete(m.last, 0, max(0, len(m.last)+1-maxNamed)), *one)
 		}

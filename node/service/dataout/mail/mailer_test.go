@@ -139,6 +139,10 @@ func (w *world) Place(_ context.Context, _ feed.Reader, shard ids.Shard) (p feed
 	return p, nil
 }
 
+func (w *world) Select(_ context.Context, _ string, _ *feed.Selector, condition feed.Filter, messages []feed.Message) ([]feed.Message, error) {
+	return slices.DeleteFunc(slices.Clone(messages), func(m feed.Message) bool { return !condition.Passes(&m) }), nil
+}
+
 func (w *world) Read(_ context.Context, _ string, shard ids.Shard, after changelog.Cursor, _ changelog.Kinds, _ feed.Limits) (feed.Page, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

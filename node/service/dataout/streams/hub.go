@@ -10,6 +10,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/feed"
+	"dormouse/node/service/selections"
 )
 
 const (
@@ -28,11 +29,13 @@ const (
 // ErrStopping is the error with which streams are closed or rejected while their node shuts down.
 var ErrStopping = api.Refuse(api.ErrBusy, "The node is shutting down. Reconnect to continue.")
 
-// Options holds the dependencies of a Hub. All fields are required.
+// Options holds the dependencies of a Hub.
 type Options struct {
 	Log    *feed.Log
 	Users  Users
 	Logger *slog.Logger
+
+	Selections *selections.Registry // needed only for a Request with a Choice
 }
 
 // Hub manages the streaming clients of one node: their admission, their logins and their shared access

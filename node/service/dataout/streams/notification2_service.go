@@ -9,11 +9,14 @@ import (
 	"sync"
 
 	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
 	"dormouse/node/service/dataout/feed"
+	"dormouse/node/service/selections"
 	"dormouse/persistence/seal"
 )
 
@@ -213,4 +216,21 @@ func (s *Notifications) Remove(ctx context.Context, by *access.Principal, list .
 		}
 	}
 	return nil
+}
+
+// DeclareSelections adds the subscriptions for one object to the registry.
+func (s *Notifications) DeclareSelections(r *selections.Registry) {
+	r.Declare(selections.Use{Kind: "notification subscriptions", Noun: "Notifications 2.0 subscription", IsPassive: true, List: s.listSelections})
+}
+
+// listSelections describes each source both as a device and as a group, because only its managed object tells which it is.
+func (s *Notifications) listSelections(_ context.Context, tenant string) (items []selections.Item, err error) {
+	list, err := subscriptionKind.Records(s.o.Group, access.Named(tenant), "", maxSubscriptions)
+	for _, sub := range list {
+		source, parseErr := ids.ParseObject(sub.Source.ID)
+		if parseErr == nil {
+			items = append(items, selections.Item{Name: sub.ID, Selections: search.Selections{{Text: search.LineText(source)}, {Text: search.GroupText(source)}}})
+		}
+	}
+	return items, err
 }

@@ -49,6 +49,9 @@ func (t *topic) frameFor(m *feed.Message, above *Ancestry) (frame []byte, err er
 			return nil, err
 		}
 	}
+	for _, p := range m.Line {
+		sources = append(slices.Clip(sources), p.ID)
+	}
 	var fragments []string
 	whole := false
 	for _, source := range append([]ids.Object{0}, sources...) {
@@ -73,7 +76,7 @@ func (t *topic) frameFor(m *feed.Message, above *Ancestry) (frame []byte, err er
 // wants reports whether the subscription's rule selects the change m. The caller must already have checked
 // that m concerns the subscription's source object or one of that object's descendants.
 func (r *rule) wants(m *feed.Message) bool {
-	own := r.source == 0 || r.source == m.Device
+	own := r.source == 0 || m.IsAbout(r.source)
 	if !slices.ContainsFunc(r.apis, func(a API) bool { return a.Kind == m.Kind && (own || a.WithChildren) }) {
 		return false
 	}

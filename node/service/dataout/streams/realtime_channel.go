@@ -117,7 +117,9 @@ func (c *channel) nameFor(m *feed.Message, above *Ancestry) (string, error) {
 	switch {
 	case c.Name == "" && m.Action != changelog.Created:
 		return "", nil
-	case c.source == 0 || c.source == m.Device:
+	case c.source == 0:
+	case m.IsAbout(c.source):
+		source = c.source
 	case !c.WithChildren:
 		return "", nil
 	default:

@@ -10,6 +10,7 @@ import (
 	"dormouse/actors/changelog"
 	"dormouse/codec/ids"
 	"dormouse/codec/jsontext"
+	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/feed"
@@ -35,22 +36,44 @@ type Request struct {
 	Grant       Grant
 	Kinds       changelog.Kinds
 	Filter      feed.Filter
+	Choice      feed.Choice
 	Devices     []ids.Object // empty selects all devices
 	LastEventID string       // the position to resume from; empty to start with the next change
 }
 
 func (q *Request) wants(m *feed.Message) bool {
-	return q.Filter.Passes(m) && (m.Kind == 0 || len(q.Devices) == 0 || slices.Contains(q.Devices, m.Device))
+	return m.Kind == 0 || len(q.Devices) == 0 || slices.ContainsFunc(q.Devices, m.IsAbout)
+}
+
+// newSelector validates the choice of a request, and binds its selection for as long as the stream lasts.
+func (h *Hub) newSelector(ctx context.Context, q *Request) (feed.Selector, error) {
+	if q.Choice.IsEmpty() {
+		return feed.Selector{}, nil
+	}
+	if err := q.Choice.Check(h.o.Log.FormatLevel()); err != nil {
+		return feed.Selector{}, err
+	}
+	wanted := search.Selection{Text: q.Choice.Selection, Mode: search.Act}
+	binder := h.o.Selections.In(ctx, access.Stored(q.Grant.Tenant))
+	if err := binder.CheckEach(wanted); err != nil {
+		return feed.Selector{}, err
+	}
+	binding, err := binder.Bind(nil, wanted)
+	return feed.NewSelector(q.Choice, binding.Selections, nil), err
 }
 
 // ServeEvents responds to a request with a stream of server-sent events, until the client disconnects,
 // its login ends or the node stops. It returns an error only if it has not written a response.
 func (h *Hub) ServeEvents(w http.ResponseWriter, r *http.Request, q Request) error {
-	ctx, release, err := h.Admit(r.Context(), q.Grant, feed.ReadPermissions(q.Kinds))
+	ctx, release, err := h.Admit(r.Context(), q.Grant, feed.ReadPermissions(q.Kinds)|q.Choice.ReadPermissions())
 	if err != nil {
 		return err
 	}
 	defer release()
+	selector, err := h.newSelector(ctx, &q)
+	if err != nil {
+		return err
+	}
 	from, err := h.findStart(ctx, &q)
 	if err != nil {
 		return err
@@ -62,9 +85,9 @@ func (h *Hub) ServeEvents(w http.ResponseWriter, r *http.Request, q Request) err
 	}
 	f := h.FollowLive(q.Grant.Identity, q.Kinds, from)
 	defer f.Close()
-	s := &eventStream{w: w, control: http.NewResponseController(w), request: &q, position: from}
+	s := &eventStream{w: w, control: http.NewResponseController(w), request: &q, selector: selector, position: from}
 	defer Interrupt(ctx, s.control.SetWriteDeadline)()
-	if err := s.run(ctx, f); IsRefused(err) {
+	if err := s.run(ctx, f); IsRefused(err) || errors.Is(err, api.ErrUnprocessable) {
 		_, sentence := api.Judge(err)
 		_, _ = w.Write(append(jsontext.AppendString([]byte("event: end\ndata: {\"message\":"), sentence), "}\n\n"...))
 	}
@@ -108,6 +131,7 @@ type eventStream struct {
 	w        http.ResponseWriter
 	control  *http.ResponseController
 	request  *Request
+	selector feed.Selector
 	position feed.Position // the log position after all messages that were sent or filtered out
 	text     []byte
 }
@@ -124,6 +148,10 @@ func (s *eventStream) run(ctx context.Context, f *Follower) error {
 		quiet, cancel := context.WithTimeout(context.Background(), heartbeatInterval)
 		for len(s.text) == 0 && quiet.Err() == nil {
 			b, ok, err := f.Next(ctx, quiet.Done())
+			if err == nil {
+				// After a failure, the client reconnects and continues before this batch.
+				b.Messages, err = f.hub.o.Log.Select(ctx, f.tenant.stored, &s.selector, s.request.Filter, b.Messages)
+			}
 			if err != nil {
 				cancel()
 				return err

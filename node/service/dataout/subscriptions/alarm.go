@@ -89,7 +89,9 @@ func (s *shared) checkLosses(ctx context.Context) {
 	s.eachLedReader(func(at owner.Here, p feed.Place) {
 		ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 		defer cancel()
-		_ = s.countNextGap(ctx, at, p)
+		if !s.isCaughtUp(at.Shard(), p.Reader) {
+			_ = s.countNextGap(ctx, at, p)
+		}
 		if l, _ := s.loadLosses(at.Shard(), p.Reader); l.unraised.To != 0 {
 			if unraised[p.Reader] == nil {
 				unraised[p.Reader] = map[ids.Shard]span{}

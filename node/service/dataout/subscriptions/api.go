@@ -24,6 +24,10 @@ type Change struct {
 	RateLimit *int           `json:"rateLimit,omitempty"`
 	Paused    *bool          `json:"paused,omitempty"`
 
+	Selection      *string   `json:"selection,omitempty"`
+	IncludeUnknown *bool     `json:"includeUnknown,omitempty"`
+	Attributes     *[]string `json:"attributes,omitempty"`
+
 	// These read-only fields are accepted and ignored, so that a client can send back a subscription
 	// that it has read.
 	ID       json.RawMessage `json:"id,omitempty"`
@@ -35,7 +39,7 @@ type Change struct {
 }
 
 // ReadNulls applies the JSON null values in a request body to the Change that was decoded from that
-// body. A null removes the filter, the rate limit or a secret of the target. ReadNulls returns an error
+// body. A null removes an optional setting, such as the filter, or a secret of the target. ReadNulls returns an error
 // if a field that cannot be removed is null.
 func (c *Change) ReadNulls(body []byte) error {
 	var members map[string]json.RawMessage
@@ -52,6 +56,12 @@ func (c *Change) ReadNulls(body []byte) error {
 		switch strings.ToLower(name) { // encoding/json also ignores the case of field names
 		case "filter":
 			c.Filter = new("")
+		case "selection":
+			c.Selection = new("")
+		case "includeunknown":
+			c.IncludeUnknown = new(false)
+		case "attributes":
+			c.Attributes = new([]string)
 		case "ratelimit":
 			c.RateLimit = new(0)
 		case "name", "kinds", "target", "paused":
@@ -60,6 +70,9 @@ func (c *Change) ReadNulls(body []byte) error {
 	}
 	return nil
 }
+
+// ChangesSelector reports whether the change sets the filter or the selection.
+func (c *Change) ChangesSelector() bool { return c.Filter != nil || c.Selection != nil }
 
 // nullMembers returns the names of the fields of a JSON object whose value is null.
 func nullMembers(object json.RawMessage) (names []string) {
@@ -79,6 +92,11 @@ type Subscription struct {
 	ID     string   `json:"id"`
 	Kinds  []string `json:"kinds"`
 	Filter string   `json:"filter,omitempty"`
+
+	Selection      string   `json:"selection,omitempty"`
+	IncludeUnknown bool     `json:"includeUnknown,omitempty"`
+	Attributes     []string `json:"attributes,omitempty"`
+
 	// Target contains no secrets, except for a webhook signing secret that the node has just generated.
 	Target    target.Config `json:"target"`
 	Secrets   []string      `json:"secrets"`             // names of the stored secrets

@@ -1,11 +1,13 @@
 package subscriptions
 
 import (
+	"cmp"
 	"context"
 	"crypto/subtle"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -13,6 +15,7 @@ import (
 )
 
 // CheckSave validates the complete definition of a subscription, and stores nothing. Omitted secrets keep their values.
+// The selection may name groups that do not exist yet.
 func (s *Service) CheckSave(ctx context.Context, by *access.Principal, name string, c Change) (r api.ConfigResult, err error) {
 	if err := system.CheckName(name); err != nil {
 		return r, err
@@ -34,17 +37,22 @@ func (s *Service) CheckSave(ctx context.Context, by *access.Principal, name stri
 	if c.Filter == nil {
 		c.Filter = new("")
 	}
-	if _, err := s.applyChange(by, &d, &c); err != nil {
+	c.Selection = cmp.Or(c.Selection, new(""))
+	d.Record.IncludeUnknown = false
+	d.Record.Attributes = nil
+	if _, err := s.applyChange(nil, by, &d, &c); err != nil {
 		return r, err
 	}
 	r.SecretsDiffer = subtle.ConstantTimeCompare(s.encodeSecrets(&old), s.encodeSecrets(&d)) == 0
-	mayNarrow := old.Record.Kinds&^d.Record.Kinds != 0 || d.Record.Filter != "" && d.Record.Filter != old.Record.Filter
+	binder := s.use.In(ctx, d.tenant)
+	isOtherSelection := !slices.Contains([]string{"", old.Record.Selection, binder.Show(old.Record.selection())}, d.Record.Selection)
+	mayNarrow := isOtherSelection || old.Record.Kinds&^d.Record.Kinds != 0 || d.Record.Filter != "" && d.Record.Filter != old.Record.Filter
 	if exists && mayNarrow {
 		if n := s.countUnsent(ctx, &old); n.Changes > 0 || n.Incomplete {
 			r.DataLoss = "its " + n.describeChanges() + " are discarded unless they match the new kinds and filter"
 		}
 	}
-	r.Item, err = json.Marshal(d.present())
+	r.Item, err = json.Marshal(d.present(binder))
 	return r, err
 }
 

@@ -8,16 +8,20 @@ import (
 	"time"
 
 	"dormouse/actors/changelog"
+	"dormouse/codec/format"
+	"dormouse/internal/domain/search"
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/service/dataout/target"
+	"dormouse/node/service/selections"
 )
 
 // These constants limit the subscriptions that a tenant can define.
 const (
-	maxSubscriptions = 16        // per tenant
+	maxSubscriptions = 256       // per tenant
+	maxBeforeNinth   = 16        // per tenant, below format level 9
 	maxRateLimit     = 1_000_000 // messages per second
 )
 
@@ -41,10 +45,15 @@ type record struct {
 	// random value whenever commands are enabled or their broker or topic changes, so that commands
 	// queued in an older session never run.
 	CommandSession uint32 `json:"commandSession,omitempty"`
+
+	// These fields are stored from format level 9 on.
+	feed.Choice
+	Selections    search.Selections  `json:"selections,omitempty"`
+	RemovedGroups search.BoundGroups `json:"removedGroups,omitempty"` // see record.findRemovedGroups
 }
 
 var kind = system.NewKind("subscription", access.TenantAdmin, maxSubscriptions, (*record).check).Showing((*record).auditView).
-	Sealing(system.RedactHTTPPath)
+	Sealing(system.RedactHTTPPath).LimitedBefore(format.Ninth, maxBeforeNinth)
 
 // check validates the kinds, the filter and the rate limit of a subscription, and verifies that its
 // target contains no unencrypted secret.
@@ -81,7 +90,8 @@ func (r *record) auditView() any {
 		Paused    string        `json:"paused,omitempty"`
 		PauseCode msgcode.Code  `json:"pauseCode,omitempty"`
 		RewoundTo time.Time     `json:"rewoundTo,omitzero"`
-	}{r.Kinds.Names(), r.Filter, to, r.SecretNames, r.RateLimit, r.PauseReason, r.PauseCode, r.RewoundTo}
+		feed.Choice
+	}{r.Kinds.Names(), r.Filter, to, r.SecretNames, r.RateLimit, r.PauseReason, r.PauseCode, r.RewoundTo, r.Choice}
 }
 
 // auditURL returns a target's URL for the audit log. It redacts the path and the query of a webhook
@@ -104,11 +114,12 @@ func (d *definition) reader() feed.Reader {
 	return feed.Reader{Tenant: d.tenant, ID: d.Record.ID, Service: changelog.Subscriptions}
 }
 
-func (d *definition) present() Subscription {
+func (d *definition) present(b *selections.Binder) Subscription {
 	r := &d.Record
 	return Subscription{
 		Name: d.Name, ID: strconv.FormatUint(r.ID, 10), Kinds: r.Kinds.Names(), Filter: r.Filter, Target: r.Target,
 		Secrets: append([]string{}, r.SecretNames...), RateLimit: r.RateLimit, Paused: r.PauseReason != "",
+		Selection: b.Show(r.selection()), IncludeUnknown: r.IncludeUnknown, Attributes: r.Attributes,
 	}
 }
 
@@ -124,7 +135,7 @@ func (s *shared) find(tenant, name string) (definition, error) {
 func (s *shared) findFor(by *access.Principal, name string) (definition, error) {
 	d, err := s.find(access.Stored(by.Tenant), name)
 	if err == nil {
-		err = by.Must(access.TenantAdmin | feed.ReadPermissions(d.Record.Kinds))
+		err = by.Must(access.TenantAdmin | d.Record.readPermissions())
 	}
 	return d, err
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"dormouse/actors/changelog"
+	"dormouse/actors/endpoint"
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/service/dataout/target"
@@ -38,7 +39,7 @@ func TestAStoredFilterIsCheckedOnlyWhenItChanges(t *testing.T) {
 	for filter, taken := range map[string]bool{"Severity eq 'MAJOR'": true, "Severity eq 'MINOR'": false} {
 		d := definition{}
 		d.Record = record{Kinds: changelog.Alarms, Filter: "Severity eq 'MAJOR'", Target: target.Config{Type: "webhook", URL: "https://example.com"}}
-		if _, err := new(shared).applyChange(by, &d, &Change{Kinds: []string{"alarms"}, Filter: &filter}); (err == nil) != taken {
+		if _, err := (&shared{env: new(endpoint.Env)}).applyChange(nil, by, &d, &Change{Kinds: []string{"alarms"}, Filter: &filter}); (err == nil) != taken {
 			t.Errorf("%s: %v", filter, err)
 		}
 	}

@@ -11,12 +11,15 @@
 //	                                             │ schedule decides, with a lane for each led shard
 //	                      feed.Log.Read ─────────┴─▶ feed.Log.SaveCursor, with dead letters
 //
+// A subscription with a filter, a selection or attributes gets its messages from a router, which reads a shard's log once for
+// all such subscriptions of the tenant.
+//
 // [Service] gives these guarantees:
 //
 //   - Every change that is committed after Create has returned is delivered at least once, is stored as a dead
 //     letter, or falls into a gap that is reported.
 //   - Each shard has at most one batch in flight, so messages are first delivered in log order.
-//   - A failing target uses no memory, because unacknowledged messages are read from the log again.
+//   - A failing target uses little memory, because unacknowledged messages are read from the log again.
 //   - A stored secret is sent only to the server for which it was entered.
 //
 // The size of a batch adapts to a slow target, so that the target needs about a second for it. Kafka and PostgreSQL

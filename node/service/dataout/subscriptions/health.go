@@ -126,8 +126,10 @@ func (s *shared) eachLedReader(visit func(owner.Here, feed.Place)) {
 func (s *shared) sampleLags() {
 	lags := map[feed.Reader]float64{}
 	s.eachLedReader(func(at owner.Here, p feed.Place) {
-		status, _, _ := s.measureProgress(at, p)
-		lags[p.Reader] = max(lags[p.Reader], status.Lag)
+		if !s.isCaughtUp(at.Shard(), p.Reader) {
+			status, _, _ := s.measureProgress(at, p)
+			lags[p.Reader] = max(lags[p.Reader], status.Lag)
+		}
 	})
 	for _, e := range s.listEntries() {
 		e.health.addLag(lags[e.definition.reader()])

@@ -20,6 +20,8 @@ type lane struct {
 	inFlight bool      // a delivery attempt is in progress
 	retryAt  time.Time // earliest start of the next attempt
 
+	routed routed // what the shard's router has selected for this lane
+
 	sendingTo changelog.Cursor // end of the batch in flight once it is read; zero if it ends with a gap
 
 	pace        int              // messages from this lane that the target can accept in batchTime
@@ -135,7 +137,11 @@ func (l *lane) takeCheckpoint(now time.Time) (c checkpoint, changed bool) {
 	if !l.doubtSince.IsZero() {
 		c.cursor = l.beforeDoubt
 	}
-	return c, c.cursor != l.saved.cursor || c.tally != l.saved.tally || len(c.edits) > 0
+	return c, c.differsFrom(l.saved)
+}
+
+func (c *checkpoint) differsFrom(saved checkpoint) bool {
+	return c.cursor != saved.cursor || c.tally != saved.tally || len(c.edits) > 0
 }
 
 // markSaved records that c, the latest result of takeCheckpoint, has been committed. It drops the pending

@@ -19,12 +19,14 @@ import (
 func (r *record) isMail() bool { return r.Target.Type == target.TypeMail }
 
 // checkMail returns an error if a mail subscription has options that mail does not support: kinds other
-// than alarms, or a rate limit.
+// than alarms, attributes, or a rate limit.
 func (r *record) checkMail() error {
 	switch {
 	case !r.isMail():
 	case r.Kinds != changelog.Alarms:
 		return api.RefuseField(api.ErrUnprocessable, "kinds", "an email subscription supports only alarms.")
+	case len(r.Attributes) > 0:
+		return api.RefuseField(api.ErrUnprocessable, "attributes", "are not supported for email subscriptions.")
 	case r.RateLimit != 0:
 		return api.RefuseField(api.ErrUnprocessable, "rateLimit", "is not supported for email subscriptions, because they send one summary per period.")
 	}
@@ -53,7 +55,7 @@ func (s *shared) mailAlarms(ctx context.Context, d *definition, h *health) {
 	}
 	filter, _ := feed.ParseFilter(d.Record.Filter) // record.check has validated the filter
 	mailer := mail.Mailer{
-		Server: s.o.Mail, Log: s.o.Log, Reader: r, Filter: filter, Home: home, Attributes: s.o.Attributes,
+		Server: s.o.Mail, Log: s.o.Log, Reader: r, Filter: filter, Selector: d.Record.selector(), Home: home, Attributes: s.o.Attributes,
 		Subscription: mail.Subscription{Tenant: access.Named(d.tenant), Name: d.Name, To: d.Record.Target.To},
 		State:        mail.State{LastMail: saved.lastMail, Delivered: saved.delivered},
 		Store: func(b *wire.Batch, state mail.State) {

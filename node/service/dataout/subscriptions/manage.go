@@ -15,6 +15,7 @@ import (
 	"dormouse/node/core/system"
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/service/dataout/target"
+	"dormouse/node/service/selections"
 )
 
 const (
@@ -35,7 +36,8 @@ func (s *Service) Create(ctx context.Context, by *access.Principal, c Change) (S
 		return Subscription{}, api.Refuse(api.ErrUnprocessable, `target: is required, for example {"type":"webhook","url":"https://example.com/hook"}.`)
 	}
 	d := definition{system.Defined[record]{Name: c.Name, Record: record{ID: rand.Uint64(), Created: time.Now().UTC()}}, access.Stored(by.Tenant)}
-	newSecret, err := s.applyChange(by, &d, &c)
+	binder := s.use.In(ctx, d.tenant)
+	newSecret, err := s.applyChange(binder, by, &d, &c)
 	if err != nil {
 		return Subscription{}, err
 	}
@@ -46,7 +48,7 @@ func (s *Service) Create(ctx context.Context, by *access.Principal, c Change) (S
 		s.undoCreate(context.WithoutCancel(ctx), &d)
 		return Subscription{}, err
 	}
-	made := d.present()
+	made := d.present(binder)
 	made.Target.Secret = newSecret
 	return made, nil
 }
@@ -61,36 +63,37 @@ func (s *shared) undoCreate(ctx context.Context, d *definition) {
 	}
 }
 
-// Update changes the named subscription. If the kinds, the filter or the target change, it returns
+// Update changes the named subscription. If what it sends or its target changes, it returns
 // after every shard has applied the new definition. For other changes, it waits at most stopPatience.
 func (s *Service) Update(ctx context.Context, by *access.Principal, name string, c Change) (Subscription, error) {
 	if c.Name != "" && c.Name != name {
 		return Subscription{}, api.RefuseField(api.ErrUnprocessable, "name", "a subscription cannot be renamed. Create a new subscription instead.")
 	}
 	var newSecret string
+	binder := s.use.In(ctx, access.Stored(by.Tenant))
 	d, err := s.edit(ctx, by, name, func(d *definition) (err error) {
-		err = by.Must(feed.ReadPermissions(d.Record.Kinds))
+		err = by.Must(d.Record.readPermissions())
 		if err == nil {
-			newSecret, err = s.applyChange(by, d, &c)
+			newSecret, err = s.applyChange(binder, by, d, &c)
 		}
 		return err
 	})
 	if err != nil {
 		return Subscription{}, err
 	}
-	if c.Kinds == nil && c.Filter == nil && c.Target == nil {
+	if c.Kinds == nil && !c.ChangesSelector() && c.IncludeUnknown == nil && c.Attributes == nil && c.Target == nil {
 		s.notifyShards(ctx, d.tenant, d.Revision)
 	} else if err := s.syncShards(ctx, d.tenant, d.Revision); err != nil {
 		return Subscription{}, fmt.Errorf("%w (%v)", api.Refuse(api.ErrBusy, "The change was saved, but some shards have not confirmed it yet. Send the request again."), err)
 	}
-	changed := d.present()
+	changed := d.present(binder)
 	changed.Target.Secret = newSecret
 	return changed, nil
 }
 
 // applyChange validates the fields that are set in c, and writes them to the subscription's record in
 // d. If it generates a signing secret for a webhook, it returns that secret.
-func (s *shared) applyChange(by *access.Principal, d *definition, c *Change) (newSecret string, err error) {
+func (s *shared) applyChange(b *selections.Binder, by *access.Principal, d *definition, c *Change) (newSecret string, err error) {
 	r := &d.Record
 	before := d.Record
 	if c.Kinds != nil {
@@ -100,7 +103,7 @@ func (s *shared) applyChange(by *access.Principal, d *definition, c *Change) (ne
 		}
 		r.Kinds, r.FormerKinds = kinds, (r.FormerKinds|r.Kinds)&^kinds
 	}
-	if err := by.Must(feed.ReadPermissions(r.Kinds)); err != nil {
+	if err := s.applyChoice(b, by, r, c); err != nil {
 		return "", err
 	}
 	if c.Filter != nil {
@@ -198,7 +201,7 @@ func (s *Service) Rewind(ctx context.Context, by *access.Principal, name string,
 	if err == nil {
 		s.notifyShards(ctx, d.tenant, d.Revision)
 	}
-	return d.present(), errors.Join(seekErr, err)
+	return d.present(s.use.In(ctx, d.tenant)), errors.Join(seekErr, err)
 }
 
 // pauseForTarget pauses a subscription because its target has reported that it accepts no more

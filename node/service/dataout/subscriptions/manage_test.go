@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"dormouse/actors/changelog"
 	"dormouse/codec/wire"
+	"dormouse/codec/format"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/feed"
@@ -148,13 +150,19 @@ func TestShardWithoutALeader(t *testing.T) {
 
 func TestLimitsOfCreation(t *testing.T) {
 	scenario(t, feed.Retention{}, func(w *world) {
+		var level atomic.Value
+		level.Store(format.Eighth)
+		w.wait(0)
+		w.Env.Level = func() format.Level { return level.Load().(format.Level) }
 		for i := range 16 {
 			w.add(fmt.Sprint("s", i))
 		}
 		one := change{Name: "more", Kinds: []string{"alarms"}, Target: hook("more")}
-		if _, err := w.Create(w.ctx, ann, one); !errors.Is(err, api.ErrLimit) {
-			t.Errorf("the 17th: %v", err)
+		if _, err := w.Create(w.ctx, ann, one); !errors.Is(err, format.ErrUpgrade) {
+			t.Errorf("the 17th below level 9: %v", err)
 		}
+		level.Store(format.Ninth)
+		w.add("17th")
 		if list, err := w.List(w.ctx, "management"); len(list) > 0 || err != nil {
 			t.Errorf("another tenant sees %v, %v", list, err)
 		}

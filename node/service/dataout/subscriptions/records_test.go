@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/codec/ids"
+	"dormouse/internal/domain/search"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/service/dataout/target"
@@ -58,6 +59,12 @@ func TestGoldenJSON(t *testing.T) {
 		`{"id":"18446744073709551615","created":"1970-01-01T00:00:01Z","kinds":8,"formerKinds":1,"filter":"f","target":{"type":"webhook","url":"u"},` +
 			`"sealed":"AQ==","secrets":["secret"],"rateLimit":5,"paused":"p","rewoundTo":"1970-01-01T00:00:01Z","commandSession":6}`: record{
 			1<<64 - 1, at, changelog.Alarms, changelog.Values, "f", target.Config{Type: "webhook", URL: "u"}, []byte{1}, []string{"secret"}, 5, "p", "", at, 6,
+			feed.Choice{}, nil, nil,
+		},
+		`{"id":"0","created":"1970-01-01T00:00:01Z","kinds":0,"target":{"type":"webhook","url":"u"},"selection":"group:a","includeUnknown":true,"attributes":["b"],` +
+			`"selections":[{"text":"group:a"}],"removedGroups":{"a":[{"id":"1","created":2,"name":"a"}]}}`: record{
+			Created: at, Target: target.Config{Type: "webhook", URL: "u"}, Selection: "group:a", IncludeUnknown: true, Attributes: []string{"b"},
+			Selections: search.Selections{{Text: "group:a"}}, RemovedGroups: search.BoundGroups{"a": {{ID: 1, Created: 2, Name: "a"}}},
 		},
 		`{"shard":1,"revision":"2"}`: syncArgs{owner.In(1), 2},
 		`{"shard":1,"reader":"2"}`:   readerArgs{owner.In(1), 2},

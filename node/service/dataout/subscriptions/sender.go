@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
-	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -12,6 +11,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
+	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/service/dataout/target"
@@ -49,6 +49,7 @@ type sender struct {
 	*shared
 	definition definition
 	filter     feed.Filter
+	selector   feed.Selector
 	health     *health
 
 	restart      context.CancelFunc // ends run, after which a new sender reloads the cursors
@@ -67,7 +68,7 @@ type sender struct {
 func newSender(s *shared, d definition, h *health, generation uint64) *sender {
 	filter, _ := feed.ParseFilter(d.Record.Filter) // record.check has validated the filter
 	return &sender{
-		shared: s, definition: d, filter: filter, health: h, generation: generation,
+		shared: s, definition: d, filter: filter, selector: d.Record.selector(), health: h, generation: generation,
 		changed: make(chan struct{}, 1), leadsChanged: make(chan struct{}, 1),
 		schedule: schedule{jitter: rand.Float64, width: d.Record.Target.Width()}, shards: map[ids.Shard]*ledShard{},
 	}
@@ -81,7 +82,9 @@ func (s *sender) run(ctx context.Context) (generation uint64) {
 	defer s.restart()
 	s.budget.senders.Add(1)
 	defer s.budget.senders.Add(-1)
-	defer s.o.Log.WatchLed(s.definition.tenant, s.noteCommit)()
+	if !s.isRouted() {
+		defer s.o.Log.WatchLed(s.definition.tenant, s.noteCommit)()
+	}
 	followed := map[ids.Shard]*ledShard{}
 	s.followLeads(ctx, followed)
 	timer := time.NewTimer(time.Hour)
@@ -189,7 +192,8 @@ func (s *sender) deliver(led *ledShard, a *attempt, reserved int64) {
 	timing.Wake(s.changed)
 	timing.Wake(led.moved)
 
-	if readErr != nil && led.ctx.Err() == nil && s.o.Door.Leads(led.shard) == nil {
+	isStopped := errors.Is(readErr, api.ErrUnprocessable) // the status names the removed group
+	if readErr != nil && !isStopped && led.ctx.Err() == nil && s.o.Door.Leads(led.shard) == nil {
 		v.problem = "cannot read the change log: " + readErr.Error()
 	}
 	if s.health.addVerdict(now, v, failing, n > 0) {
@@ -203,17 +207,13 @@ func (s *sender) deliver(led *ledShard, a *attempt, reserved int64) {
 // readBatch reads and filters the messages for an attempt from the change log. It adjusts the attempt's
 // reservation in the memory budget to their actual size, and returns the new reservation in bytes.
 func (s *sender) readBatch(led *ledShard, a *attempt, reserved int64) (int64, error) {
-	limits := feed.Limits{Messages: a.limit, Bytes: int(reserved), Since: led.place.Since}
-	if !s.filter.PassesAll() {
-		limits.Messages = max(a.limit, minFilteredRead)
-	}
-	page, err := s.o.Log.Read(led.ctx, s.definition.tenant, led.shard, a.after, led.place.Kinds, limits)
+	page, err := s.readPage(led, a, int(reserved))
 	// Discard the page if the sender has been stopped, because it may contain changes that only a newer
 	// definition selects.
 	if err = errors.Join(err, led.ctx.Err()); err != nil {
 		return reserved, err
 	}
-	messages := slices.DeleteFunc(page.Messages, func(m feed.Message) bool { return !s.filter.Passes(&m) })
+	messages := page.Messages
 	size := int64(0)
 	for i := range messages {
 		size += int64(len(messages[i].Data))
@@ -221,12 +221,42 @@ func (s *sender) readBatch(led *ledShard, a *attempt, reserved int64) (int64, er
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.addBytesLocked(size - reserved)
+	if len(messages) > 0 {
+		led.checkedTo = messages[len(messages)-1].Cursor
+	}
 	if s.schedule.load(a, messages, page.Next, page.More) {
 		led.noteGap(spanOf(&a.messages[len(a.messages)-1]))
 		timing.Wake(led.moved)
 	}
 	timing.Wake(s.changed)
 	return size, nil
+}
+
+// readPage returns the subscription's next messages. It takes them from the router if it can, and otherwise reads the log.
+func (s *sender) readPage(led *ledShard, a *attempt, maxBytes int) (feed.Page, error) {
+	tenant := s.definition.tenant
+	limits := feed.Limits{Messages: a.limit, Bytes: maxBytes, Since: led.place.Since}
+	if !s.isRouted() {
+		return s.o.Log.Read(led.ctx, tenant, led.shard, a.after, led.place.Kinds, limits)
+	}
+	s.mu.Lock()
+	page, found := led.lane.routed.take(time.Now(), a.after, limits)
+	s.mu.Unlock()
+	if found && len(page.Messages) == 0 {
+		return page, nil
+	}
+	if found {
+		return page, s.o.Log.CheckGroups(led.ctx, tenant, &s.selector, page.Messages[len(page.Messages)-1].Cursor)
+	}
+	err := s.o.Log.CheckGroups(led.ctx, tenant, &s.selector, a.after) // spares a stopped subscription the read
+	if err == nil {
+		limits.Messages = max(a.limit, minFilteredRead)
+		page, err = s.o.Log.Read(led.ctx, tenant, led.shard, a.after, led.place.Kinds, limits)
+	}
+	if err == nil {
+		page.Messages, err = s.o.Log.Select(led.ctx, tenant, &s.selector, s.filter, page.Messages)
+	}
+	return page, err
 }
 
 func (s *shared) logState(d *definition, failing bool, problem string) {

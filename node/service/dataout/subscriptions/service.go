@@ -15,6 +15,7 @@ import (
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/dataout/target"
+	"dormouse/node/service/selections"
 )
 
 // Options holds the dependencies of a Service. Tenants are identified by their stored form (see
@@ -35,6 +36,7 @@ type Options struct {
 	Suspended func() map[string]bool
 	Alarms    Alarms
 
+	Selections *selections.Registry
 	Attributes mail.AttributeReader // for alarm emails; may be nil
 }
 
@@ -51,6 +53,8 @@ type shared struct {
 	env     *endpoint.Env
 	logger  *slog.Logger
 	budget  budget
+	use     *selections.Use
+	routers routers
 	tests   chan struct{} // semaphore that holds one element per running Test
 	repairs []sync.Mutex  // one lock per shard; serializes repairs and updates of losses records
 	gapRead chan struct{} // wakes watchLosses
@@ -78,6 +82,8 @@ func New(o Options) *Service {
 		o: o, env: o.Door.Env, logger: o.Door.Logger, tests: make(chan struct{}, maxTests), gapRead: make(chan struct{}, 1),
 		repairs: make([]sync.Mutex, o.Door.Env.Shards), leads: map[ids.Shard]context.Context{},
 	}}
+	s.routers.running = map[routerKey]*router{}
+	s.use = s.declareSelections()
 	s.leadRunner = o.Door.NewRunner("cannot start delivering subscriptions for a shard that this node leads", s.followLead)
 	s.repairRunner = o.Door.NewRunner("cannot bring a shard's change log readers in line with the subscriptions", s.repairShard)
 	return s

@@ -18,6 +18,8 @@ import (
 
 const (
 	saveEvery      = time.Second
+	sendersPerSave = 40                   // each such number of senders on a node adds saveEvery to the pause between a lane's checkpoints
+	saveSkipsEvery = 30 * time.Second     // pause between the checkpoints of a lane that has nothing to send
 	firstLoadRetry = 5 * time.Millisecond // first pause while a shard has no log reader yet; doubles up to one second
 	maxUncounted   = 64                   // unrecorded gaps per lane; further gaps are merged into the last one
 )
@@ -30,6 +32,7 @@ type ledShard struct {
 	ctx      context.Context // ends when either the leadership or the sender ends
 	release  func()          // cancels ctx and releases its resources
 	moved    chan struct{}   // signals that the lane may have progress to save
+	skipped  chan struct{}   // signals that the router has moved the lane past the changes of others
 	ended    chan struct{}   // closed after the final checkpoint
 	attempts sync.WaitGroup
 
@@ -38,6 +41,8 @@ type ledShard struct {
 	lane  *lane
 
 	gaps []span // gaps that have been read but not recorded yet; guarded by sender.mu
+	// checkedTo is the last message before which the groups of the selection are known to have existed. It is guarded by sender.mu.
+	checkedTo changelog.Cursor
 }
 
 // noteGap remembers a gap, a range of changes that the change log dropped before the subscription delivered
@@ -57,7 +62,7 @@ func newLedShard(sending context.Context, shard ids.Shard, lead context.Context)
 	unlink := context.AfterFunc(lead, cancel)
 	return &ledShard{
 		shard: shard, lead: lead, ctx: ctx, release: func() { unlink(); cancel() },
-		moved: make(chan struct{}, 1), ended: make(chan struct{}),
+		moved: make(chan struct{}, 1), skipped: make(chan struct{}, 1), ended: make(chan struct{}),
 	}
 }
 
@@ -81,15 +86,10 @@ func (s *sender) followShard(led *ledShard, before chan struct{}) {
 	if !s.addLane(led) {
 		return
 	}
-	for led.ctx.Err() == nil {
-		select {
-		case <-led.ctx.Done():
-		case <-led.moved:
-			if timing.Sleep(led.ctx, saveEvery) {
-				s.saveLane(led.ctx, led)
-			}
-		}
+	if s.isRouted() {
+		defer s.joinRouter(led)()
 	}
+	s.keepSaving(led)
 	s.mu.Lock()
 	s.schedule.removeLane(led.lane)
 	s.mu.Unlock()
@@ -100,6 +100,27 @@ func (s *sender) followShard(led *ledShard, before chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.shards, led.shard)
+}
+
+// keepSaving saves the progress of a lane until its delivery ends.
+func (s *sender) keepSaving(led *ledShard) {
+	skipped := led.skipped
+	var skipsDue <-chan time.Time
+	for led.ctx.Err() == nil {
+		select {
+		case <-led.ctx.Done():
+		case <-skipped:
+			skipped = nil
+			skipsDue = time.After(saveSkipsEvery)
+		case <-skipsDue:
+			skipped = led.skipped
+			s.saveLane(led.ctx, led)
+		case <-led.moved:
+			if timing.Sleep(led.ctx, saveEvery*time.Duration(1+s.budget.senders.Load()/sendersPerSave)) {
+				s.saveLane(led.ctx, led)
+			}
+		}
+	}
 }
 
 // loadLane creates a subscription's delivery queue (lane) for a shard from what the previous leader saved:
@@ -123,6 +144,8 @@ func (s *sender) loadLane(led *ledShard) (err error) {
 		}
 	})
 	led.lane = newLane(led.shard, saved, letters)
+	led.lane.unread = !s.isRouted() // the router tells a lane whether it has to read
+	led.checkedTo = saved.cursor
 	return err
 }
 
@@ -170,8 +193,18 @@ func (s *sender) saveLane(ctx context.Context, led *ledShard) {
 	gaps := led.gaps
 	again := !led.lane.doubtSince.IsZero()
 	led.gaps = nil
+	checkedTo := led.checkedTo
+	if checkedTo.Compare(led.lane.saved.cursor) < 0 {
+		checkedTo = led.lane.saved.cursor
+	}
+	saved := led.lane.saved
 	s.mu.Unlock()
 
+	// What the router has skipped since the removal of a group must be judged again once the selection has been repaired.
+	if c.cursor.Compare(checkedTo) > 0 && s.o.Log.CheckGroups(ctx, s.definition.tenant, &s.selector, c.cursor) != nil {
+		c.cursor = checkedTo
+		changed = c.differsFrom(saved)
+	}
 	for len(gaps) > 0 && s.reportGap(ctx, &s.definition, led.shard, led.place.Generation, gaps[0]) == nil {
 		gaps = gaps[1:]
 	}

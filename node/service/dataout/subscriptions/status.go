@@ -129,6 +129,19 @@ func (s *shared) measureProgress(at owner.Here, p feed.Place) (status shardStatu
 	return status, gap, err
 }
 
+// isCaughtUp reports whether this node is delivering a subscription from a shard, and has nothing left to read there. The
+// periodic checks need not read the log for such a subscription.
+func (s *shared) isCaughtUp(shard ids.Shard, r feed.Reader) bool {
+	sender := s.findEntry(r).sender
+	if sender == nil {
+		return false
+	}
+	sender.mu.Lock()
+	defer sender.mu.Unlock()
+	led := sender.shards[shard]
+	return led != nil && !led.lane.unread && !led.lane.inFlight && led.lane.doubtSince.IsZero()
+}
+
 // currentProgress returns how far the delivery of a subscription has come in a shard. If no delivery is running,
 // the result holds only the stored cursor of p. The result sendingTo is the end of the batch in flight, which is
 // not lost even if the log drops its rows.
@@ -172,10 +185,20 @@ func (s *Service) Get(ctx context.Context, tenant, name string) (Subscription, e
 	return shown, nil
 }
 
+// Describe is like Get without the status. It returns the zero Subscription if it cannot find the named one.
+func (s *Service) Describe(ctx context.Context, tenant, name string) Subscription {
+	d, err := s.find(access.Stored(tenant), name)
+	if err != nil {
+		return Subscription{}
+	}
+	return d.present(s.use.In(ctx, d.tenant))
+}
+
 // presentWithStatus returns the API representation of some subscriptions of one tenant, with their
 // status collected from all shards. Shards that do not respond are left out of the status and counted
 // as unreachable.
 func (s *Service) presentWithStatus(ctx context.Context, list []definition) (shown []Subscription) {
+	binder := s.use.In(ctx, list[0].tenant)
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	var (
@@ -205,7 +228,11 @@ func (s *Service) presentWithStatus(ctx context.Context, list []definition) (sho
 	})
 	asking.Wait()
 	for i := range list {
-		one := list[i].present()
+		one := list[i].present(binder)
+		if stop := findStop(binder, &list[i].Record); stop != nil {
+			sums[i].Failing = true
+			sums[i].LastError = stop
+		}
 		one.Status = newStatus(&list[i].Record, &sums[i], s.o.Suspended()[tenant], reach)
 		one.Status.UnreachableShards = unreachable
 		shown = append(shown, one)

@@ -64,16 +64,22 @@ func (s *Service) countUnsentInShard(ctx context.Context, at owner.Here, a *unse
 	if err != nil {
 		return n, err
 	}
-	progress, _, _, _ := currentProgress(new(s.findEntry(reader)), at.Shard(), place)
+	e := s.findEntry(reader)
+	selector := e.definition.Record.selector()
+	progress, _, _, _ := currentProgress(&e, at.Shard(), place)
 	page := feed.Page{Next: progress.cursor, More: true}
 	for began := time.Now(); page.More && time.Since(began) < unsentShardTime; {
 		if page, err = s.o.Log.Read(ctx, s.tenant, at.Shard(), page.Next, place.Kinds, feed.Limits{Since: place.Since}); err != nil {
 			return n, err
 		}
-		for i := range page.Messages {
-			if m := &page.Messages[i]; m.Type == feed.TypeGap {
+		selected, err := s.o.Log.Select(ctx, s.tenant, &selector, filter, page.Messages)
+		if err != nil {
+			return n, err
+		}
+		for i := range selected {
+			if selected[i].Type == feed.TypeGap {
 				n.Incomplete = true
-			} else if filter.Passes(m) {
+			} else {
 				n.Changes++
 			}
 		}

@@ -11,7 +11,7 @@ const formatData = "data"
 
 // envelopeSize is the number of bytes to reserve for the CloudEvent attributes that surround a
 // message's data.
-const envelopeSize = 320
+const envelopeSize = 384
 
 // appendPayload appends a message to dst in the format that the Config selects: either a complete
 // CloudEvent or only the event's data.
@@ -36,11 +36,12 @@ func (c *Config) contentType() string {
 // attributes returns an iterator over the CloudEvent attributes (name and value) to send as headers of a
 // message, as in the binary mode of CloudEvents. Headers are needed only if the Config's format is "data", in
 // which the payload lacks the attributes with which a receiver detects duplicates and gaps. For any other
-// format, the iterator yields nothing. No attribute contains text supplied by a device.
+// format, the iterator yields nothing. The only text that a device has supplied is percent-encoded.
 func (c *Config) attributes(m *feed.Message) iter.Seq2[string, string] {
 	return func(yield func(string, string) bool) {
 		_ = c.Format == formatData && yield("specversion", "1.0") && yield("id", m.ID) && yield("source", m.Source) &&
 			yield("type", m.Type) && yield("time", m.Time.UTC().Format(time.RFC3339Nano)) &&
-			m.Device != 0 && yield("subject", m.Device.String())
+			m.Device != 0 && yield("subject", m.Device.String()) &&
+			m.Endpoint != "" && yield("endpoint", feed.EncodeEndpoint(m.Endpoint, true))
 	}
 }

@@ -28,6 +28,7 @@ import (
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/dataout/subscriptions"
 	"dormouse/node/service/dataout/target"
+	"dormouse/node/service/selections/selectionstest"
 	"dormouse/persistence/seal"
 )
 
@@ -113,7 +114,7 @@ func (n *Node) Start() {
 		Open:      func(c target.Config, env target.Env) (target.Target, error) { return scripted{n, Opened{c, env}}, nil },
 		Tenants:   func() ([]string, error) { return []string{"", "acme"}, nil },
 		Suspended: func() map[string]bool { return map[string]bool{"acme": n.Suspended.Load()} },
-		Alarms:    alarms{n}, Mail: n.Mail,
+		Alarms:    alarms{n}, Mail: n.Mail, Selections: selectionstest.WithGroups(nil),
 	})
 	n.Service = service
 	n.Door.Open(n.gate, n.Group, n.Log, service)

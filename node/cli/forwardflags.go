@@ -1,0 +1,54 @@
+package cli
+
+import (
+	"strings"
+
+	"dormouse/codec/ids"
+	"dormouse/internal/domain/search"
+)
+
+// forwardFlags holds the flags with which `subscriptions` and `tail` select devices. There, --filter is a condition.
+type forwardFlags struct {
+	filter, group  string
+	includeUnknown bool
+	attributes     []string
+}
+
+func (o *forwardFlags) declare(f *flagSet) {
+	f.StringVar(&o.filter, "select", "", "select the devices that match this search `FILTER`, such as 'attr.customer:C1'")
+	f.StringVar(&o.group, "group", "", "select the devices in this `GROUP` and its subgroups; specify the group's name, path or ID")
+	f.BoolVar(&o.includeUnknown, "include-unknown", false, "also select the devices that an exclusion may cover, because they have not "+
+		"reported the fact that it tests")
+	f.StringSliceVar(&o.attributes, "attributes", nil, "add the device's attributes with these comma-separated `NAMES` to each message")
+}
+
+// selection returns the search filter that says the same as the flags, and is limited to the given devices, if any.
+func (o *forwardFlags) selection(inv *invocation, devices []string) (string, error) {
+	var s search.Search
+	if inv.flags.Changed("group") {
+		if o.group == "" {
+			return "", wrong("--group must not be empty")
+		}
+		group, err := inv.findGroup(o.group)
+		if err != nil {
+			return "", err
+		}
+		id, err := ids.ParseObject(group.ID)
+		if err != nil {
+			return "", err
+		}
+		s = search.InGroup(id)
+	}
+	named := search.Word{Key: search.Endpoint}
+	for _, name := range devices {
+		device, err := inv.findDevice(name)
+		if err != nil {
+			return "", err
+		}
+		named.Values = append(named.Values, search.Value{Text: device.endpoint})
+	}
+	if len(devices) > 0 {
+		s.Words = append(s.Words, named)
+	}
+	return strings.TrimSpace(s.String() + " " + o.filter), nil
+}
