@@ -169,7 +169,7 @@ func recordTemperature(t *testing.T, more string) *devicetype.Set {
 	})
 }
 
-// addRule adds an alarm rule with a filter, which every Send of the temperature concerns and none violates.
+// addRule adds an alarm rule with a filter, which reads the temperature of every Send and raises no alarm.
 func (c *cluster) addRule() {
 	members, err := platform.ParseFragments([]byte(`{"name":"hot","filter":"-type:valve","path":"/3303/0/5700","observe":false,
 		"levels":[{"severity":"MAJOR","above":1e9}]}`))
