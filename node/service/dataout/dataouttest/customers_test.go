@@ -27,6 +27,7 @@ func measureCustomers(b *testing.B, duration time.Duration) {
 		defer s.stop()
 		subscribe(s, sink)
 		save := s.startProfile(duration)
+		before := s.usedCPU()
 		r := s.notify(customersRate, duration)
 		Eventually(b, func() error {
 			if count, want := sink.count(), int(r.Codes["ACK"]); count < want {
@@ -34,6 +35,7 @@ func measureCustomers(b *testing.B, duration time.Duration) {
 			}
 			return nil
 		})
+		r.ServerCPU = (s.usedCPU() - before) / time.Duration(sink.count()) // includes the deliveries after the load has ended
 		save()
 		printLoad(name, r)
 		return r.ServerCPU
