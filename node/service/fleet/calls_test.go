@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/actors/keyring"
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
@@ -23,7 +24,7 @@ var full = []any{
 	platform.ObjectChange{Type: pointerTo("type"), Name: pointerTo(""), Owner: pointerTo("owner"), Fragments: mustParseFragments(`{"a":null}`)},
 	platform.NewOperation{Device: 1<<64 - 1, Text: "text", Retry: true, Fragments: mustParseFragments(`{"a":null}`), Creator: "t/u"},
 	platform.OperationChange{Status: platform.Failed, Reason: "reason", Fragments: mustParseFragments(`{"a":null}`)},
-	api.OperationFilter{Device: 1<<64 - 1, HasDevice: true, Status: platform.Failed, FragmentType: "fragment", From: timeAt(1), To: timeAt(2), Revert: true, Also: [3]platform.Status{platform.Pending}, ForLimitedUser: true},
+	api.OperationFilter{Device: 1<<64 - 1, HasDevice: true, Status: platform.Failed, FragmentType: "fragment", From: timeAt(1), To: timeAt(2), Revert: true, Also: [3]platform.Status{platform.Pending}, ForLimitedUser: true, Devices: api.NewDeviceSet([]ids.Object{1<<64 - 1})},
 	Name{Tenant: "tenant", ExternalID: platform.ExternalID{Type: "type", ID: "id", Object: 1<<64 - 1}, Stamp: 1<<64 - 1},
 	linkArgs{groups.Link{Object: 1<<64 - 1, Relation: platform.AdditionParents, Other: 1<<64 - 1}, 1<<64 - 1},
 	platform.NewCredentials{Endpoint: "endpoint", Identity: "identity", Key: []byte{0, 255}},

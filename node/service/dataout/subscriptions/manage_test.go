@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"dormouse/actors/changelog"
-	"dormouse/codec/wire"
 	"dormouse/codec/format"
+	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/feed"
