@@ -13,18 +13,31 @@ import (
 // MaxBound is the number of groups to which one name can be bound.
 const MaxBound = 1000
 
-// refs returns the identities of the existing groups that the value with the given search.Value.Name stands for. They have
-// their paths unless that value is a plain name.
+// refs returns the identities of the existing groups to which the value with the given name is bound. Each gets a name that
+// is at least as exact as the value, so that a namesake never takes the place of a removed group.
 func (t Tree) refs(value string, groups []ids.Object) []search.GroupRef {
+	isID := strings.HasPrefix(strings.Trim(value, `"`), "id:")
+	needsPath := len(groups) > 1 || isID || value == "" || strings.Contains(value, "/")
 	refs := []search.GroupRef{}
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(groups))) {
 		ref := search.GroupRef{ID: id, Created: t[id].Created, Name: t[id].Name}
-		if value == "" || strings.ContainsAny(value, "/:") || len(groups) > 1 || len(t.heirs(ref)) > 1 {
+		if needsPath || len(t.heirs(ref)) > 1 {
 			ref.Name = t.Path(id)
+		}
+		if !isID && !strings.Contains(ref.Name, "/") && len(t.heirs(ref)) > 1 { // a topmost group has no longer path
+			ref.Name = search.GroupByID(id).Text
 		}
 		refs = append(refs, ref)
 	}
 	return refs
+}
+
+// hadNamesake reports whether a plain name had become ambiguous when its groups were last seen.
+func hadNamesake(v *search.Value, refs []search.GroupRef) bool {
+	isExact := func(text string) bool {
+		return strings.Contains(text, "/") || (&search.Value{Text: text}).GroupID() != 0
+	}
+	return !isExact(v.Text) && slices.ContainsFunc(refs, func(ref search.GroupRef) bool { return isExact(ref.Name) })
 }
 
 // existing returns the IDs of those groups that still exist.
@@ -77,6 +90,10 @@ func (t Tree) Bind(s search.Selection, earlier search.Selections) (search.Select
 			refs, isKnown := known[v.Name()]
 			named := t.Match(&v)
 			kept := t.existing(refs)
+			if len(kept) == 0 && hadNamesake(&v, refs) {
+				named = t.existing(t.renewed(search.Watch, v.Name(), refs))
+				kept = named
+			}
 			mayWait := v.Open
 			if !s.Mode.Spares(&w) {
 				mayWait = s.Mode == search.Watch || hasOthers

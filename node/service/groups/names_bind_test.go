@@ -112,6 +112,29 @@ func TestSavingAgain(t *testing.T) {
 	}
 }
 
+func TestNamesakeDoesNotTakeThePlaceOfARemovedGroup(t *testing.T) {
+	top := Group{Name: "Harbour", Created: 1}
+	alder := Tree{1: {Name: "Alder"}, 2: {Name: "Birch"}, 3: below("Harbour", 1)}
+	onlyBirch := Tree{1: alder[1], 2: alder[2], 4: below("Harbour", 2)}
+	for _, c := range []struct {
+		text                 string
+		saved, last, after   Tree // when the selection was saved, before the removal, and afterwards
+		watching, savedAgain string
+	}{
+		{"group:Alder/Harbour", alder, alder, onlyBirch, "group:Alder/Harbour []", "group:Alder/Harbour stops"},
+		{"group:Harbour", alder, onlyBirch.With(3, alder[3]), onlyBirch, "group:Alder/Harbour []", "group:Alder/Harbour stops"},
+		{"group:Harbour", Tree{3: top}, onlyBirch.With(3, top), onlyBirch, "groupid:3 []", "groupid:3 stops"},
+		{"group:Harbour", alder, onlyBirch.With(3, alder[3]), onlyBirch.With(5, alder[3]), "group:Alder/Harbour [5]", "group:Alder/Harbour [5]"},
+	} {
+		watching := c.last.Renew(bound(t, c.saved, c.text, search.Watch), nil)
+		acting := c.last.Renew(bound(t, c.saved, c.text, search.Act), nil)
+		got := [2]string{outcome(c.after, watching), outcome(c.after, bound(t, c.after, c.text, search.Act, acting))}
+		if got != [2]string{c.watching, c.savedAgain} {
+			t.Errorf("%s: got %q, want %q and %q", c.text, got, c.watching, c.savedAgain)
+		}
+	}
+}
+
 func TestRenewingWhatAnEarlierReleaseStored(t *testing.T) {
 	later := city.With(10, below("Future")).With(11, below("Hospital"))
 	for _, c := range []struct {
