@@ -83,6 +83,9 @@ func (s *Service) edit(ctx context.Context, by *access.Principal, d *definition,
 	}
 	r.Editor = editor{by.Home, by.User, user.Created}
 	names := s.binder(ctx, d.tenant)
+	if c.Filter == nil && r.Filter != "" { // another group may have taken a name that the stored text has
+		r.Filter = before.shown(names).Filter
+	}
 	isSame, err := r.bind(names, &before)
 	obstacle, err := asObstacle(err)
 	switch {

@@ -92,6 +92,9 @@ func (s *Reports) applyChange(ctx context.Context, by *access.Principal, d *defi
 		return nil
 	}
 	names := s.binder(ctx, d.tenant)
+	if c.Query == nil { // another group may have taken a name that the stored text has
+		r.Query = before.shownQuery(names.Show)
+	}
 	var err error
 	isSame := r.Query == before.Query || r.Query == before.shownQuery(names.Show)
 	if !isSame || r.Type != before.Type || r.Every != before.Every {
