@@ -97,6 +97,9 @@ func (s *Service) edit(ctx context.Context, by *access.Principal, d *definition,
 		return nil, invalid("filter", "%s", obstacle)
 	}
 	obstacle, err = groupObstacle(names, r)
+	if err == nil && obstacle == "" && !s.o.Selections.StoresBindings() {
+		err = r.saveGroups(ctx, names, s.bulk(d.tenant).Store())
+	}
 	switch {
 	case err != nil, obstacle != "" && r.Command == before.Command:
 		return nil, err

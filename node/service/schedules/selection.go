@@ -3,12 +3,15 @@ package schedules
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
+	"dormouse/node/service/campaigns"
 	"dormouse/node/service/selections"
 )
 
@@ -91,6 +94,25 @@ func (r *record) bind(names *selections.Binder, before *record) (isSame bool, er
 		err = names.CheckEach(r.selection())
 	}
 	return isSame && names.Check(earlier) == nil && names.Show(r.selection()) == names.Show(earlier), err
+}
+
+// saveGroups records the groups that a schedule names, as long as the format level does not let it store its bindings.
+func (r *record) saveGroups(ctx context.Context, names *selections.Binder, jobs *campaigns.Store) error {
+	tree, err := names.TreeFor(r.selection())
+	if err != nil {
+		return err
+	}
+	bound := tree.Renew(r.selection(), nil).Groups
+	for _, name := range slices.Sorted(maps.Keys(bound)) {
+		for _, ref := range bound[name] {
+			m, err := jobs.ReadGroup(ctx, ref.ID) // a node of the last release lists its groups without their creation times
+			if err != nil {
+				return err
+			}
+			r.Groups = append(r.Groups, savedGroup{ref.ID, m.Created.UnixMilli(), tree.Path(ref.ID)})
+		}
+	}
+	return nil
 }
 
 // shown returns the definition with the current names of its groups.
