@@ -92,7 +92,7 @@ func (x replacementRoutes) replace(_ http.ResponseWriter, r *http.Request, wante
 		return answer{}, err
 	}
 	if x.Coverage != nil {
-		err = x.Coverage.CheckReplacement(r.Context(), callerOf(r), old)
+		err = x.Coverage.CheckReplacement(r.Context(), callerOf(r), old, successor)
 	}
 	if err != nil {
 		return answer{}, err

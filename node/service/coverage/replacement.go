@@ -26,8 +26,8 @@ type succession struct {
 }
 
 // CheckReplacement is called before a replacement. Until the upgrade is finalized, the new device gets no line, so it returns a
-// format.ErrUpgrade if a stored selection names the old device.
-func (s *Service) CheckReplacement(ctx context.Context, by *access.Principal, old ids.Object) error {
+// format.ErrUpgrade if a stored selection names the old device, but not the new one.
+func (s *Service) CheckReplacement(ctx context.Context, by *access.Principal, old, successor ids.Object) error {
 	if s.Selections.StoresBindings() {
 		return nil
 	}
@@ -35,9 +35,13 @@ func (s *Service) CheckReplacement(ctx context.Context, by *access.Principal, ol
 	if err != nil {
 		return err
 	}
+	spare, err := s.Fleet(by.Tenant).DescribeDevice(successor, false)
+	if err != nil {
+		return err
+	}
 	stored, err := s.storedItems(ctx, by, selections.AnyUse)
 	for _, it := range stored {
-		if it.rule == nil && it.names(&device) {
+		if it.rule == nil && it.names(&device) && !it.names(&spare) {
 			return format.Require(format.Eighth, format.Ninth, "follow this replacement in the filter of "+it.Title())
 		}
 	}

@@ -61,7 +61,7 @@ type Service struct {
 // API is what the HTTP API needs of a Service.
 type API interface {
 	Preview(context.Context, *access.Principal, api.ConfigPlan) (api.ConfigEffects, error)
-	CheckReplacement(ctx context.Context, by *access.Principal, old ids.Object) error
+	CheckReplacement(ctx context.Context, by *access.Principal, old, successor ids.Object) error
 	Follow(ctx context.Context, by *access.Principal, old, successor ids.Object) (followed, warnings []string, err error)
 	Watch(*access.Principal) *Watch
 	Move(ctx context.Context, id ids.Object, to string, move func([]api.ErasureEntry) error) (warnings []string, err error)
