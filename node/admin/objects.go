@@ -153,8 +153,8 @@ func (s *site) deleteObject(w http.ResponseWriter, r *http.Request, id ids.Objec
 	m, err := s.in(r).Object(r.Context(), id)
 	isUnreadable := err != nil && !errors.Is(err, api.ErrNotFound)
 	if isUnreadable || m.Has("c8y_IsDeviceGroup") { // an unreadable object may be a group, whose removal can expire data
-		plan := api.ConfigPlan{Groups: []api.GroupChange{{ID: id, Removed: true}}}
-		return answer{}, s.regroupAndWarn(w, r, plan, func() error { return s.warnOfBlockedSchedules(w, r, remove) })
+		plan := api.ConfigPlan{Groups: []api.GroupChange{{ID: id, Removed: true, Cascades: c.Children}}}
+		return answer{}, s.regroupAndWarn(w, r, plan, remove)
 	}
 	return answer{}, s.removeAndWarn(w, r, id, remove)
 }

@@ -2,9 +2,7 @@ package admin
 
 import (
 	"net/http"
-	"slices"
 
-	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/schedules"
 )
@@ -79,24 +77,6 @@ var (
 		"warnings":  warningsNote,
 	}).enum("state", "active paused blocked").member("lastRun", scheduleRunSchema)
 )
-
-// warnOfBlockedSchedules calls change, and adds a Warning header for each schedule that it has blocked.
-func (s *site) warnOfBlockedSchedules(w http.ResponseWriter, r *http.Request, change func() error) error {
-	by := callerOf(r)
-	if s.BlockedSchedules == nil || by.Scope.Limited() || !by.Permissions.Has(access.OperationRead) {
-		return change()
-	}
-	before, _ := s.BlockedSchedules(r.Context(), by.Tenant) // the change does not depend on its warnings
-	err := change()
-	if err != nil {
-		return err
-	}
-	after, _ := s.BlockedSchedules(r.Context(), by.Tenant)
-	for _, one := range slices.DeleteFunc(after, func(one api.BlockedSchedule) bool { return one.Partly || slices.Contains(before, one) }) {
-		addWarningHeaders(w, []string{"The schedule " + one.Name + " starts no runs until it is saved again."})
-	}
-	return nil
-}
 
 func (h scheduleHandlers) list(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	all, err := h.service.List(r.Context(), callerOf(r).Tenant)

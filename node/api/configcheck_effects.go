@@ -60,6 +60,8 @@ type GroupChange struct {
 	ID      ids.Object `json:"id,string"`
 	Name    string     `json:"name,omitempty"`
 	Removed bool       `json:"removed,omitempty"`
+
+	Cascades bool `json:"-"` // the subgroups are removed too
 }
 
 // ConfigLink puts a device or a group into a group, or takes it out.

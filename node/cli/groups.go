@@ -61,11 +61,8 @@ func (inv *invocation) loadGroup(text string) (tree groupedit.Tree, group groups
 // changeGroups sends the requests of a change, unless planning it has failed.
 func (inv *invocation) changeGroups(requests []groupedit.Request, err error) error {
 	if err == nil {
-		warnings := groupedit.Preview(context.Background(), inv.api.client(), requests...)
+		inv.printWarnings(groupedit.Preview(context.Background(), inv.api.client(), requests...))
 		err = groupedit.Send(context.Background(), inv.api.withoutTimeout().client(), requests...) // a group can have any size
-		if err == nil {
-			inv.printWarnings(warnings)
-		}
 	}
 	return inv.api.explain(err)
 }

@@ -69,7 +69,9 @@ func (p *preview) planGroups() {
 	p.after = groups.Tree{}
 	maps.Copy(p.after, p.tree)
 	for _, g := range p.plan.Groups {
-		if g.Removed {
+		if g.Cascades {
+			p.after = p.after.After(groups.Change{Kind: groups.Removal, Group: g.ID, Cascades: true})
+		} else if g.Removed {
 			delete(p.after, g.ID)
 		} else if !p.after.Has(g.ID) {
 			p.after[g.ID] = groups.Group{Name: g.Name}
@@ -168,16 +170,17 @@ func (p *preview) reviewStored() error {
 // removedGroups returns the groups that an item names, and that the plan removes.
 func (p *preview) removedGroups(it item) (removed []ids.Object) {
 	for _, s := range it.Selections {
+		for _, v := range new(s.Search()).GroupValues() {
+			removed = append(removed, v.GroupID())
+		}
 		for _, refs := range s.Groups {
 			for _, ref := range refs {
-				if p.tree.Exists(ref) && !p.after.Has(ref.ID) {
-					removed = append(removed, ref.ID)
-				}
+				removed = append(removed, ref.ID)
 			}
 		}
 	}
 	slices.Sort(removed)
-	return removed
+	return slices.DeleteFunc(removed, func(id ids.Object) bool { return !p.tree.Has(id) || p.after.Has(id) })
 }
 
 // reviewStop warns about an item that the removal of a group stops, and reports whether it has done so.

@@ -146,8 +146,7 @@ func confirmRemoval(v *web.Visit) (web.View, error) {
 	return web.ConfirmationView(v, removesGroups, "groups", web.Confirmation{
 		Question: "Remove the group " + group.Path + "?", Button: "Remove group",
 		Effect: "Its devices and their data are kept, and its subgroups move to the top level. Users who are limited " +
-			"to this group or to a group above it lose access to them. Alarm rules and other filters that name the " +
-			"group no longer match its devices.",
+			"to this group or to a group above it lose access to them.",
 		Back:     web.Link{Name: group.Path, Address: web.GroupURL(group.ID)},
 		Command:  curlCommands(v, requests),
 		Warnings: groupedit.Preview(v.Context(), v.API(), requests...),

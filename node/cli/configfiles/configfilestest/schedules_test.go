@@ -45,7 +45,7 @@ func TestSchedules(t *testing.T) {
 	u.run(0, "bulk show 1", "Schedule battery")
 	u.run(0, "groups add Spare")
 	u.run(0, "schedules add spare --group Spare --cron @yearly read /3/0")
-	u.run(0, "groups remove Spare", "The schedule spare starts no runs")
+	u.run(0, "groups remove Spare", `The schedule spare names the group "Spare", so it stops`)
 	u.run(0, "groups add Spare")
 	u.run(1, "schedules run spare", "has been removed")
 	u.run(0, "schedules remove spare")
