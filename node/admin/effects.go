@@ -46,13 +46,16 @@ func EffectRoutes(service coverage.API) RouteSet {
 
 var (
 	plannedChangesSchema = schemaOf[api.ConfigPlan]("PlannedChanges", notes{
-		"items.selector": "The filter of an alarm rule, a decoder, a schedule or a subscription, or the query of a report.",
+		"items.selector": "The filter of an alarm rule, a schedule or a subscription, or the query of a report.",
+		"items.filters":  "The filters of a mapping's decoders.",
+		"show":           "Asks only how a search filter, which is given as the selector, would be shown once it was saved in this item.",
 		"items.rule":     "A retention rule. It stands for all stored rules that select the same data.",
 		"groups":         "The groups to remove, and the groups to create, with any unused IDs.",
 		"links":          "The devices and groups that join or leave groups.",
 		"undo":           "The new device of a replacement that is to be undone.",
 	}).enum("items.kind", "rules reports subscriptions retention schedules mappings")
 	effectsSchema = schemaOf[api.ConfigEffects]("Effects", notes{
+		"shown":            "The filter of the request's field show, with the current names of the groups to which it would be bound.",
 		"effects.lost":     "The number of devices that the item stops covering.",
 		"effects.dataLoss": "Describes the data that the change would delete.",
 		"effects.counts":   "The estimated number of measurements, events, alarms and operations that would expire.",

@@ -35,10 +35,12 @@ const (
 type ConfigItem struct {
 	Kind string `json:"kind"`
 	Name string `json:"name"`
-	// Selector is the filter of an alarm rule, a decoder, a schedule or a subscription, or the query of a report.
+	// Selector is the filter of an alarm rule, a schedule or a subscription, or the query of a report.
 	Selector string `json:"selector,omitempty"`
 	// Selection is the search filter of a subscription, whose Selector is a condition.
 	Selection string `json:"selection,omitempty"`
+	// Filters has the filters of a mapping's decoders.
+	Filters []string `json:"filters,omitempty"`
 	// Rule is set for a retention rule. It stands for all stored rules that select the same data.
 	Rule    *platform.RetentionRule `json:"rule,omitempty"`
 	Removed bool                    `json:"removed,omitempty"`
@@ -51,6 +53,8 @@ type ConfigPlan struct {
 	Links  []ConfigLink  `json:"links,omitempty"`
 	// Undo is the new device of a replacement that is to be undone.
 	Undo ids.Object `json:"undo,string,omitempty"`
+	// Show asks only how a search filter, which is given as the selector, would be shown once it was saved in an item.
+	Show *ConfigItem `json:"show,omitempty"`
 
 	SkipsExclusions bool `json:"-"` // the caller examines the exclusions of new selectors itself
 }
@@ -132,6 +136,7 @@ func Expiring(effects ...ConfigEffect) []platform.Effect {
 // ConfigEffects is the response to a ConfigPlan.
 type ConfigEffects struct {
 	Effects []ConfigEffect `json:"effects"`
+	Shown   string         `json:"shown,omitempty"` // see ConfigPlan.Show
 }
 
 // Warnings returns the effects as sentences, except for the losses of data, which need a confirmation instead.

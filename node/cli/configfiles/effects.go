@@ -3,11 +3,13 @@ package configfiles
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/jsontext"
+	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 )
 
@@ -22,11 +24,11 @@ func (s *session) reviewEffects(changes []*change) error {
 		if it.kind.name == api.ConfigGroups {
 			name = s.groups.addToPlan(&plan, c).String()
 		} else if it.kind.selector != "" {
-			planned, err := s.plannedItem(c)
+			planned, err := s.plannedItems(c)
 			if err != nil {
 				return err
 			}
-			plan.Items = append(plan.Items, planned)
+			plan.Items = append(plan.Items, planned...)
 		}
 		affected[[2]string{it.kind.name, name}] = it
 	}
@@ -59,18 +61,45 @@ func (s *session) assumeWorst(changes []*change) {
 	}
 }
 
-func (s *session) plannedItem(c *change) (api.ConfigItem, error) {
+func (s *session) plannedItems(c *change) ([]api.ConfigItem, error) {
 	it := c.item()
 	planned := api.ConfigItem{Kind: it.kind.name, Name: it.name, Removed: c.wanted == nil}
 	body := toObject(it.body)
 	_, err := s.translate(it.kind, body, toIDs)
-	if it.kind.name == api.ConfigRetention {
+	switch {
+	case it.kind.name == "types":
+		return plannedMappings(c, body), err
+	case it.kind.name == api.ConfigRetention:
 		planned.Rule = new(parseRetention(body))
-	} else {
+	case it.kind.name == api.ConfigSchedules && textOf(body["group"]) != "":
+		planned.Selector = search.GroupIDKey + ":" + textOf(body["group"])
+	default:
 		planned.Selector = textOf(body[it.kind.selector])
 		planned.Selection = textOf(body["selection"])
 	}
-	return planned, err
+	return []api.ConfigItem{planned}, err
+}
+
+// plannedMappings describes the mappings that the change of a device type saves or removes. The body has IDs.
+func plannedMappings(c *change, body object) (planned []api.ConfigItem) {
+	before := objectOf(c.stored.get("mappings"))
+	after := objectOf(c.wanted.get("mappings"))
+	all := object{}
+	maps.Copy(all, before)
+	maps.Copy(all, objectOf(body["mappings"]))
+	for _, resource := range sortedKeys(all) {
+		mapping := api.ConfigItem{Kind: api.ConfigMappings, Name: c.item().name + "/" + resource, Removed: after[resource] == nil}
+		actions := listOf(objectOf(all[resource])["customActions"])
+		for _, action := range actions {
+			if filter := textOf(objectOf(action)["filter"]); filter != "" {
+				mapping.Filters = append(mapping.Filters, filter)
+			}
+		}
+		if len(actions) > 0 && !equal(before[resource], after[resource]) {
+			planned = append(planned, mapping)
+		}
+	}
+	return planned
 }
 
 // addToPlan describes the change of a place, and returns the ID of its group.

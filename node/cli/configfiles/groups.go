@@ -35,6 +35,7 @@ type groupIndex struct {
 	paths  map[ids.Object]string // of each group's first place
 
 	spellings map[place]string // the path of a group at each folded place
+	planned   api.ConfigPlan   // creates the planned groups
 
 	uses   map[string]string // why a group must stay, by ID; nil until it is needed
 	pruned map[place]bool

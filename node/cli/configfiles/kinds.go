@@ -91,7 +91,7 @@ var kinds = []*kind{
 		prepare: prepareDecoder, checkRemoval: checkDecoderRemoval,
 	},
 	{
-		name: "types", noun: "device type", basic: true, path: api.ProtocolsPath, list: "deviceProtocols",
+		name: "types", noun: "device type", basic: true, path: api.ProtocolsPath, list: "deviceProtocols", selector: "mappings",
 		fields: "objectId version definition mappings", texts: "version definition type series unit text decoder filter value",
 		attachment: attachment{field: "definition", extension: ".xml", keyword: fromRegistry, read: readDefinitions},
 		identify:   identifyType, load: loadTypes, references: translateMappings,
@@ -140,7 +140,7 @@ var kinds = []*kind{
 		fromAPI: omitNotPaused, references: translateQuery, prepare: prepareReport, review: reviewReports,
 	},
 	{
-		name: "schedules", noun: "schedule", path: schedules.Path, list: "schedules",
+		name: "schedules", noun: "schedule", path: schedules.Path, list: "schedules", selector: "filter",
 		fields: "name command group filter includeUnknown cron timeZone maxDelay expiresAfter spacing paused",
 		status: "state reason groupPath editor nextRuns lastRun warnings",
 		texts:  "name command group filter cron timeZone maxDelay expiresAfter spacing",

@@ -8,6 +8,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"dormouse/node/api"
 )
 
 // Plan holds the changes that make a server match a folder, in the order in which they can be made.
@@ -102,6 +104,9 @@ func (p *Plan) planSaves(k *kind, wanted []*item) error {
 			p.s.report(it, err)
 		case differs:
 			p.changes = append(p.changes, &change{it, stored})
+			if k.name == api.ConfigGroups {
+				p.s.groups.addToPlan(&p.s.groups.planned, &change{it, stored})
+			}
 		default:
 			p.Unchanged++
 		}
@@ -122,7 +127,7 @@ func (s *session) compare(it, stored *item) (differs bool, err error) {
 		it.refs = stored.refs
 		return false, nil
 	}
-	it.refs, err = s.translate(k, it.body, toIDs)
+	it.refs, err = (&translator{s: s, to: toIDs, stored: stored}).translate(k, it.body)
 	if err == nil && k.prepare != nil {
 		err = k.prepare(s, it, stored)
 	}

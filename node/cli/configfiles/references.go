@@ -36,14 +36,18 @@ type references struct {
 // translator converts between the IDs of one server and names. It keeps the first error.
 type translator struct {
 	references
-	s   *session
-	to  direction
-	err error
+	s      *session
+	to     direction
+	stored *item // the server's version of the item that is being compared, or nil
+	err    error
 }
 
 // translate rewrites the references in an item's body.
 func (s *session) translate(k *kind, body object, to direction) (references, error) {
-	t := &translator{s: s, to: to}
+	return (&translator{s: s, to: to}).translate(k, body)
+}
+
+func (t *translator) translate(k *kind, body object) (references, error) {
 	if k.references != nil {
 		k.references(body, t)
 	}
@@ -115,6 +119,7 @@ func (t *translator) convertFilter(field, text string) string {
 		return values
 	})
 	if t.to == toIDs {
+		converted = t.spellAsStored(field, converted)
 		text = converted
 	}
 	t.filters = append(t.filters, fieldText{field, text})

@@ -36,6 +36,9 @@ func (s *Service) Preview(ctx context.Context, by *access.Principal, plan api.Co
 	}
 	p := &preview{counter: counter{review: r}, plan: plan}
 	p.planGroups()
+	if plan.Show != nil {
+		return api.ConfigEffects{Effects: r.effects, Shown: p.show(plan.Show)}, nil
+	}
 	for _, step := range []func() error{p.reviewStored, p.reviewSaved, p.reviewMembers, p.reviewData, p.reviewUndo} {
 		err := step()
 		if err != nil {
@@ -54,7 +57,11 @@ func (s *Service) checkPlan(by *access.Principal, plan api.ConfigPlan) error {
 	if len(plan.Groups)+len(plan.Links) > 0 || plan.Undo != 0 {
 		needs |= access.InventoryWrite
 	}
-	for _, it := range plan.Items {
+	items := plan.Items
+	if plan.Show != nil {
+		items = []api.ConfigItem{*plan.Show}
+	}
+	for _, it := range items {
 		use := s.useOf(it.Kind)
 		if use == nil || (use == retentionRules) != (it.Rule != nil) {
 			return api.RefuseField(api.ErrUnprocessable, "items", "the kind must be rules, mappings, schedules, reports, subscriptions "+
@@ -127,6 +134,19 @@ func (p *preview) saved(planned api.ConfigItem) (next, stored item) {
 	return next, stored
 }
 
+// show returns a filter as a stored item would show it after saving it.
+func (p *preview) show(planned *api.ConfigItem) string {
+	_, stored := p.saved(*planned)
+	if len(stored.Selections) == 0 {
+		return planned.Selector
+	}
+	bound, err := p.after.Bind(stored.Selections[0].WithText(planned.Selector), stored.Selections)
+	if err != nil {
+		return planned.Selector
+	}
+	return p.after.Show(bound)
+}
+
 // planned returns a stored item as it will be after the plan. The result stays is false if the plan removes it.
 func (p *preview) planned(stored item) (next item, stays bool) {
 	for _, it := range p.plan.Items {
@@ -151,8 +171,8 @@ func (p *preview) reviewStored() error {
 			continue
 		}
 		warnings := len(p.effects)
-		before := stored.meanings(p.tree)
-		after := next.meanings(p.after)
+		before := withoutAlike(stored.meanings(p.tree), next.meanings(p.after))
+		after := withoutAlike(next.meanings(p.after), stored.meanings(p.tree))
 		for i := range min(len(before), len(after)) {
 			err := p.reviewLoss(stored, before[i], after[i])
 			if err != nil {
@@ -165,6 +185,11 @@ func (p *preview) reviewStored() error {
 		}
 	}
 	return nil
+}
+
+// withoutAlike removes the selections that are also among the others, so that the order of an item's filters does not matter.
+func withoutAlike(all, others []selection) []selection {
+	return slices.DeleteFunc(all, func(s selection) bool { return slices.ContainsFunc(others, s.equals) })
 }
 
 // removedGroups returns the groups that an item names, and that the plan removes.
@@ -194,7 +219,7 @@ func (p *preview) reviewStop(it item) bool {
 }
 
 func (p *preview) reviewLoss(it item, before, after selection) error {
-	if before.equals(after) || after.isEverything() {
+	if after.isEverything() {
 		return nil
 	}
 	had, lost, err := p.compare(before, after)
@@ -215,28 +240,30 @@ func (p *preview) reviewLoss(it item, before, after selection) error {
 func (p *preview) reviewSaved() error {
 	for _, planned := range p.plan.Items {
 		it, stored := p.saved(planned)
-		s := it.meanings(p.after)[0]
-		if planned.Removed || s.isEverything() || it.rule == nil && slices.ContainsFunc(stored.meanings(p.after), s.equals) {
-			continue
-		}
-		total, err := p.count()
-		if err == nil && total > 0 { // a configuration is often applied before the first device is added
-			err = p.reviewSelector(it, s)
-		}
-		if errors.Is(err, errUncounted) {
-			p.warn(it, 0, " was not checked, because its devices could not be counted.")
-		} else if err != nil {
-			return err
+		for i, s := range it.meanings(p.after) {
+			if planned.Removed || s.isEverything() || it.rule == nil && slices.ContainsFunc(stored.meanings(p.after), s.equals) {
+				continue
+			}
+			total, err := p.count()
+			if err == nil && total > 0 { // a configuration is often applied before the first device is added
+				err = p.reviewSelector(it, i, s)
+			}
+			if errors.Is(err, errUncounted) {
+				p.warn(it, 0, " was not checked, because its devices could not be counted.")
+			} else if err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-func (p *preview) reviewSelector(it item, s selection) error {
+// reviewSelector examines s, which is the meaning of the item's filter with the given index.
+func (p *preview) reviewSelector(it item, index int, s selection) error {
 	ctx, cancel := context.WithTimeout(p.ctx, countTries*countPause)
 	defer cancel()
 	if !p.plan.SkipsExclusions && it.rule == nil {
-		for _, warning := range CheckFilter(ctx, p.fleet.Find, it.Selections[0].Text).Warnings {
+		for _, warning := range CheckFilter(ctx, p.fleet.Find, it.Selections[index].Text).Warnings {
 			p.warn(it, 0, ": %s", warning)
 		}
 	}

@@ -14,9 +14,12 @@ import (
 
 func (s *Service) declareSelections(r *selections.Registry) *selections.Use {
 	return r.Declare(selections.Use{
-		Kind: api.ConfigMappings, Noun: "decoder in the mapping", IsPerMessage: true, List: s.listSelections,
-		Plan: func(it api.ConfigItem) selections.Item {
-			return selections.Item{Selections: search.Selections{{Text: it.Selector}}}
+		Kind: api.ConfigMappings, Noun: "decoder in the mapping", Needs: access.ProtocolRead, IsPerMessage: true, List: s.listSelections,
+		Plan: func(it api.ConfigItem) (planned selections.Item) {
+			for _, text := range it.Filters {
+				planned.Selections = append(planned.Selections, search.Selection{Text: text})
+			}
+			return planned
 		},
 	})
 }
