@@ -14,6 +14,7 @@ import (
 	"dormouse/node/ops/certs"
 	"dormouse/node/ops/doctor"
 	"dormouse/node/ops/peers"
+	"dormouse/node/service/selections"
 )
 
 // examiner implements api.Doctor. It collects the facts about the cluster that package doctor
@@ -47,6 +48,7 @@ func (e examiner) Diagnose(ctx context.Context, cachedScans bool) (api.Diagnosis
 		})
 	}
 	asking.Go(func() { facts.Subscriptions, facts.SubscriptionsUnread = e.readSubscriptions(ctx) })
+	asking.Go(func() { facts.Selections, facts.SelectionsUnread = e.examineSelections(ctx) })
 	asking.Go(func() { facts.DTLS = e.a.certificateSources().ReadDTLS(ctx) })
 	facts.TenantsKeepingOperations = e.a.tenantsKeepingOperations()
 	misleading, err := e.a.schedules.Misleading()
@@ -78,6 +80,18 @@ func (e examiner) readSubscriptions(ctx context.Context) (all []doctor.Subscript
 	tenants, err := e.a.allTenants()
 	all, incomplete = doctor.ReadSubscriptions(ctx, e.a.subscriptions, tenants)
 	return all, incomplete || err != nil
+}
+
+func (e examiner) examineSelections(ctx context.Context) (all []selections.Finding, incomplete bool) {
+	ctx, cancel := context.WithTimeout(ctx, doctor.StatusTimeout)
+	defer cancel()
+	tenants, err := e.a.allTenants()
+	for _, tenant := range tenants {
+		findings, failure := e.a.selections.Examine(ctx, tenant)
+		all = append(all, findings...)
+		err = cmp.Or(err, failure)
+	}
+	return all, err != nil
 }
 
 // report returns this node's contribution to the cluster's health report: its version, settings,

@@ -11,6 +11,7 @@ import (
 	"dormouse/node/ops/health"
 	"dormouse/node/ops/sealkeys"
 	"dormouse/node/service/schedules"
+	"dormouse/node/service/selections"
 )
 
 // Facts holds the information that one node has gathered about its cluster, as the input to Diagnose.
@@ -28,6 +29,9 @@ type Facts struct {
 
 	MisleadingSchedules []schedules.Misleading // of all tenants
 	SchedulesUnread     bool                   // some schedules could not be read
+
+	Selections       []selections.Finding // of all tenants
+	SelectionsUnread bool                 // some selections could not be examined
 
 	DTLS   DTLS
 	Health health.Model
@@ -95,6 +99,7 @@ const (
 	topicRetention     = "retention"
 	topicSubscriptions = "subscriptions"
 	topicSchedules     = "schedules"
+	topicSelections    = "selections"
 	topicObservations  = "observations"
 	topicSessions      = "sessions"
 	topicBootstrap     = "bootstrap"
@@ -133,6 +138,7 @@ func Diagnose(f Facts) api.Diagnosis {
 		{topicRetention, false, e.checkRetention},
 		{topicSubscriptions, false, e.checkSubscriptions},
 		{topicSchedules, false, e.checkSchedules},
+		{topicSelections, false, e.checkSelections},
 		{topicObservations, true, e.checkObservations},
 		{topicSessions, true, e.checkSessions},
 		{topicBootstrap, true, e.checkBootstrap},

@@ -37,27 +37,44 @@ func (v view) lineAfter(old *records) (line search.Predecessors, err error) {
 // Successors returns the endpoint names of the devices whose lines contain the device with the given endpoint name or ID. If
 // the fleet is narrowed to a scope, it stops at the first device outside that scope.
 func (f *Fleet) Successors(_ context.Context, name string) (endpoints []string, err error) {
-	v := f.request()
-	device, found, err := v.records(f.env.Key.Endpoint(name))
+	endpoints, _, err = f.request().followLines(name)
+	return endpoints, err
+}
+
+// UnfollowedReplacement returns the endpoint names of the replacement at which Successors ends because an earlier release has
+// recorded it without a line. Both are empty if there is no such replacement.
+func (f *Fleet) UnfollowedReplacement(_ context.Context, name string) (old, successor string, err error) {
+	_, p, err := f.request().followLines(name)
+	if p == nil {
+		return "", "", err
+	}
+	return p.old.Record.Name, p.successor.Record.Name, err
+}
+
+func (v view) followLines(name string) (endpoints []string, withoutLine *devicePair, err error) {
+	device, found, err := v.records(v.env.Key.Endpoint(name))
 	if id, notID := ids.ParseObject(name); err == nil && !found && notID == nil {
 		device, found, err = v.records(id.Endpoint())
 	}
 	if err != nil || !found {
-		return nil, err
+		return nil, nil, err
 	}
 	for next := &device; next != nil && len(endpoints) <= search.MaxPredecessors; {
 		isVisible, err := v.isInScope(next.ID.Object())
 		if err != nil || !isVisible {
-			return endpoints, err
+			return endpoints, nil, err
 		}
 		if next != &device {
 			endpoints = append(endpoints, next.Record.Name)
 		}
 		p, err := v.pairOf(next, false)
-		if err != nil || !p.isTakenOver() || len(p.successor.Record.Replacement().Previous.Line) == 0 {
-			return endpoints, err
+		if err != nil || !p.isTakenOver() {
+			return endpoints, nil, err
+		}
+		if len(p.successor.Record.Replacement().Previous.Line) == 0 {
+			return endpoints, &p, nil
 		}
 		next = p.successor
 	}
-	return endpoints, nil
+	return endpoints, nil, nil
 }

@@ -20,6 +20,7 @@ type Fleet interface {
 	Object(context.Context, ids.Object) (platform.ManagedObject, error)
 	Find(context.Context, search.Search, api.Page) (api.Found, error)
 	Successors(ctx context.Context, device string) (endpoints []string, err error)
+	UnfollowedReplacement(ctx context.Context, device string) (old, successor string, err error)
 }
 
 // Options holds the dependencies of a Registry.

@@ -48,3 +48,8 @@ func (Groups) Successors(context.Context, string) ([]string, error) { return nil
 
 // RejectDynamicGroups accepts everything, because there are no dynamic groups.
 func (Groups) RejectDynamicGroups(context.Context, ...search.Value) error { return nil }
+
+// UnfollowedReplacement implements selections.Fleet.
+func (Groups) UnfollowedReplacement(context.Context, string) (old, successor string, err error) {
+	return "", "", nil
+}
