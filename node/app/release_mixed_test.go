@@ -72,8 +72,8 @@ func (m *mixedCluster) defineSchedule() {
 	m.checks = append(m.checks, func() { m.old.await(runs, result) })
 }
 
-// defineRuleAndRenameItsGroup raises alarms on devices of all nodes. They must stay open through the rename
-// of their group and the rest of the upgrade.
+// defineRuleAndRenameItsGroup raises alarms on devices of all nodes. They must stay open through the rest
+// of the upgrade, and through the rename of their group, which has to wait until then.
 func (m *mixedCluster) defineRuleAndRenameItsGroup() {
 	const devices = 6
 	group := m.new.addGroup("Cold room")
@@ -85,7 +85,10 @@ func (m *mixedCluster) defineRuleAndRenameItsGroup() {
 	}
 	open := slices.Repeat([]string{"Rule_warm_0 CRITICAL ACTIVE"}, devices)
 	m.old.awaitAlarms(open...)
-	m.new.renameGroup(group, "Freezers")
-	m.old.await(alarmrules.Path+"/warm", `"filter":"group:Freezers"`)
-	m.checks = append(m.checks, func() { m.new.awaitAlarms(open...) })
+	m.new.expectStatus(http.StatusConflict, http.MethodPut, platform.ObjectsPath+"/"+group, `{"name":"Freezers"}`)
+	m.checks = append(m.checks, func() {
+		m.new.renameGroup(group, "Freezers")
+		m.old.await(alarmrules.Path+"/warm", `"filter":"group:Freezers"`)
+		m.new.awaitAlarms(open...)
+	})
 }

@@ -45,6 +45,7 @@ func (v *visit) storeSchedule() {
 
 // resumeSchedule lets the waiting run finish, and starts another one.
 func (v *visit) resumeSchedule() {
+	v.awaitBinding("schedule/battery")
 	if v.Restored {
 		v.await(schedulePath, `"state":"paused"`)
 		v.do(http.MethodPut, schedulePath, `{"paused":false}`)

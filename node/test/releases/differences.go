@@ -80,6 +80,8 @@ func (d *Data) withoutAdditions(at string, want, got []any) []any {
 		return got[:min(len(got), len(want))]
 	case at == ".alarms" && d.Restored:
 		return slices.DeleteFunc(got, isGapAlarm)
+	case at == ".auditRecords":
+		return withoutBindings(want, got)
 	case at == ".entries": // a timeline shows the time in which the nodes were stopped
 		return withoutNew(want, got, "kind", platform.TimelineOutage)
 	case at == ".gaps" && d.Restored:

@@ -71,8 +71,12 @@ func (v *visit) storeAlarmRule() {
 	v.watch(v.Notes["rule's alarm"], alarmrules.Path+"/warm")
 }
 
-// resumeAlarmRule checks that the alarm survives a rename of the group, and is cleared when its cause ends.
+// resumeAlarmRule checks that the rule has been bound to its group, so that a namesake stays outside. The alarm must survive a
+// rename of the group, and is cleared when its cause ends.
 func (v *visit) resumeAlarmRule() {
+	v.awaitBinding("alarmRule/warm")
+	v.addGroup("Harbour")
+	v.await(alarmrules.Path+"/warm", `"filter":"groupid:`+v.Notes["rule's group"]+`"`)
 	v.do(http.MethodPut, platform.ObjectsPath+"/"+v.Notes["rule's group"], `{"name":"Docks"}`)
 	v.await(alarmrules.Path+"/warm", `"filter":"group:Docks"`)
 	fridge := v.wake("fridge")

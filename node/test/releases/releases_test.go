@@ -128,6 +128,9 @@ func useNode(t *testing.T, n *node, d *Data) {
 	n.awaitReady()
 	management.await(written, "written today")
 	d.Compare(t, "after a restart", n.api)
+	if group := d.Notes["rule's group"]; group != "" { // the rule could not follow the rename yet
+		administratorOf(t, n.api, "acme").expectStatus(http.StatusConflict, http.MethodPut, platform.ObjectsPath+"/"+group, `{"name":"Docks"}`)
+	}
 
 	management.awaitStatus(http.StatusOK, http.MethodPost, "/cluster/format/finalize")
 	n.awaitLevel(int(format.Program().Newest))
