@@ -16,6 +16,7 @@ import (
 	"dormouse/actors/session"
 	"dormouse/actors/shell"
 	"dormouse/cluster/shards"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/admin"
@@ -116,6 +117,8 @@ type Options struct {
 	linger time.Duration
 	// keepsLeaders is peers.Options.KeepsLeaders.
 	keepsLeaders func() bool
+	// foundingLevel, where set, lets a test give new data an earlier format level.
+	foundingLevel format.Level
 }
 
 // App is one node. New opens the data and binds the CoAP sockets; Start serves;

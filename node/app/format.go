@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -13,11 +14,11 @@ import (
 
 // openFormats refuses data that this program does not read, before anything is
 // written. New data of a node that founds a cluster begin at the newest level.
-func (a *App) openFormats(Options) (err error) {
+func (a *App) openFormats(o Options) (err error) {
 	var told format.Level
 	if a.welcome != nil {
 		told = a.welcome.Level
-	} else if err := a.foundFormat(); err != nil {
+	} else if err := a.foundFormat(cmp.Or(o.foundingLevel, format.Program().Newest)); err != nil {
 		return err
 	}
 	if a.formats, err = peers.OpenFormats(format.Program(), a.store, told); err != nil {
@@ -27,7 +28,7 @@ func (a *App) openFormats(Options) (err error) {
 	return a.storeFloor()
 }
 
-func (a *App) foundFormat() error {
+func (a *App) foundFormat(level format.Level) error {
 	self, _, err := peers.ReadSelf(a.store)
 	if err != nil || self.ID != 0 {
 		return err
@@ -37,7 +38,7 @@ func (a *App) foundFormat() error {
 		return err
 	}
 	b := new(wire.Batch)
-	peers.FoundLevel(b, format.Program().Newest)
+	peers.FoundLevel(b, level)
 	retention.Found(b)
 	return a.writeNode(b)
 }
