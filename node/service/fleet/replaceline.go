@@ -1,7 +1,10 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"slices"
 
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -36,8 +39,20 @@ func (v view) lineAfter(old *records) (line search.Predecessors, err error) {
 
 // Successors returns the endpoint names of the devices whose lines contain the device with the given endpoint name or ID. If
 // the fleet is narrowed to a scope, it stops at the first device outside that scope.
-func (f *Fleet) Successors(_ context.Context, name string) (endpoints []string, err error) {
+func (f *Fleet) Successors(ctx context.Context, name string) (endpoints []string, err error) {
 	endpoints, _, err = f.request().followLines(name)
+	if !errors.Is(err, api.ErrNotFound) {
+		return endpoints, err
+	}
+	if f.scope != nil || f.env.FormatLevel() < format.Ninth {
+		return nil, nil
+	}
+	// The device may have been deleted, so that only the lines of its successors still have it.
+	line := search.Word{Key: search.Line, Values: []search.Value{{Text: name}}}
+	found, err := f.Find(ctx, search.Search{Words: []search.Word{line}, Order: search.New, NamesOnly: true}, api.Page{Size: search.MaxPredecessors})
+	for _, d := range slices.Backward(found.Devices) {
+		endpoints = append(endpoints, d.Endpoint)
+	}
 	return endpoints, err
 }
 
@@ -46,18 +61,19 @@ func (f *Fleet) Successors(_ context.Context, name string) (endpoints []string, 
 func (f *Fleet) UnfollowedReplacement(_ context.Context, name string) (old, successor string, err error) {
 	_, p, err := f.request().followLines(name)
 	if p == nil {
-		return "", "", err
+		return "", "", unlessGone(err)
 	}
 	return p.old.Record.Name, p.successor.Record.Name, err
 }
 
+// followLines returns api.ErrNotFound if no device has the given endpoint name or ID.
 func (v view) followLines(name string) (endpoints []string, withoutLine *devicePair, err error) {
 	device, found, err := v.records(v.env.Key.Endpoint(name))
 	if id, notID := ids.ParseObject(name); err == nil && !found && notID == nil {
 		device, found, err = v.records(id.Endpoint())
 	}
 	if err != nil || !found {
-		return nil, nil, err
+		return nil, nil, cmp.Or(err, api.ErrNotFound)
 	}
 	for next := &device; next != nil && len(endpoints) <= search.MaxPredecessors; {
 		isVisible, err := v.isInScope(next.ID.Object())
