@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// selectingFiles are a rule, a decoder, a schedule and a report that name the group Alder/Quay.
+// selectingFiles are a rule, a decoder, a schedule, a subscription and a report that name the group Alder/Quay.
 var selectingFiles = map[string]string{
 	"groups/quay.yaml":   "path: Alder/Quay\n",
 	"groups/birch.yaml":  "path: Birch\n",
@@ -15,6 +15,8 @@ var selectingFiles = map[string]string{
 	"types/3303.yaml": "objectId: 3303\nversion: \"1.1\"\ndefinition: registry\n" +
 		"mappings:\n  5701:\n    customActions:\n      - decoder: tank\n        filter: group:Quay\n",
 	"schedules/read.yaml": "name: read\ncommand: read /3/0/9\nfilter: group:Quay\ncron: 30 2 29 2 *\n",
+	"subscriptions/feed.yaml": "name: feed\nkinds: [events]\nselection: group:Quay\npaused: true\n" +
+		"target: {type: webhook, url: \"http://127.0.0.1:32648/\", secret: \"${SUBSCRIPTION_FEED_SECRET}\"}\n",
 	"reports/bill.yaml": "name: bill\ntype: consumption\nquery: series=W.use&unit=l&kind=total&q=group:Quay\n" +
 		"to: [alder@example.com]\npaused: true\n",
 }
@@ -22,6 +24,7 @@ var selectingFiles = map[string]string{
 func startWithSelections(t *testing.T) *user {
 	u := startNode(t)
 	u.dir = t.TempDir()
+	u.env["SUBSCRIPTION_FEED_SECRET"] = secrets["SUBSCRIPTION_ERP_SECRET"]
 	for file, text := range selectingFiles {
 		u.write(file, text)
 	}
@@ -36,8 +39,8 @@ func (u *user) expectExportedFilters(want string) {
 	for _, text := range u.with("", "").export() {
 		all += text
 	}
-	if strings.Count(all, want+"\n") != 4 {
-		u.Errorf("the export does not have %s four times:\n%s", want, all)
+	if strings.Count(all, want+"\n") != 5 {
+		u.Errorf("the export does not have %s five times:\n%s", want, all)
 	}
 }
 
@@ -59,6 +62,8 @@ func TestFilesKeepTheirGroups(t *testing.T) {
 	copied.export()
 	other := startNode(t)
 	other.dir = copied.dir
+	other.env["SUBSCRIPTION_FEED_SECRET"] = secrets["SUBSCRIPTION_ERP_SECRET"]
+	other.edit("subscriptions/feed.yaml", "name: feed\n", "name: feed\npaused: true\n")
 	other.edit("reports/bill.yaml", "name: bill\n", "name: bill\npaused: true\n")
 	other.run(0, "apply DIR")
 	other.expectExportedFilters("group:Alder/Quay")
