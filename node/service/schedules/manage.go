@@ -83,10 +83,16 @@ func (s *Service) edit(ctx context.Context, by *access.Principal, d *definition,
 	}
 	r.Editor = editor{by.Home, by.User, user.Created}
 	names := s.binder(ctx, d.tenant)
-	if c.Filter == nil && r.Filter != "" { // another group may have taken a name that the stored text has
+	omitsFilter := c.Filter == nil && r.Filter != ""
+	if omitsFilter { // another group may have taken a name that the stored text has
 		r.Filter = before.shown(names).Filter
 	}
 	isSame, err := r.bind(names, &before)
+	if omitsFilter && isSame {
+		r.Filter = before.Filter
+		r.Selections = before.Selections
+		r.Groups = before.Groups
+	}
 	obstacle, err := asObstacle(err)
 	switch {
 	case err != nil:
@@ -97,7 +103,7 @@ func (s *Service) edit(ctx context.Context, by *access.Principal, d *definition,
 		return nil, invalid("filter", "%s", obstacle)
 	}
 	obstacle, err = groupObstacle(names, r)
-	if err == nil && obstacle == "" && !s.o.Selections.StoresBindings() {
+	if err == nil && obstacle == "" && r.Groups == nil && !s.o.Selections.StoresBindings() {
 		err = r.saveGroups(ctx, names, s.bulk(d.tenant).Store())
 	}
 	switch {

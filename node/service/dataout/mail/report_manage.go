@@ -92,7 +92,9 @@ func (s *Reports) applyChange(ctx context.Context, by *access.Principal, d *defi
 		return nil
 	}
 	names := s.binder(ctx, d.tenant)
-	if c.Query == nil { // another group may have taken a name that the stored text has
+	// Another group may have taken a name in the stored text, so an omitted query is bound again only if it has lost a group.
+	keepsBinding := c.Query == nil && names.Check(before.selection()) == nil
+	if c.Query == nil && !keepsBinding {
 		r.Query = before.shownQuery(names.Show)
 	}
 	var err error
@@ -100,7 +102,7 @@ func (s *Reports) applyChange(ctx context.Context, by *access.Principal, d *defi
 	if !isSame || r.Type != before.Type || r.Every != before.Every {
 		err = s.checkQuery(ctx, d, mustExist)
 	}
-	if err == nil && mustExist {
+	if err == nil && mustExist && !keepsBinding {
 		err = r.bind(names, &before)
 	}
 	if err == nil && mustExist && !isSame {
