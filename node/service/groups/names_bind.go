@@ -74,6 +74,20 @@ func knownValues(earlier search.Selections) search.BoundGroups {
 	return known
 }
 
+// boundAmong returns those of some groups to which the earlier selections have bound an exclusion, or else an inclusion.
+func boundAmong(earlier search.Selections, isExclusion bool, groups []ids.Object) (refs []search.GroupRef) {
+	for _, s := range earlier {
+		for _, w := range s.GroupTerms() {
+			for _, v := range w.Values {
+				if w.Not == isExclusion {
+					refs = append(refs, s.Groups[v.Name()]...)
+				}
+			}
+		}
+	}
+	return slices.DeleteFunc(refs, func(ref search.GroupRef) bool { return !slices.Contains(groups, ref.ID) })
+}
+
 // Bind binds the names in a selection that is being saved. The argument earlier has the selections that its item had so far.
 //
 // A value of an earlier selection keeps its groups, unless its name has since passed to other groups. So an unchanged request
@@ -89,6 +103,9 @@ func (t Tree) Bind(s search.Selection, earlier search.Selections) (search.Select
 		for _, v := range w.Values {
 			refs, isKnown := known[v.Name()]
 			named := t.Match(&v)
+			if !isKnown {
+				refs = boundAmong(earlier, w.Not, named) // the item may have been saved with another spelling in between
+			}
 			kept := t.existing(refs)
 			if len(kept) == 0 && hadNamesake(&v, refs) {
 				named = t.existing(t.renewed(search.Watch, v.Name(), refs))

@@ -112,6 +112,14 @@ func TestSavingAgain(t *testing.T) {
 	}
 }
 
+func TestSavingAnEarlierSpellingTakesNoNamesake(t *testing.T) {
+	tree := city.With(10, below("Ward", 4))
+	exact := bound(t, tree, "group:North/Hospital/Ward", search.Act)
+	if got := outcome(tree, bound(t, tree, "group:Ward", search.Act, exact)); got != "group:North/Hospital/Ward [3]" {
+		t.Errorf("got %s", got)
+	}
+}
+
 func TestNamesakeDoesNotTakeThePlaceOfARemovedGroup(t *testing.T) {
 	top := Group{Name: "Harbour", Created: 1}
 	alder := Tree{1: {Name: "Alder"}, 2: {Name: "Birch"}, 3: below("Harbour", 1)}
