@@ -127,7 +127,8 @@ func (s *session) compare(it, stored *item) (differs bool, err error) {
 		it.refs = stored.refs
 		return false, nil
 	}
-	it.refs, err = (&translator{s: s, to: toIDs, stored: stored}).translate(k, it.body)
+	typed := map[fieldText]string{}
+	it.refs, err = (&translator{s: s, to: toIDs, stored: stored, typed: typed}).translate(k, it.body)
 	if err == nil && k.prepare != nil {
 		err = k.prepare(s, it, stored)
 	}
@@ -140,10 +141,11 @@ func (s *session) compare(it, stored *item) (differs bool, err error) {
 	if it.request == nil {
 		it.request = toObject(it.body)
 	}
-	for _, body := range []object{it.body, it.request} { // new groups have only provisional IDs so far
-		if _, err := s.translate(k, body, toNames); err != nil {
-			return false, err
-		}
+	// New groups have only provisional IDs so far. The request has the file's spelling, so that the server goes on knowing it.
+	_, bodyErr := s.translate(k, it.body, toNames)
+	_, requestErr := (&translator{s: s, to: toNames, typed: typed}).translate(k, it.request)
+	if err := cmp.Or(bodyErr, requestErr); err != nil {
+		return false, err
 	}
 	if stored == nil && it.isEmpty || it.matches(stored) && !it.secretsDiffer {
 		return false, nil

@@ -39,7 +39,9 @@ type translator struct {
 	s      *session
 	to     direction
 	stored *item // the server's version of the item that is being compared, or nil
-	err    error
+	// typed has the file's spelling of each filter that spellAsStored has replaced.
+	typed map[fieldText]string
+	err   error
 }
 
 // translate rewrites the references in an item's body.
@@ -101,6 +103,9 @@ func objectPath(id ids.Object) string { return platform.ObjectsPath + "/" + id.S
 
 // convertFilter translates the groups that a search filter selects by their IDs.
 func (t *translator) convertFilter(field, text string) string {
+	if t.to == toNames {
+		text = cmp.Or(t.typed[fieldText{field, text}], text)
+	}
 	converted := search.EditGroups(text, func(values []search.Value) []search.Value {
 		for i, v := range values {
 			path, hasPath := t.s.groups.paths[v.GroupID()]

@@ -27,6 +27,7 @@ func (t *translator) spellAsStored(field, filter string) string {
 	}
 	shown := t.showOnceSaved(field, filter)
 	if search.EditGroups(shown, t.s.groups.identify) == search.EditGroups(stored, t.s.groups.identify) {
+		t.typed[fieldText{field, stored}] = filter
 		return stored
 	}
 	return filter

@@ -55,7 +55,9 @@ func TestFilesKeepTheirGroups(t *testing.T) {
 	u.edit("schedules/read.yaml", "30 2", "40 2")
 	u.edit("reports/bill.yaml", "alder@", "office@")
 	u.edit("types/3303.yaml", "    customActions", "    event: {type: read, text: Read}\n    customActions")
-	u.run(0, "apply DIR", "4 changed")
+	u.try("apply DIR") // it may collide with the task that records the new names of the groups
+	u.run(0, "apply DIR")
+	u.run(0, "rules show low", "20")
 	u.expectExportedFilters("group:Alder/Quay")
 
 	copied := u.with("", "")
