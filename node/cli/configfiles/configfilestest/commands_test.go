@@ -182,7 +182,7 @@ func TestDataLossAndPruning(t *testing.T) {
 	u.write("rules/a.yaml", "name: a\nfilter: group:named\npath: /33000/0/1\nfield: a\nlevels: [{severity: MINOR, above: 1}]")
 	u.run(0, "apply DIR", "1 created, 0 changed, 0 removed")
 	u.run(1, "apply DIR --prune", "remove the subscription erp", "would be kept for a shorter time, and 1 of them from")
-	u.run(0, "apply DIR --prune --allow-data-loss", "it has devices", "a user is limited", "a saved view", "rule a reads it", "33000/1.0 uses it")
+	u.run(0, "apply DIR --prune --allow-data-loss", "it has devices", "a user's limit names it", "a saved view", "rule a reads it", "33000/1.0 uses it")
 	u.edit("rules/a.yaml", "/33000/0/1", "/3/0/9")
 	u.run(0, "apply DIR --prune --allow-data-loss")
 	u.run(0, "diff DIR --prune")

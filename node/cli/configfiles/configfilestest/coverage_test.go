@@ -77,11 +77,16 @@ func (u *user) covered() map[string][]string {
 	all := u.find("")
 	addNamed := func(item string, text any) {
 		for _, id := range regexp.MustCompile(`\d+`).FindAllString(fmt.Sprint(text), -1) {
-			covered[item] = append(covered[item], all[id])
+			if item == "retention rule" {
+				covered[item] = append(covered[item], all[id])
+			} else {
+				covered[item] = slices.AppendSeq(covered[item], maps.Values(u.find("line:"+id)))
+			}
 		}
 	}
 	for _, rule := range u.listOf(alarmrules.Path, "alarmRules") {
-		covered[fmt.Sprint("alarm rule ", rule["name"])] = slices.Collect(maps.Values(u.find(rule["filter"].(string))))
+		filter := strings.Replace(rule["filter"].(string), "m00", "line:m00", 1) // a rule follows replacements
+		covered[fmt.Sprint("alarm rule ", rule["name"])] = slices.Collect(maps.Values(u.find(filter)))
 	}
 	for _, report := range u.listOf(mail.ReportsPath, "reports") {
 		item := fmt.Sprint("report ", report["name"])
@@ -176,16 +181,15 @@ func TestReplacementTakesThePlaceOfTheOldDevice(t *testing.T) {
 	if fmt.Sprint(spare["limits"]) != "map[low:35]" || spare["type"] != "water" {
 		t.Errorf("the new device is %v", spare)
 	}
-	u.call("POST", subscriptions.Path, `{"name":"named","kinds":["alarms"],"filter":"name eq 'm01'","target":{"type":"webhook","url":"http://127.0.0.1:32648/"}}`)
-	u.run(0, "devices replace m01 s1", "warning: The report by-source covers m01, but not s1", "subscription named mentions m01")
-	u.run(0, "devices replace m02 s2", "subscription by-id now also covers s2", "partly now treats s2 like m02")
-	u.run(1, "diff DIR --prune", "rule by-name loses 1 of its 2 devices", "subscription by-id names m02, but not s2", "DATA LOSS: 1 measurement would be kept for a shorter time")
+	u.run(0, "devices replace m01 s1", "report by-source now also covers s1")
+	u.run(0, "devices replace m02 s2", "subscription by-id now also covers s2", "subscription partly now also covers s2")
+	u.run(1, "diff DIR --prune", "DATA LOSS: 1 measurement would be kept for a shorter time")
 
-	u.run(0, "devices undo-replace m00", "rule by-type loses s0", "rule by-name continues to name s0", "delete the measurement")
+	u.run(0, "devices undo-replace m00", "rule by-type loses s0", "rule by-name loses s0", "delete the measurement")
 	if len(u.find("s0 type:water")) > 0 || len(u.covered()["retention rule"]) != 2 {
 		t.Errorf("after the undo, the items cover %v", u.covered())
 	}
-	u.run(0, "devices replace m00 t1", "may also match other devices")
+	u.run(0, "devices replace m00 t1", "rule by-name now also covers t1")
 }
 
 func TestChangesNameTheirEffects(t *testing.T) {
@@ -202,7 +206,7 @@ func TestChangesNameTheirEffects(t *testing.T) {
 	u.run(0, "groups unassign North m03", "rule by-group loses 1 device")
 	u.write("types.csv", "endpoint id;type\nm00;gas\nm03;water\n")
 	u.run(0, "devices import --update DIR/types.csv", "rule by-type loses 1 device")
-	u.run(0, "groups remove South", "report by-filter loses 2 of its 2 devices")
+	u.run(0, "groups remove South", `report by-filter names the group "South", so it stops`)
 	u.run(0, "devices remove m01", "report by-source loses 1 device")
 
 	u.export()
@@ -211,7 +215,7 @@ func TestChangesNameTheirEffects(t *testing.T) {
 	u.call("POST", "/event/events", fmt.Sprintf(`{"source":{"id":%q},"time":%q,"type":"note","text":"Note"}`, strings.TrimSpace(totals), time.Now().Format(time.RFC3339)))
 	u.call("POST", platform.BulkOperationsPath, fmt.Sprintf(`{"groupId":%q,"startDate":%q,"operationPrototype":{"c8y_Restart":{}}}`,
 		strings.TrimSpace(tonight), time.Now().Add(time.Hour).Format(time.RFC3339)))
-	u.run(1, "apply DIR --prune", "to remove the group Totals, add --allow-data-loss", "bulk operation 1 names it")
+	u.run(1, "apply DIR --prune", "to remove the group Totals, add --allow-data-loss", "a bulk operation names it")
 }
 
 func TestFilesMeanWhatTheySay(t *testing.T) {
@@ -275,7 +279,7 @@ func TestInventoryRoutesNameTheirEffects(t *testing.T) {
 	for _, c := range []struct{ method, path, body, want string }{
 		{"DELETE", id["North"] + "/childAssets/" + id["m03"], "", "rule by-group loses 1 device"},
 		{"POST", id["North"] + "/childAssets", `{"managedObject":{"id":"` + id["m03"] + `"}}`, "rule others loses 1 device"},
-		{"DELETE", id["South"], "", "report by-filter loses 2 of its 2 devices"},
+		{"DELETE", id["South"], "", "The report by-filter names the group"},
 	} {
 		response, err := api.Send(t.Context(), c.method, platform.ObjectsPath+"/"+c.path, nil, strings.NewReader(c.body))
 		u.check(err)
