@@ -46,7 +46,7 @@ func TestFaultsNameTheirMember(t *testing.T) {
 	for change, want := range map[string]string{
 		`"name":"a_1"`:                                       "name: must consist of",
 		`"hysterese":1`:                                      `"hysterese"`,
-		`"filter":"state:late"`:                              "filter: the filter of an alarm rule can select",
+		`"filter":"state:late"`:                              `filter: "state:late" cannot be used here`,
 		`"filter":"region:north"`:                            "filter: ",
 		`"filter":"grop:a"`:                                  `did you mean "group"`,
 		`"path":"/3/0"`:                                      "path: ",

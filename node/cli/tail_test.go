@@ -22,7 +22,7 @@ func TestTail(t *testing.T) {
 	}))
 	defer node.Close()
 	var out, errs strings.Builder
-	inv := &invocation{System: System{Out: escaper{&out}, Err: &errs}}
+	inv := &invocation{System: System{Out: escaper{&out}, Err: &errs}, flags: new(flagSet)}
 	inv.api = &nodeAPI{base: node.URL, token: "token"}
 	err := inv.tail(&tailFlags{kinds: []string{"events"}})
 	if want := `2026-01-02T03:04:05.006Z  event.created           7  {"text":"\u009b31m\u202e\n"}` + "\n"; out.String() != want {

@@ -27,6 +27,8 @@ func (v *Value) names(key Key, p *Predecessor) bool {
 		return false
 	case key == Free:
 		return strings.EqualFold(v.Text, p.Endpoint) || strings.EqualFold(v.Text, p.Serial)
+	case key == DeviceName: // any other name passes to the new device
+		return strings.EqualFold(v.Text, p.Endpoint)
 	case key == Serial:
 		return strings.EqualFold(v.Text, p.Serial)
 	case key == ID:

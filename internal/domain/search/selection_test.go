@@ -12,7 +12,7 @@ func TestOnlyAStoredSelectionFollowsAReplacement(t *testing.T) {
 	successor := Device{ID: 9, Endpoint: "spare", Predecessors: Predecessors{{7, "valve-2", "SN2"}, {5, "valve-1", "SN1"}}}
 	for text, want := range map[string][2]bool{ // as a list, and as a stored selection
 		"endpoint:valve-1": {false, true}, "-endpoint:valve-1": {true, false}, "endpoint:valve*": {}, "endpoint:VALVE-1": {},
-		"VALVE-2": {false, true}, "sn1": {false, true}, "valve": {}, "-valve-1": {true, false},
+		"-name:valve-1": {true, false}, "VALVE-2": {false, true}, "sn1": {false, true}, "valve": {}, "-valve-1": {true, false},
 		"line:valve-1": {true, true}, "line:5": {true, true}, "line:9": {true, true}, "line:spare": {true, true}, "line:6": {},
 	} {
 		listed, _ := Parse(text)

@@ -19,7 +19,7 @@ func TestReleasedSpellingsKeepTheirMeaning(t *testing.T) {
 			meanings = fmt.Appendln(meanings, term, s.String())
 		}
 	}
-	const want = "4ced4427af80f044"
+	const want = "54977d501e5d044d"
 	got := fmt.Sprintf("%.8x", sha256.Sum256(meanings))
 	if got != want {
 		t.Errorf("the released terms have the fingerprint %s, want %s", got, want)

@@ -259,6 +259,7 @@ func (p campaignShard) factsOf(ctx context.Context, c *rollout.Course, devices [
 	facts := make(map[ids.Object]*rollout.Facts, len(list))
 	for i := range list {
 		facts[list[i].ID] = &list[i]
+		err = cmp.Or(err, p.followExclusions(&list[i]))
 	}
 	return facts, err
 }

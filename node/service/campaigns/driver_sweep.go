@@ -122,8 +122,29 @@ func (p campaignShard) excludeMatching(ctx context.Context, devices []ids.Object
 
 func (s *driver) excludeParticipants(ctx context.Context, at owner.Here, a *DeviceArgs) error {
 	return s.withUpdatedTargets(ctx, at, a.Job, func(ctx context.Context, p campaignShard) error {
-		return p.exclude(ctx, a.Devices, "The device was excluded by its ID.")
+		return p.exclude(ctx, a.Devices, excludedByID)
 	})
+}
+
+const excludedByID = "The device was excluded by its ID."
+
+// followExclusions marks a device that has replaced one which was excluded by its ID.
+func (p campaignShard) followExclusions(f *rollout.Facts) error {
+	for _, id := range f.Predecessors {
+		record, found, err := p.State.Get(p.Env.Shards.OfObject(id), wire.ClassBulk, id.Append(p.prefix(wire.BulkParticipant)), nil)
+		if err != nil {
+			return err
+		}
+		if !found {
+			continue
+		}
+		t, err := rollout.ParseTarget(id, record)
+		if err != nil {
+			return err
+		}
+		f.FollowsExclusion = f.FollowsExclusion || t.Reason == excludedByID
+	}
+	return nil
 }
 
 // exclude excludes the devices from the campaign. It marks them as skipped, and makes the stop rule ignore

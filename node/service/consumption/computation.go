@@ -172,8 +172,13 @@ func (c *computation) groupRows(ctx context.Context, emit func(GroupRow, attribu
 	if err != nil {
 		return err
 	}
+	// The recipients of a report for some devices must not learn the names of other customers' groups.
+	hidesOtherGroups := c.query.Search.IsStored && c.query.Parent == 0 && len(c.query.Search.Words) > 0
 	for i := range c.rowGroups {
 		id := c.rowGroups[i]
+		if hidesOtherGroups && !hasDevices(c.sums.tallies[id]) {
+			continue
+		}
 		err = c.emitTallies(id.String(), c.groups[id].Name, c.sums.tallies[id], emit)
 		if err != nil {
 			return err
@@ -182,10 +187,14 @@ func (c *computation) groupRows(ctx context.Context, emit func(GroupRow, attribu
 	return nil
 }
 
+func hasDevices(tallies []metering.Tally) bool {
+	return slices.ContainsFunc(tallies, func(t metering.Tally) bool { return t != metering.Tally{} })
+}
+
 // summaryRows passes the rows that follow those of groupRows in a file, and that have no ID: the devices that are in
 // none of the listed groups, if there are any, and then the totals.
 func (c *computation) summaryRows(emit func(GroupRow, attributeList) error) error {
-	if slices.ContainsFunc(c.sums.others, func(t metering.Tally) bool { return t != metering.Tally{} }) {
+	if hasDevices(c.sums.others) {
 		name := "(in no group)"
 		if c.query.Parent != 0 {
 			name = "(directly in " + c.groups[c.query.Parent].Name + ")"

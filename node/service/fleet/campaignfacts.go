@@ -110,6 +110,9 @@ func (r *factsReader) read(id ids.Object) (facts rollout.Facts, found bool, err 
 		LwM2M: true, EndDevice: records.Contact.Gateway != 0, NoFirmware: records.Record.TakesNoFirmware(defaults), Misses: make([]string, len(r.searches)),
 	}
 	facts.Replaced = records.Record.Replacement().IsReplaced()
+	for _, p := range records.Record.Replacement().Previous.Line {
+		facts.Predecessors = append(facts.Predecessors, p.ID)
+	}
 	facts.Unread = d.Hardware == "" && (records.Contact.Unread || records.Contact.LastContact.IsZero())
 	d.Heard = records.Contact.LastContact // Describe gives only whole seconds
 	for i := range r.searches {

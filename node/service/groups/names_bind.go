@@ -52,8 +52,8 @@ func (t Tree) existing(refs []search.GroupRef) (groups []ids.Object) {
 
 // needsBinding reports whether a value is to keep the groups that it matches. A use that only watches takes whatever group
 // has an ID, because a group that is created again at the same path gets the same one.
-func needsBinding(mode search.Mode, v *search.Value) bool {
-	return !v.Open && (mode != search.Watch || v.GroupID() == 0)
+func (t Tree) needsBinding(mode search.Mode, v *search.Value) bool {
+	return !v.Open && (mode != search.Watch || !t.Has(v.GroupID()))
 }
 
 // knownValues returns the values that the selections of an item have, or are shown with, and what they are bound to.
@@ -118,7 +118,7 @@ func (t Tree) Bind(s search.Selection, earlier search.Selections) (search.Select
 			switch {
 			case len(named) == 0 && !isKnown && !mayWait:
 				return s, Missing(&v)
-			case !needsBinding(s.Mode, &v):
+			case !t.needsBinding(s.Mode, &v):
 			case len(named) > MaxBound && !isKnown:
 				return s, api.Refuse(api.ErrUnprocessable, "More than %d groups are named %.100q. To select all of them, write the "+
 					"name with * at its end.", MaxBound, v.Text)
@@ -155,7 +155,7 @@ func (t Tree) Renew(s search.Selection, resolved search.Groups) search.Selection
 	isStopped := t.Check(&parsed) != nil
 	for _, v := range parsed.GroupValues() {
 		_, isBound := bound[v.Name()]
-		if isBound || !needsBinding(s.Mode, &v) {
+		if isBound || !t.needsBinding(s.Mode, &v) {
 			continue
 		}
 		named := t.Match(&v)

@@ -136,8 +136,9 @@ func (t Tree) Show(selection search.Selection) string {
 	s := selection.Search()
 	return search.EditTerms(selection.Text, func(w *search.Word) (shown []search.Value) {
 		for _, v := range w.Values {
-			_, isBound := s.Bound[v.Name()]
-			if w.Key != search.Group || !isBound || v.GroupID() != 0 {
+			refs := s.Bound[v.Name()]
+			isID := slices.ContainsFunc(refs, func(ref search.GroupRef) bool { return ref.ID == v.GroupID() })
+			if w.Key != search.Group || len(refs) == 0 || isID {
 				shown = append(shown, v)
 				continue
 			}
@@ -157,7 +158,7 @@ func (t Tree) spellings(s *search.Search, w *search.Word, v *search.Value) (valu
 	unnamed := t.Meaning(s, w, v)
 	named := t.Match(v)
 	isRight := len(named) > 0 && len(without(named, unnamed)) == 0
-	if isRight || v.Open || len(refs) == 0 {
+	if isRight || v.Open {
 		values = append(values, *v)
 		unnamed = without(unnamed, named)
 	}

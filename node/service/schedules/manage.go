@@ -9,6 +9,7 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/actors/command"
+	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
@@ -138,6 +139,9 @@ func (s *Service) validate(by *access.Principal, d, stored *Definition) (p plan,
 	}
 	if err == nil && d.Filter != "" {
 		err = checkFilter(d.Filter)
+	}
+	if err == nil && d.Filter != stored.Filter {
+		err = search.CheckLevel(d.Filter, s.o.Group.FormatLevel())
 	}
 	if err == nil {
 		err = api.CheckIncludeUnknown(d.IncludeUnknown, s.o.Group.FormatLevel())

@@ -241,17 +241,24 @@ func (b *Binder) CheckEach(s search.Selection) error {
 	return tree.Check(&parsed)
 }
 
-// Show returns the text of a selection with the current names of its groups. If the groups cannot be read, it returns the
-// text as it was typed, so that an item can still be paused or removed.
+// Show returns the text of a selection with the current names of its groups. If the groups cannot be read, they keep the names
+// that were typed, so that an item can still be paused or removed. A term whose texts are all bound to their devices gets the key
+// endpoint, so that it means the same wherever it is used.
 func (b *Binder) Show(s search.Selection) string {
-	if len(s.Groups) == 0 {
-		return s.Text
+	text := s.Text
+	if len(s.Groups) > 0 {
+		tree, err := b.TreeFor(s)
+		if err == nil {
+			text = tree.Show(s)
+		}
 	}
-	tree, err := b.TreeFor(s)
-	if err != nil {
-		return s.Text
-	}
-	return tree.Show(s)
+	isPrefix := func(v search.Value) bool { return v.Open || !s.Devices[v.Text] }
+	return search.EditTerms(text, func(w *search.Word) []search.Value {
+		if w.Key == search.Free && !w.Not && !slices.ContainsFunc(w.Values, isPrefix) {
+			w.Key = search.Endpoint
+		}
+		return w.Values
+	})
 }
 
 // ShowForList is like Show for a text that will be used as an ordinary search, which follows no replacement. It adds the devices

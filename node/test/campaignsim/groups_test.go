@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/bench/device/fota"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
@@ -221,5 +222,21 @@ func TestCampaignThatStartsEmptyKeepsItsWaves(t *testing.T) {
 		w.pass(time.Hour)
 		told, next := len(w.told(newcomers...)), r.get().NextWave
 		w.expect(told > 0 && told <= 12 && next == 2, "%d of 24 were told, and the next wave is %d", told, next)
+	})
+}
+
+func TestReplacementOfADeviceThatWasExcludedByIDIsSpared(t *testing.T) {
+	scenario(t, func(w *world) {
+		meters := w.add(2, with(hourly, "A", fota.Options{}))
+		spare := w.add(1, online)
+		w.group("V", meters...)
+		r := w.start(noWatch, `"canary":{"devices":0},"waves":[{"percent":100}],"targets":{"filter":"group:V","dynamic":true,"every":"1m"}`)
+		r.becomes(5*time.Second, "RUNNING open=2")
+		r.exclude(rollout.Exclusion{Devices: idsOf(meters[:1])})
+		_, err := w.api().fleet.Replace(w.Context(), idsOf(meters)[0], idsOf(spare)[0], time.Time{})
+		w.ok(err)
+		w.pass(2 * time.Hour)
+		r.is("RUNNING succeeded=1 skipped=2")
+		w.wereTold(0, spare...)
 	})
 }

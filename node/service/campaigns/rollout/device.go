@@ -47,6 +47,9 @@ type Facts struct {
 	// RetriedBy is the ID of a related campaign (the origin, or another retry of the origin) in which
 	// the device has succeeded or may still succeed. It is set only during a device lookup.
 	RetriedBy int64 `json:"-"`
+	// Predecessors is the device's line. FollowsExclusion is true if one of these devices was excluded by its ID.
+	Predecessors     []ids.Object `json:"-"`
+	FollowsExclusion bool         `json:"-"`
 	// Misses has one entry for each search that the caller asked about. The entry is the first search
 	// term that the device does not match, as the user typed it, or "" if the device matches the whole
 	// search.

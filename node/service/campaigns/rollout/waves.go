@@ -51,6 +51,8 @@ func (p *Plan) Dismissal(f *Facts, exclusions []string) *campaign.Dismissal {
 		return skip(campaign.Excluded, "The device was excluded by the term "+word+" of the campaign's targets.")
 	}
 	switch word, _ := f.miss(0); {
+	case f.FollowsExclusion:
+		return skip(campaign.Excluded, "The device has replaced one that was excluded by its ID.")
 	case f.Replaced:
 		return skip(campaign.Replaced, ReplacedReason)
 	case f.RetriedBy != 0:

@@ -20,6 +20,7 @@ var mediaTypes = map[string]string{
 type email struct {
 	report *definition
 	period period
+	query  string // the report's query with the current names of its groups
 	id     string // see Message.ID
 	link   string // from which the file can be downloaded; only a path if the node has no public URL
 	// file is nil if the email has only the link, and whyNoFile then completes "is not attached, because".
@@ -83,7 +84,7 @@ func (s *Reports) prepare(ctx context.Context, d *definition, when schedule, p p
 	if !s.o.Selections.StoresBindings() { // no device has a line, and other nodes may not know that key
 		export.Devices = r.selection().WithText(FilterOf(r.Query)).Search()
 	}
-	e := &email{report: d, period: p, link: strings.TrimSuffix(s.o.BaseURL, "/") + exporter.Link(linked)}
+	e := &email{report: d, period: p, query: r.shownQuery(names.Show), link: strings.TrimSuffix(s.o.BaseURL, "/") + exporter.Link(linked)}
 	file := limitedBuffer{discards: r.Type == TypeConsumption}
 	var err error
 	e.summary, err = exporter.Write(ctx, &file, export)
@@ -130,7 +131,7 @@ func (e *email) compose() *Message {
 	fmt.Fprintf(&b, "From:      %s\nTo:        %s\nTime zone: %s\n",
 		e.period.from.Format(timeLayout), e.period.to.Format(timeLayout), e.period.from.Location())
 	if r.Query != "" {
-		fmt.Fprintf(&b, "Selection: %s\n", OneLine(r.Query, 500))
+		fmt.Fprintf(&b, "Selection: %s\n", OneLine(e.query, 500))
 	}
 	if e.summary != "" {
 		b.WriteString("\n" + e.summary)
