@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/domain/search"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/api"
 	"dormouse/node/service/consumption"
@@ -127,6 +128,13 @@ func TestGroupsCountEachDeviceOnce(t *testing.T) {
 	wantEnd("", ",South,2026-10-25,480,l,0,1,0,1,0\r\n"+total)
 	wantEnd("&withTotals=false", ",South,2026-10-25,480,l,0,1,0,1,0\r\n")
 	wantEnd("&parent=1", "\r\n,(directly in North),2026-10-25,500,l,0,2,1,0,1\r\n"+total)
+	var mailed strings.Builder
+	const report = "series=W.use&unit=l&kind=interval&interval=30m&by=group"
+	day := f.query(longDay)
+	_, err := f.WriteReport(t.Context(), &mailed, report, search.Selection{Text: "type:meter"}.Search(), day.From, day.To, day.From.Location(), "csv", false)
+	if err != nil || strings.Contains(mailed.String(), "Empty") || !strings.Contains(mailed.String(), "North") {
+		t.Errorf("a mailed report for some devices must name only their groups: %v\n%s", err, &mailed)
+	}
 	delete(memberOf, g)
 	wantEnd("&sumPeriods=true", "\r\n,(in no group),2026-10-25,,l,0,1,0,0,1\r\n"+total)
 }
