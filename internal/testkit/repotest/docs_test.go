@@ -125,6 +125,20 @@ func TestChangelogBeginsWithThisVersion(t *testing.T) {
 	}
 }
 
+// An operator must find all steps of an upgrade in one place, in the order in which they are due.
+func TestEachReleaseBeginsWithAChecklist(t *testing.T) {
+	t.Chdir(root)
+	parts := regexp.MustCompile(`(?s)^How to upgrade from .*\n\*\*Before the restart\*\*\n.*\n\*\*Before you finalize\*\*\n.*\n\*\*Data and secrets to repair\*\*\n`)
+	releases := strings.Split(prose(t, "CHANGELOG.md"), "\n## ")
+	for _, text := range releases[1 : len(releases)-1] { // nobody upgrades to the first release
+		version, _, _ := strings.Cut(text, "\n")
+		sections := strings.Split(text, "\n### ")
+		if len(sections) < 2 || !parts.MatchString(sections[1]) {
+			t.Errorf("in CHANGELOG.md, release %s must begin with a checklist that has the same three parts as the others", version)
+		}
+	}
+}
+
 // Each test that the page of guarantees names must be a link to the file that defines it.
 func TestGuaranteesNameExistingTests(t *testing.T) {
 	t.Chdir(root)
