@@ -103,6 +103,24 @@ func TestFiguresStandOnOnePage(t *testing.T) {
 	}
 }
 
+// User pages describe the present release in a finalized cluster. What differs in older releases or during an
+// upgrade belongs in the changelog.
+func TestUserPagesDescribeThisRelease(t *testing.T) {
+	t.Chdir(root)
+	history := regexp.MustCompile(`(?i)\breleases? (before )?0\.\d|\bearlier releases?\b|format level(\]\([^)]*\))? \d`)
+	// The settings explain --migrate, and the figures are no user page.
+	exempt := []string{"docs/upgrading.md", "docs/settings.md", "docs/command-line.md", "docs/figures.md"}
+	for _, page := range allPages() {
+		if path.Dir(page) != "docs" || slices.Contains(exempt, page) {
+			continue
+		}
+		passage := history.FindString(prose(t, page))
+		if passage != "" {
+			t.Errorf("%s says %q: move that passage to CHANGELOG.md", page, passage)
+		}
+	}
+}
+
 func TestPagesNamedInComments(t *testing.T) {
 	t.Chdir(root)
 	pages := allPages()
