@@ -58,7 +58,7 @@ backup:
     roleCredentials: false
     serviceAccountName: ""
 
-# With a destination, a CronJob keeps the readings as Parquet files (docs/history.md). The values mean the same as
+# With a destination, a CronJob keeps the readings as Parquet files (docs/archive.md). The values mean the same as
 # those of backup, whose values api, caSecret and s3 apply here too. The token needs the permissions platform:admin
 # and data:read. If tokenSecret is empty, it is the name of the StatefulSet followed by -archive.
 archive:

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// This file has the model. It follows docs/history.md, docs/backup.md and docs/devices.md, and uses no code of the product.
+// This file has the model. It follows docs/history.md, docs/archive.md, docs/erasure.md, docs/backup.md and
+// docs/devices.md, and uses no code of the product.
 // Times are Unix milliseconds.
 
 // cell identifies the values that one series of a device has at one time.
