@@ -38,6 +38,7 @@ var guides = []guide{
 	{page: "commands.md", from: "## Your first commands", until: "## Commands", tools: []string{"curl", "jq"}},
 	{page: "configuration-files.md", until: "## The folder"},
 	{page: "consumption.md", from: "## Meter readings for billing", until: "## Flags", tools: []string{"curl", "jq"}},
+	{page: "cumulocity.md", tools: []string{"curl", "jq"}},
 	{page: "data.md", until: "## Storage quotas", tools: []string{"curl", "jq"}},
 	{page: "decoders.md", from: "## Decoding with a script", until: "## Entry points and input"},
 	{page: "desired-state.md", from: "## Comparing and copying settings", until: "## Profiles", flags: "--accept-unknown"},
