@@ -79,7 +79,7 @@ var (
 		"": "A new subscription requires name, kinds and target. The fields id, secrets and status are ignored.",
 		"filter": "A condition in the inventory query language. It can refer to the message's data and " +
 			"to endpoint, deviceId, kind and action. null removes the filter.",
-		"selection":      "A search filter. Only the changes that a device has made while it matched are sent. null selects all objects.",
+		"selection":      "A search filter. Only the changes that a device has made while it matched are sent. * or null selects all objects, and an empty text is rejected.",
 		"includeUnknown": "Also selects the devices that an exclusion may cover, because they have not reported the fact that it tests.",
 		"attributes":     "The names of the device's attributes that each message gets in data.dormouse_Device.attributes.",
 		"target":         "Replaces the whole target. Omitted secrets keep their values, unless the target's server changes.",

@@ -15,6 +15,7 @@ import (
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
+	"dormouse/node/cli"
 	"dormouse/node/client"
 	"dormouse/node/service/dataout/subscriptions"
 )
@@ -248,9 +249,65 @@ func TestASubscriptionStopsWithoutItsGroup(t *testing.T) {
 	f.call("PUT", subscriptions.Path+"/live", `{"selection":"group:Harbour"}`)
 	f.call("PUT", subscriptions.Path+"/backlog", `{"selection":"group:Harbour"}`)
 	f.call("PUT", subscriptions.Path+"/others", `{"selection":"-endpoint:crane"}`)
-	f.want("live", "after")
-	f.want("backlog", "before after")
+	for name, texts := range map[string]string{"live": "after", "backlog": "before after"} {
+		check(t, apptest.Eventually(func() error {
+			s := f.status(name)
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			events := slices.DeleteFunc(slices.Clone(f.got[name]), func(text string) bool { return text == "dormouse.gap" })
+			if s.Gaps == 0 || len(events) == len(f.got[name]) || strings.Join(events, " ") != texts {
+				return fmt.Errorf("%s has got %q, want %q and a gap: %+v", name, f.got[name], texts, s)
+			}
+			return nil
+		}))
+	}
 	f.want("others", "pump")
+}
+
+func TestASubscriptionFollowsARenameOutOfItsPatternAtOnce(t *testing.T) {
+	f := startForwarding(t)
+	f.addGroups("Pat0", "Pat1")
+	f.addDevices("a", "b", "outside")
+	f.join("Pat0", "a")
+	f.join("Pat1", "b")
+	f.subscribe("included", `"selection":"group:Pat*"`)
+	f.subscribe("excluded", `"selection":"-group:Pat*"`)
+	for i, device := range []string{"a", "b"} {
+		f.call("PUT", f.path(fmt.Sprint("Pat", i)), `{"name":"Other `+device+`"}`)
+		f.report(device, device)
+		f.report("outside", "outside")
+		f.want("included", device)
+		f.want("excluded", "outside")
+	}
+}
+
+func TestAnItemStaysWithTheSubscriptionThatSawItsCreation(t *testing.T) {
+	f := startForwarding(t)
+	f.addGroups("G1", "G2")
+	f.addDevices("meter")
+	f.join("G1", "meter")
+	f.setCustomer("meter", "C1")
+	for _, group := range []string{"G1", "G2"} {
+		f.subscribe(group, `"selection":"group:`+group+`","attributes":["customer"]`)
+		f.call("PUT", subscriptions.Path+"/"+group, `{"kinds":["events","alarms"]}`)
+	}
+	create := func(path, body string) string {
+		location := must[apptest.Reply](t)(f.api.Expect(201, "POST", path, body)).Header.Get("Location")
+		return path + location[strings.LastIndex(location, "/"):]
+	}
+	report := fmt.Sprintf(`{"source":{"id":%q},"type":"t","time":%q,`, f.ids["meter"], time.Now().Format(time.RFC3339))
+	alarm := create("/alarm/alarms", report+`"text":"alarm","severity":"MAJOR"}`)
+	event := create("/event/events", report+`"text":"event"}`)
+	f.want("G1", "alarm@C1 event@C1")
+
+	f.leave("G1", "meter")
+	f.setCustomer("meter", "C2")
+	f.join("G2", "meter")
+	f.call("PUT", alarm, `{"status":"CLEARED"}`)
+	f.call("PUT", event, `{"text":"edited"}`)
+	f.report("meter", "new")
+	f.want("G1", "alarm@C1 edited@C1")
+	f.want("G2", "new@C2")
 }
 
 func TestSubscriptionFlagsSelectDevices(t *testing.T) {
@@ -264,9 +321,28 @@ func TestSubscriptionFlagsSelectDevices(t *testing.T) {
 	f.report("b", "b")
 	f.report("a", "a")
 	f.want("s", "a@C1")
-	must[apptest.Reply](t)(f.api.Expect(422, "PUT", subscriptions.Path+"/s", `{"selection":"group:Missing"}`))
-	f.runCommand(t, "subscriptions", "change", "s", "--select", "", "--attributes", "")
+	if got := must[*client.Subscription](t)(f.client.Subscription(t.Context(), "s")).Selection; got != "group:Nord endpoint:a -type:x" {
+		t.Errorf("the selection is shown as %q", got)
+	}
+	for _, selection := range []string{"group:Missing", "", " "} {
+		must[apptest.Reply](t)(f.api.Expect(422, "PUT", subscriptions.Path+"/s", `{"selection":"`+selection+`"}`))
+	}
+	if got := f.runCommand(t, "subscriptions", "list"); !strings.Contains(got, "group:Nord") {
+		t.Errorf("the list is %q", got)
+	}
+	f.runCommand(t, "subscriptions", "change", "s", "--select", "*", "--attributes", "")
 	f.report("b", "b")
 	f.report("a", "a")
 	f.want("s", "a b")
+}
+
+func TestConsumptionNamesAMissingGroup(t *testing.T) {
+	f := startForwarding(t)
+	env := map[string]string{cli.APIVariable: f.api.Base, cli.PasswordVariable: f.api.Password}
+	var out strings.Builder
+	system := cli.System{Out: &out, Err: &out, Getenv: func(name string) string { return env[name] }}
+	status := cli.Run("consumption", []string{"--series", "a.b", "--kind", "interval", "--filter", "group:Nope"}, system)
+	if status != cli.Failed || !strings.Contains(out.String(), `The group "Nope" does not exist`) {
+		t.Errorf("status %d: %s", status, &out)
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"dormouse/internal/domain/metering"
+	"dormouse/internal/domain/search"
 	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
 	"dormouse/node/service/consumption"
@@ -193,6 +194,9 @@ func (c *consumptionCommand) selectDevices(query url.Values) error {
 	}
 	query.Set("sumPeriods", strconv.FormatBool(c.sumPeriods))
 	found, err := c.selected.lookUp(c.invocation)
+	if err == nil && len(search.Selection{Text: found.filter}.GroupTerms()) > 0 {
+		_, _, err = c.selected.review(c.invocation) // names a group that does not exist
+	}
 	if found.group != 0 && c.by == "group" {
 		query.Set("parent", found.group.String())
 	}

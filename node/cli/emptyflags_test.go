@@ -15,6 +15,8 @@ func TestEmptyFiltersAreRefused(t *testing.T) {
 		{"operations", []string{"cancel", "--device", "a", "--since", ""}, "--since must not be empty"},
 		{"operations", []string{"cancel", "--device", "a", "--status", "executing"}, "cancel does not accept --status"},
 		{"operations", []string{"list", "--device", " "}, "--device must not be empty"},
+		{"tail", []string{"--select", " "}, "--select must not be empty"},
+		{"subscriptions", []string{"add", "s", "https://example.com/s", "--kinds", "alarms", "--select", ""}, "--select must not be empty"},
 		{"devices", []string{"list", "--group="}, "--group must not be empty"},
 		{"types", []string{"remove", "3303", "--version="}, "--version must not be empty"},
 		{"types", []string{"remove", "3303", "--dry-run"}, "does not accept --dry-run"},

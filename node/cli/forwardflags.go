@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 )
 
@@ -15,7 +16,7 @@ type forwardFlags struct {
 }
 
 func (o *forwardFlags) declare(f *flagSet) {
-	f.StringVar(&o.filter, "select", "", "select the devices that match this search `FILTER`, such as 'attr.customer:C1'")
+	f.StringVar(&o.filter, "select", "", "select the devices that match this search `FILTER`, such as 'attr.customer:C1'; '*' selects all devices")
 	f.StringVar(&o.group, "group", "", "select the devices in this `GROUP` and its subgroups; specify the group's name, path or ID")
 	f.BoolVar(&o.includeUnknown, "include-unknown", false, "also select the devices that an exclusion may cover, because they have not "+
 		"reported the fact that it tests")
@@ -24,6 +25,13 @@ func (o *forwardFlags) declare(f *flagSet) {
 
 // selection returns the search filter that says the same as the flags, and is limited to the given devices, if any.
 func (o *forwardFlags) selection(inv *invocation, devices []string) (string, error) {
+	filter := strings.TrimSpace(o.filter)
+	if inv.flags.Changed("select") && filter == "" {
+		return "", wrong("--select must not be empty; '*' selects all devices")
+	}
+	if filter == platform.AllDevices {
+		filter = ""
+	}
 	var s search.Search
 	if inv.flags.Changed("group") {
 		if o.group == "" {
@@ -50,5 +58,5 @@ func (o *forwardFlags) selection(inv *invocation, devices []string) (string, err
 	if len(devices) > 0 {
 		s.Words = append(s.Words, named)
 	}
-	return strings.TrimSpace(s.String() + " " + o.filter), nil
+	return strings.TrimSpace(s.String() + " " + filter), nil
 }

@@ -29,7 +29,7 @@ func replaceVerbs(inv *invocation) []command {
 	return []command{
 		{Use: "replace OLD NEW", Short: "put a new device in the place of an old one", Run: c.replace, Once: "at zone old-reading new-reading series",
 			Long: "Add the new device first. It gets the old device's display name, groups, attributes, position and kept profile, " +
-				"and its type and alarm thresholds unless it has its own. It is added to the rules, reports and subscriptions that name the old device. " +
+				"and its type and alarm thresholds unless it has its own. The rules, reports and subscriptions that name the old device also apply to it. " +
 				"The old device is suspended, its operations are cancelled and its alarms are cleared, but it keeps its history. " +
 				"In consumption, each device counts only for its time in service. If the command is interrupted, repeat it.",
 			Flags: func(f *flagSet) {

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"dormouse/actors/changelog"
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/search"
 	"dormouse/internal/util/cmdtree"
 	"dormouse/node/client"
 	"dormouse/node/service/dataout/subscriptions"
@@ -47,6 +49,7 @@ func declareSubscriptions(inv *invocation) command {
 		Long: `A subscription forwards changes, such as new measurements and alarms, to another system, which is called its target.
 Each change is delivered at least once, and the changes of each device are delivered in order. See docs/data-out.md for details.
 The flags --select, --group and --device together make up the selection of devices, and replace an earlier one.
+To remove the selection, pass --select '*'.
 
   dormouse subscriptions add plant https://example.com/hook --kinds measurements,alarms
   dormouse subscriptions add bus mqtts://broker.example.com --kinds values --set user=dormouse --set-file password=-`,
@@ -116,11 +119,11 @@ func describeState(status *client.SubscriptionStatus) string {
 }
 
 func (s *subscriptionsCommand) list() error {
-	return printTable(s.invocation, subscriptions.Path, "subscriptions", "NAME\tSTATE\tLAG\tDELIVERED\tDEAD\tGAPS\tKINDS\tTARGET", all, func(o client.Subscription) []string {
+	return printTable(s.invocation, subscriptions.Path, "subscriptions", "NAME\tSTATE\tLAG\tDELIVERED\tDEAD\tGAPS\tKINDS\tTARGET\tSELECTION", all, func(o client.Subscription) []string {
 		status := cmp.Or(o.Status, new(client.SubscriptionStatus))
 		return []string{
 			shown(o.Name), describeState(status), describeLag(status), strconv.FormatUint(status.Delivered, 10), strconv.Itoa(status.DeadLetters),
-			strconv.FormatUint(status.Gaps, 10), strings.Join(o.Kinds, ","), describeTarget(o.Target),
+			strconv.FormatUint(status.Gaps, 10), strings.Join(o.Kinds, ","), describeTarget(o.Target), cmp.Or(o.Selection, platform.AllDevices),
 		}
 	})
 }
@@ -150,7 +153,7 @@ func (s *subscriptionsCommand) readChange(saved map[string]any) (c client.Subscr
 		if err != nil {
 			return c, err
 		}
-		c.Selection = &selection
+		c.Selection = new(cmp.Or(selection, platform.AllDevices))
 	}
 	c.Target, err = s.target.apply(s.invocation, saved, s.arguments[1:])
 	return c, err
@@ -196,6 +199,9 @@ func (s *subscriptionsCommand) reportSaved(saved *client.Subscription, err error
 		return s.api.explain(err)
 	}
 	s.printWarnings(saved.Warnings)
+	if withholdsUnknown(saved) {
+		s.printWarnings([]string{"The subscription withholds " + withheldMessages + ". To send them, add --include-unknown."})
+	}
 	if secret, made := saved.Target["secret"].(string); made {
 		fmt.Fprintln(s.Out, printable(secret))
 		return s.say("The subscription %s is %s. Its requests are signed with the printed secret. Save the secret now, because it will "+
@@ -233,6 +239,8 @@ func describeSubscription(s *client.Subscription) [][]string {
 	var rate, lastError, unreachable, unknown string
 	if s.IncludeUnknown {
 		unknown = "included"
+	} else if withholdsUnknown(s) {
+		unknown = "withholds " + withheldMessages
 	}
 	if s.RateLimit > 0 {
 		rate = fmt.Sprintf("%d messages per second", s.RateLimit)
@@ -251,6 +259,12 @@ func describeSubscription(s *client.Subscription) [][]string {
 		{"delivered", fmt.Sprint(status.Delivered)}, {"dead letters", fmt.Sprint(status.DeadLetters)}, {"gaps", fmt.Sprint(status.Gaps)},
 		{"warning", status.Warning}, {"last error", lastError}, {"no answer from", unreachable},
 	}
+}
+
+const withheldMessages = "the messages of devices that have not reported a fact which its exclusions test"
+
+func withholdsUnknown(s *client.Subscription) bool {
+	return new(search.Selection{Text: s.Selection}.Search().ForAction(s.IncludeUnknown)).MaySpare()
 }
 
 func describeLogLeft(hours float64) string {

@@ -111,7 +111,7 @@ func (d *subscriptionDraft) addChoice(c *client.SubscriptionChange) {
 	stored := cmp.Or(d.stored, new(client.Subscription))
 	selection := web.NormalizeText(d.typed.Get("selection"))
 	if selection != "" || stored.Selection != "" {
-		c.Selection = &selection
+		c.Selection = new(cmp.Or(selection, "*"))
 	}
 	includeUnknown := d.typed.Get("includeUnknown") != ""
 	if includeUnknown != stored.IncludeUnknown {

@@ -40,7 +40,7 @@ func measureCustomers(b *testing.B, duration time.Duration) {
 		printLoad(name, r)
 		return r.ServerCPU
 	}
-	one := measure("with one subscription", func(s *subject, sink *sink) { s.subscribe("all", "", sink) })
+	one := measure("with one subscription", func(s *subject, sink *sink) { s.subscribe("all", "*", sink) })
 	many := measure(fmt.Sprintf("with %d subscriptions", benchCustomers), (*subject).subscribeCustomers)
 	ratio := float64(many) / float64(one)
 	b.ReportMetric(ratio, "cpu-ratio")

@@ -30,6 +30,8 @@ type Message struct {
 	Endpoint string     // the endpoint name, which may contain any bytes; empty unless Device is an LwM2M device
 	Time     time.Time  // when the server made the change
 	Data     []byte     // a JSON object in the format of the API
+	// Created is when the server created the alarm, the event or the operation in Data. It is zero for other data.
+	Created time.Time
 
 	Parents   []ids.Object        // see changelog.Change.Parents
 	Line      search.Predecessors // see changelog.Change.Line

@@ -195,7 +195,7 @@ func (l *Log) addAncestors(ctx context.Context, p *pasts) error {
 	return nil
 }
 
-// Origin describes the device of a message as it was when the change was logged.
+// Origin describes the device of a message as it was when the change was logged, or when the changed item was created.
 type Origin struct {
 	device *search.Device // nil unless the message is about an LwM2M device
 	// Groups has the groups that contained the device, directly or through subgroups.
@@ -226,9 +226,11 @@ func (p *pasts) originAt(id ids.Object, number uint64, withGroups bool) (o Origi
 func (l *Log) FindOrigins(ctx context.Context, tenant string, messages []Message, withGroups bool) ([]Origin, error) {
 	origins := make([]Origin, len(messages))
 	var devices []ids.Object
+	from := uint64(math.MaxUint64)
 	for i := range messages {
 		if messages[i].hasOrigin() {
 			devices = append(devices, messages[i].Device)
+			from = min(from, messages[i].originNumber())
 		}
 	}
 	if len(devices) == 0 {
@@ -236,7 +238,7 @@ func (l *Log) FindOrigins(ctx context.Context, tenant string, messages []Message
 	}
 	slices.Sort(devices)
 	devices = slices.Compact(devices)
-	p := pasts{tenant, messages[0].Cursor.Number, messages[len(messages)-1].Cursor.Number, map[ids.Object]past{}}
+	p := pasts{tenant, from, messages[len(messages)-1].Cursor.Number, map[ids.Object]past{}}
 	all, err := l.fetchPasts(ctx, tenant, pastArgs{owner.In(messages[0].Shard), devices, false, p.from, p.to})
 	if err != nil {
 		return nil, err
@@ -251,13 +253,34 @@ func (l *Log) FindOrigins(ctx context.Context, tenant string, messages []Message
 	}
 	for i := range messages {
 		if m := &messages[i]; m.hasOrigin() {
-			origins[i] = p.originAt(m.Device, m.Cursor.Number, withGroups)
+			origins[i] = p.originAt(m.Device, m.originNumber(), withGroups)
 		}
 	}
 	return origins, nil
 }
 
 func (m *Message) hasOrigin() bool { return m.Endpoint != "" && !m.IsUndated }
+
+// originNumber returns the row number at which the facts of the message's device count. An alarm, an event or an operation stays
+// with those who were told of its creation, whose time is known only to the millisecond.
+func (m *Message) originNumber() uint64 {
+	if m.Action == changelog.Created || m.Created.IsZero() {
+		return m.Cursor.Number
+	}
+	return min(m.Cursor.Number, changelog.NumberAt(m.Created.Add(time.Millisecond)))
+}
+
+// FindRemoval returns the row number at which a group was removed, or 0 if that was longer ago than any log reaches.
+func (l *Log) FindRemoval(ctx context.Context, tenant string, ref search.GroupRef) (number uint64, err error) {
+	p := pasts{tenant, 0, math.MaxUint64, map[ids.Object]past{}}
+	err = l.addGroups(ctx, &p, []ids.Object{ref.ID})
+	for _, v := range p.of[ref.ID] {
+		if v.parsed.form == ofGroup && v.parsed.created == ref.Created {
+			number = v.Until
+		}
+	}
+	return number, err
+}
 
 // deleteFormerFacts adds the deletion of the former facts that no row from floor on needs. The logs of other shards may still
 // need those of a group, so these stay for as long as any row can.

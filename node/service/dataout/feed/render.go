@@ -52,6 +52,7 @@ func (r *Renderer) Render(m *Message, tenant string, c *changelog.Change) {
 	var err error
 	m.Measurement = nil
 	m.Earlier = nil
+	m.Created = time.Time{}
 	m.Type, m.Data, err = r.render(m, tenant, c)
 	if err == nil && !utf8.Valid(m.Data) {
 		m.Data = bytes.ToValidUTF8(m.Data, []byte("\uFFFD"))
@@ -117,8 +118,8 @@ func typeOf(c *changelog.Change) string {
 	return types[c.Kind][c.Action-1]
 }
 
-// render returns the CloudEvent type and the JSON data for the change c. It also sets m.Measurement and
-// m.Earlier.
+// render returns the CloudEvent type and the JSON data for the change c. It also sets m.Measurement,
+// m.Created and m.Earlier.
 func (r *Renderer) render(m *Message, tenant string, c *changelog.Change) (typ string, data []byte, err error) {
 	data = make([]byte, 0, 320+len(c.Body))
 	base := strings.TrimSuffix(r.BaseURL, "/")
@@ -129,7 +130,7 @@ func (r *Renderer) render(m *Message, tenant string, c *changelog.Change) (typ s
 	case typ == "":
 		err = errUnknown
 	case c.Kind == changelog.Alarms:
-		data, m.Earlier, err = appendAlarm(data, c, base)
+		data, m.Earlier, err = m.appendAlarm(data, c, base)
 	case c.Action == changelog.Deleted:
 		data, err = appendDeletion(data, c)
 	case c.Kind == changelog.Values:
@@ -137,9 +138,9 @@ func (r *Renderer) render(m *Message, tenant string, c *changelog.Change) (typ s
 	case c.Kind == changelog.Measurements:
 		data, m.Measurement, err = appendMeasurement(data, c, base)
 	case c.Kind == changelog.Events:
-		data, err = appendEvent(data, c, base)
+		data, err = m.appendEvent(data, c, base)
 	case c.Kind == changelog.Operations:
-		data, err = appendOperation(data, c, base)
+		data, err = m.appendOperation(data, c, base)
 	case c.Kind == changelog.CheckIns:
 		data, err = appendCheckIn(data, c)
 	default:
@@ -162,20 +163,21 @@ func appendMeasurement(dst []byte, c *changelog.Change, base string) (data []byt
 	return platform.AppendMeasurement(dst, &m, base), plain, err
 }
 
-func appendEvent(dst []byte, c *changelog.Change, base string) ([]byte, error) {
+func (m *Message) appendEvent(dst []byte, c *changelog.Change, base string) ([]byte, error) {
 	key, name, stored, err := changelog.ParseEvent(c)
 	if err != nil {
 		return nil, err
 	}
 	e, err := present.Event(key, stored)
 	e.Name = name
+	m.Created = e.Created
 	return platform.AppendEvent(dst, &e, base), err
 }
 
 // appendAlarm appends the API's JSON for the alarm in a change to dst. If the change ends the alarm, it also
 // returns the JSON of the alarm's earlier states, for Message.Earlier. The deletion of an open alarm is
 // rendered as the complete alarm.
-func appendAlarm(dst []byte, c *changelog.Change, base string) (data []byte, earlier [][]byte, err error) {
+func (m *Message) appendAlarm(dst []byte, c *changelog.Change, base string) (data []byte, earlier [][]byte, err error) {
 	name, stored, err := changelog.ParseAlarm(c)
 	if err != nil {
 		return nil, nil, err
@@ -186,6 +188,7 @@ func appendAlarm(dst []byte, c *changelog.Change, base string) (data []byte, ear
 	}
 	a, err := present.Alarm(stored)
 	a.Name = name
+	m.Created = a.Created
 	data = platform.AppendAlarm(dst, &a, base)
 	for _, state := range slices.Concat(stored.Announced.States, inferEarlierStates(stored)) {
 		was := a

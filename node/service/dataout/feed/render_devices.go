@@ -10,13 +10,14 @@ import (
 	"dormouse/node/core/present"
 )
 
-func appendOperation(dst []byte, c *changelog.Change, base string) ([]byte, error) {
+func (m *Message) appendOperation(dst []byte, c *changelog.Change, base string) ([]byte, error) {
 	op, name, err := operations.ParseLogged(c.Body)
 	if err != nil {
 		return nil, err
 	}
 	p, err := present.Operation(op)
 	p.DeviceName = name
+	m.Created = p.Created
 	return platform.AppendOperation(dst, &p, base), err
 }
 

@@ -64,6 +64,26 @@ type Selector struct {
 	choice Choice
 	search search.Search
 	needed []search.GroupRef
+
+	// Stops has the times during which a group of the selection was missing.
+	Stops []Stop
+}
+
+// Stop is the range of row numbers from the removal of a selected group until a new group took its place in the selection.
+// Nobody can tell which devices were meant to be in the group during that time.
+type Stop struct {
+	From uint64 `json:"from,string"`
+	To   uint64 `json:"to,string"`
+}
+
+// FindStop returns the stop during which a device's change was logged, or nil.
+func (s *Selector) FindStop(m *Message) *Stop {
+	for i, stop := range s.Stops {
+		if m.hasOrigin() && stop.From < m.Cursor.Number && m.Cursor.Number <= stop.To {
+			return &s.Stops[i]
+		}
+	}
+	return nil
 }
 
 // NewSelector returns the Selector for a valid choice and the bindings of its selection. The argument removed has the groups
@@ -107,7 +127,9 @@ func (s *Selector) Apply(m *Message, o *Origin, condition Filter) (Message, bool
 	if s.choice.Selection != "" && !s.selects(o) || !condition.Passes(m) {
 		return Message{}, false
 	}
-	if len(s.choice.Attributes) == 0 || o.device == nil {
+	// A device that passes to another customer joins the new group while it still has the former customer's attributes.
+	isRelation := m.Type == typeRelationAdded || m.Type == typeRelationRemoved
+	if len(s.choice.Attributes) == 0 || o.device == nil || isRelation {
 		return *m, true
 	}
 	chosen := map[string]string{}
@@ -134,8 +156,8 @@ func (s *Selector) selects(o *Origin) bool {
 }
 
 // Select returns those messages of one page that s selects and that pass the condition, together with the page's gaps.
-// Changes from before format level 9 cannot be selected, and become a gap. Select returns the error of CheckGroups if s has
-// stopped. It does not modify its argument.
+// Changes from before format level 9 cannot be selected, and become a gap, as do the unselected changes during a Stop. Select
+// returns the error of CheckGroups if s has stopped. It does not modify its argument.
 func (l *Log) Select(ctx context.Context, tenant string, s *Selector, condition Filter, messages []Message) (selected []Message, err error) {
 	if len(messages) == 0 {
 		return nil, nil
@@ -151,6 +173,8 @@ func (l *Log) Select(ctx context.Context, tenant string, s *Selector, condition 
 		return nil, err
 	}
 	var undated changelog.Gap
+	gapOfStop := map[*Stop]int{} // the index in selected
+	var kindsInStops changelog.Kinds
 	for i := range messages {
 		switch m := &messages[i]; {
 		case m.Kind == 0:
@@ -161,19 +185,32 @@ func (l *Log) Select(ctx context.Context, tenant string, s *Selector, condition 
 			}
 			undated.Kinds |= m.Kind
 			if i+1 == len(messages) || !messages[i+1].IsUndated {
-				gap := Message{ID: m.ID, Shard: m.Shard, Cursor: m.Cursor}
-				l.renderGap(&gap, tenant, undated)
-				selected = append(selected, gap)
+				selected = append(selected, l.gapAt(m, tenant, undated))
 				undated = changelog.Gap{}
 			}
 		default:
 			one, isSelected := s.Apply(m, &origins[i], condition)
+			stop := s.FindStop(m)
 			if isSelected {
 				selected = append(selected, one)
+			} else if stop != nil && condition.Passes(m) {
+				if earlier, found := gapOfStop[stop]; found { // the later gap covers it
+					selected = slices.Delete(selected, earlier, earlier+1)
+				}
+				kindsInStops |= m.Kind
+				gapOfStop[stop] = len(selected)
+				selected = append(selected, l.gapAt(m, tenant, changelog.Gap{Kinds: kindsInStops, Cause: changelog.Undated, Since: stop.From}))
 			}
 		}
 	}
 	return selected, nil
+}
+
+// gapAt returns a gap that takes the place of a message.
+func (l *Log) gapAt(m *Message, tenant string, gap changelog.Gap) Message {
+	replacement := Message{ID: m.ID, Shard: m.Shard, Cursor: m.Cursor}
+	l.renderGap(&replacement, tenant, gap)
+	return replacement
 }
 
 // CheckGroups returns api.ErrUnprocessable if a group to which s is bound has been removed. It notices every removal before the

@@ -84,3 +84,13 @@ func TestUndatedChangesBecomeOneGap(t *testing.T) {
 		t.Errorf("%+v, %v", got, err)
 	}
 }
+
+func TestRelationsGetNoAttributes(t *testing.T) {
+	selector := NewSelector(Choice{Attributes: []string{"customer"}}, nil, nil)
+	for typ, want := range map[string]bool{typeRelationAdded: false, typeRelationRemoved: false, "dormouse.device.updated": true} {
+		got, _ := selector.Apply(&Message{Kind: changelog.Devices, Type: typ, Data: []byte("{}")}, &Origin{device: &search.Device{}}, Filter{})
+		if strings.Contains(string(got.Data), deviceField) != want {
+			t.Errorf("%s: %s", typ, got.Data)
+		}
+	}
+}

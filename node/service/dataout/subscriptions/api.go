@@ -57,7 +57,7 @@ func (c *Change) ReadNulls(body []byte) error {
 		case "filter":
 			c.Filter = new("")
 		case "selection":
-			c.Selection = new("")
+			c.Selection = new(platform.AllDevices)
 		case "includeunknown":
 			c.IncludeUnknown = new(false)
 		case "attributes":

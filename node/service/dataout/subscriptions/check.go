@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
@@ -37,7 +38,7 @@ func (s *Service) CheckSave(ctx context.Context, by *access.Principal, name stri
 	if c.Filter == nil {
 		c.Filter = new("")
 	}
-	c.Selection = cmp.Or(c.Selection, new(""))
+	c.Selection = cmp.Or(c.Selection, new(platform.AllDevices))
 	d.Record.IncludeUnknown = false
 	d.Record.Attributes = nil
 	if _, err := s.applyChange(nil, by, &d, &c); err != nil {
@@ -45,7 +46,7 @@ func (s *Service) CheckSave(ctx context.Context, by *access.Principal, name stri
 	}
 	r.SecretsDiffer = subtle.ConstantTimeCompare(s.encodeSecrets(&old), s.encodeSecrets(&d)) == 0
 	binder := s.use.In(ctx, d.tenant)
-	isOtherSelection := !slices.Contains([]string{"", old.Record.Selection, binder.Show(old.Record.selection())}, d.Record.Selection)
+	isOtherSelection := !slices.Contains([]string{"", old.Record.Selection, binder.Show(old.Record.selection()), old.Record.showSelection(binder)}, d.Record.Selection)
 	mayNarrow := isOtherSelection || old.Record.Kinds&^d.Record.Kinds != 0 || d.Record.Filter != "" && d.Record.Filter != old.Record.Filter
 	if exists && mayNarrow {
 		if n := s.countUnsent(ctx, &old); n.Changes > 0 || n.Incomplete {

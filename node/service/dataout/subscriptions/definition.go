@@ -50,6 +50,7 @@ type record struct {
 	feed.Choice
 	Selections    search.Selections  `json:"selections,omitempty"`
 	RemovedGroups search.BoundGroups `json:"removedGroups,omitempty"` // see record.findRemovedGroups
+	Stops         []feed.Stop        `json:"stops,omitempty"`
 }
 
 var kind = system.NewKind("subscription", access.TenantAdmin, maxSubscriptions, (*record).check).Showing((*record).auditView).
@@ -119,7 +120,7 @@ func (d *definition) present(b *selections.Binder) Subscription {
 	return Subscription{
 		Name: d.Name, ID: strconv.FormatUint(r.ID, 10), Kinds: r.Kinds.Names(), Filter: r.Filter, Target: r.Target,
 		Secrets: append([]string{}, r.SecretNames...), RateLimit: r.RateLimit, Paused: r.PauseReason != "",
-		Selection: b.Show(r.selection()), IncludeUnknown: r.IncludeUnknown, Attributes: r.Attributes,
+		Selection: r.showSelection(b), IncludeUnknown: r.IncludeUnknown, Attributes: r.Attributes,
 	}
 }
 

@@ -72,9 +72,13 @@ func (s *Service) Update(ctx context.Context, by *access.Principal, name string,
 	var newSecret string
 	binder := s.use.In(ctx, access.Stored(by.Tenant))
 	d, err := s.edit(ctx, by, name, func(d *definition) (err error) {
+		removed := d.Record.RemovedGroups
 		err = by.Must(d.Record.readPermissions())
 		if err == nil {
 			newSecret, err = s.applyChange(binder, by, d, &c)
+		}
+		if err == nil {
+			err = s.noteStops(ctx, d, removed)
 		}
 		return err
 	})

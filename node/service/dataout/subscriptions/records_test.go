@@ -59,7 +59,7 @@ func TestGoldenJSON(t *testing.T) {
 		`{"id":"18446744073709551615","created":"1970-01-01T00:00:01Z","kinds":8,"formerKinds":1,"filter":"f","target":{"type":"webhook","url":"u"},` +
 			`"sealed":"AQ==","secrets":["secret"],"rateLimit":5,"paused":"p","rewoundTo":"1970-01-01T00:00:01Z","commandSession":6}`: record{
 			1<<64 - 1, at, changelog.Alarms, changelog.Values, "f", target.Config{Type: "webhook", URL: "u"}, []byte{1}, []string{"secret"}, 5, "p", "", at, 6,
-			feed.Choice{}, nil, nil,
+			feed.Choice{}, nil, nil, nil,
 		},
 		`{"id":"0","created":"1970-01-01T00:00:01Z","kinds":0,"target":{"type":"webhook","url":"u"},"selection":"group:a","includeUnknown":true,"attributes":["b"],` +
 			`"selections":[{"text":"group:a"}],"removedGroups":{"a":[{"id":"1","created":2,"name":"a"}]}}`: record{

@@ -59,6 +59,7 @@ type roster struct {
 	needsOrigins, needsGroups bool
 	byGroup                   map[ids.Object][]int // the members that select only devices in or below a group
 	others                    []int
+	stops                     feed.Selector // has only the stops of all members
 }
 
 func newRoster(members []member) *roster {
@@ -67,6 +68,7 @@ func newRoster(members []member) *roster {
 		r.kinds |= m.led.place.Kinds
 		r.needsOrigins = r.needsOrigins || m.selector.NeedsOrigins()
 		r.needsGroups = r.needsGroups || m.selector.NeedsGroups()
+		r.stops.Stops = append(r.stops.Stops, m.selector.Stops...)
 		required := m.selector.RequiredGroups()
 		for _, group := range required {
 			r.byGroup[group] = append(r.byGroup[group], i)
@@ -76,6 +78,11 @@ func newRoster(members []member) *roster {
 		}
 	}
 	return r
+}
+
+// mayBeGap reports whether a message is a gap, or may become one for some member.
+func (r *roster) mayBeGap(m feed.Message) bool {
+	return m.Kind == 0 || m.IsUndated && r.needsOrigins || r.stops.FindStop(&m) != nil
 }
 
 // distribute returns the messages of each member.
@@ -185,8 +192,7 @@ func (r *router) routePage(ctx context.Context) (more bool) {
 		return false
 	}
 	after := r.cursor
-	isGap := func(m feed.Message) bool { return m.Kind == 0 || m.IsUndated && roster.needsOrigins }
-	if slices.ContainsFunc(page.Messages, isGap) { // each subscription has its own gaps, so the lanes must read this page
+	if slices.ContainsFunc(page.Messages, roster.mayBeGap) { // each subscription has its own gaps, so the lanes must read this page
 		after = page.Next
 		page.Messages = nil
 	}
