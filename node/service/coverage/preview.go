@@ -144,7 +144,7 @@ func (p *preview) show(planned *api.ConfigItem) string {
 	if err != nil {
 		return planned.Selector
 	}
-	return p.after.Show(bound)
+	return selections.ShowIn(p.after, bound)
 }
 
 // planned returns a stored item as it will be after the plan. The result stays is false if the plan removes it.

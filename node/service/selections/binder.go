@@ -242,18 +242,23 @@ func (b *Binder) CheckEach(s search.Selection) error {
 }
 
 // Show returns the text of a selection with the current names of its groups. If the groups cannot be read, they keep the names
-// that were typed, so that an item can still be paused or removed. A term whose texts are all bound to their devices gets the key
-// endpoint, so that it means the same wherever it is used.
+// that were typed, so that an item can still be paused or removed.
 func (b *Binder) Show(s search.Selection) string {
-	text := s.Text
-	if len(s.Groups) > 0 {
-		tree, err := b.TreeFor(s)
-		if err == nil {
-			text = tree.Show(s)
-		}
+	if len(s.Groups) == 0 {
+		return ShowIn(nil, s)
 	}
+	tree, err := b.TreeFor(s)
+	if err != nil {
+		s.Groups = nil
+	}
+	return ShowIn(tree, s)
+}
+
+// ShowIn is Binder.Show for the given groups. A term whose texts are all bound to their devices gets the key endpoint, so that
+// it means the same wherever it is used.
+func ShowIn(tree groups.Tree, s search.Selection) string {
 	isPrefix := func(v search.Value) bool { return v.Open || !s.Devices[v.Text] }
-	return search.EditTerms(text, func(w *search.Word) []search.Value {
+	return search.EditTerms(tree.Show(s), func(w *search.Word) []search.Value {
 		if w.Key == search.Free && !w.Not && !slices.ContainsFunc(w.Values, isPrefix) {
 			w.Key = search.Endpoint
 		}
