@@ -21,8 +21,7 @@ func (t *translator) spellAsStored(field, filter string) string {
 		return filter
 	}
 	stored := t.stored.refs.filters[i].text
-	anyGroup := func([]search.Value) []search.Value { return []search.Value{{Text: "any"}} }
-	if filter == stored || search.EditGroups(filter, anyGroup) != search.EditGroups(stored, anyGroup) {
+	if filter == stored || outline(filter) != outline(stored) {
 		return filter
 	}
 	shown := t.showOnceSaved(field, filter)
@@ -31,6 +30,19 @@ func (t *translator) spellAsStored(field, filter string) string {
 		return stored
 	}
 	return filter
+}
+
+// outline returns a filter without the parts that the server may show in another spelling.
+func outline(filter string) string {
+	return search.EditTerms(filter, func(w *search.Word) []search.Value {
+		switch w.Key {
+		case search.Group:
+			return []search.Value{{Text: "any"}}
+		case search.Free:
+			w.Key = search.Endpoint
+		}
+		return w.Values
+	})
 }
 
 // showOnceSaved returns a filter as the server would show it after saving it in the stored item. Only the server knows to
