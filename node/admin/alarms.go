@@ -136,7 +136,7 @@ func (p *parameters) addSources(f *api.ReportFilter) {
 // addSelectedDevices adds a request's selection to a filter for alarms. A group on its own also selects the alarms of its
 // members that are not LwM2M devices, and may have any size.
 func (s *site) addSelectedDevices(r *http.Request, q *parameters, f *api.ReportFilter) {
-	selection := s.readSelection(r, q, "filter", "q")
+	selection := s.readSet(r, q)
 	if selection.isOnlyGroup() {
 		f.Groups = s.withSubgroups(r, q, selection.group)
 	} else {

@@ -189,7 +189,7 @@ func (s *site) exportDevices(w http.ResponseWriter, r *http.Request) {
 	q, by := parseQuery(r.URL.RawQuery), callerOf(r)
 	keys := q.bool("keys")
 	only := q.objectIDs("ids")
-	selection := s.readSelection(r, q, "filter", "q")
+	selection := s.readSet(r, q)
 	selected := s.devicesOf(r, q, selection, keys)
 	if selected != nil {
 		only = append([]ids.Object{}, selected.Among(only)...) // nil would export all devices

@@ -21,7 +21,7 @@ type selecting uint8
 const (
 	// byQ is for a handler that reads a search filter from the parameter q. The selection is added to that filter.
 	byQ selecting = iota + 1
-	// bySet is for a handler that calls site.readSelection itself. The route also gets q as a synonym of filter.
+	// bySet is for a handler that calls site.readSet itself. The route also gets q as a synonym of filter.
 	bySet
 )
 
@@ -92,6 +92,8 @@ type deviceSelection struct {
 	endpoints []string // of devices
 	group     ids.Object
 	filter    string
+
+	includeUnknown *bool // nil if the request leaves it to the default
 }
 
 func (d deviceSelection) isSet() bool { return d.devices != nil || d.group != 0 || d.filter != "" }
@@ -121,6 +123,15 @@ func (s *site) readSelection(r *http.Request, q *parameters, filterNames ...stri
 			q.err = s.checkFilter(r, filter)
 			d.filter = strings.TrimSpace(d.filter + " " + filter)
 		}
+	}
+	return d
+}
+
+// readSet is readSelection for a route that selects bySet, and reads setParameters too.
+func (s *site) readSet(r *http.Request, q *parameters) deviceSelection {
+	d := s.readSelection(r, q, "filter", "q")
+	if q.text("includeUnknown") != "" {
+		d.includeUnknown = new(q.bool("includeUnknown"))
 	}
 	return d
 }
@@ -205,7 +216,7 @@ func (s *site) checkFilter(r *http.Request, filter string) error {
 
 // selectedDevices returns the devices that a request selects, or nil if it has no selection. It records any error in q.
 func (s *site) selectedDevices(r *http.Request, q *parameters) *api.DeviceSet {
-	return s.devicesOf(r, q, s.readSelection(r, q, "filter", "q"), false)
+	return s.devicesOf(r, q, s.readSet(r, q), false)
 }
 
 // devicesOf is selectedDevices for a selection that has been read. If isAction is set, the request changes the devices
@@ -220,8 +231,10 @@ func (s *site) devicesOf(r *http.Request, q *parameters, d deviceSelection, isAc
 	var parsed search.Search
 	parsed, q.err = groups.ParseSelection("Correct the filter first: ", d.text())
 	parsed.Current = q.values.Get("cursor") == ""
-	if isAction || q.text("includeUnknown") != "" {
-		parsed = parsed.ForAction(q.bool("includeUnknown"))
+	if d.includeUnknown != nil {
+		parsed = parsed.ForAction(*d.includeUnknown)
+	} else if isAction {
+		parsed = parsed.ForAction(false)
 	}
 	if !isAction {
 		parsed.Mode = search.Watch

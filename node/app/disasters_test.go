@@ -216,7 +216,7 @@ func TestDisasterMajorityLost(t *testing.T) {
 	const cause = "8 of 8 shards and the system group have lost their majority, because these nodes are down or unreachable: b, c."
 	a.answers("/readyz", http.StatusServiceUnavailable, cause)
 	a.refuses("members remove b", cause, "unsafe-recover all")
-	mentions(t, a.diagnosed(cli.Failed, "no_majority node_down not_asked"), "8 of 8 shards and the system group", "nodes b and c", "dormouse "+recoverAll)
+	mentions(t, a.diagnosed(cli.Failed, "no_majority node_down not_asked not_asked"), "8 of 8 shards and the system group", "nodes b and c", "dormouse "+recoverAll)
 	a.diagnosed(cli.Failed, "no_majority not_asked", "--user", "management/nobody")
 	a.refuses("unsafe-recover all", "--confirm lose-writes")
 	a.tell(strings.Fields(recoverAll)...)

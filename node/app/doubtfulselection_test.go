@@ -92,7 +92,7 @@ func TestActionsSelectByExactNames(t *testing.T) {
 	}
 	d.command(cli.Done, "devices find endpoint:n1,s1", `^NAME.*\nn1 [^\n]*\ns1 [^\n]*\n$`)
 	bulk(http.StatusCreated, "endpoint:n1,s1", `"filter"`)
-	bulk(http.StatusUnprocessableEntity, "name:s1,n1", "not a valid condition")
+	bulk(http.StatusUnprocessableEntity, "region:s1,n1", "not a valid condition")
 	bulk(http.StatusConflict, "s1,n1", "such as “n10”")
 	bulk(http.StatusCreated, "n1*", `"filter"`)
 

@@ -29,7 +29,11 @@ var extraCalls = map[string]int{
 
 	"/ui/people/audit": mostCallsOfAQuery, // it looks up a name for each entry of one page, on whichever node that is
 
-	"/measurement/measurements/export?q=*": 3 * queriedDevices, // it streams the whole history of one device after another
+	// An export streams the whole history of one device after another.
+	"/measurement/measurements/export?q=*":               3 * queriedDevices,
+	"/measurement/measurements/export?filter=*":          3 * queriedDevices,
+	"/measurement/measurements/export?group={group}":     3 * queriedDevices,
+	"/measurement/measurements/export?group={groupName}": 3 * queriedDevices,
 
 	"/ui/devices/{device}": mostCallsOfAQuery, "/ui/e/{endpoint}": mostCallsOfAQuery, "/ui/find?q={endpoint}": mostCallsOfAQuery,
 }

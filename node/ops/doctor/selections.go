@@ -10,7 +10,7 @@ import (
 // checkSelections names the stored selections that have stopped, or that may not select what their authors meant.
 func (e *exam) checkSelections() string {
 	if e.SelectionsUnread {
-		e.add(unchecked, "not_asked", "Some stored selections of devices could not be checked.", "Run dormouse doctor again.")
+		e.add(unchecked, "not_asked", "Some stored selections of devices could not be checked.", "Run doctor again when all nodes respond.")
 	}
 	counts := map[string]int{}
 	for _, f := range e.Selections {
