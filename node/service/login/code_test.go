@@ -310,6 +310,18 @@ func TestPasswordThatNoCodeFollowsIsCounted(t *testing.T) {
 	}
 }
 
+func TestAttemptOfADisabledUserIsNoWrongPassword(t *testing.T) {
+	w := newWorld(t, 1, withFactors)
+	ann := w.login(annLogin)
+	_, err := w.CreateUser(t.Context(), &ann, access.NewUser{Name: "bob", Password: "a word that nobody guesses", Disabled: true})
+	w.wantError(err, nil)
+	w.wantLogin("acme/bob:a word that nobody guesses", access.ErrUnauthorized)
+	list, _ := w.upkeep.takeReports()
+	if len(list) != 1 || list[0].WhileDisabled != 1 || list[0].WrongPasswords != 0 {
+		t.Errorf("got %+v", list)
+	}
+}
+
 func TestWrongTokensAndTheLockOfTheirNetworkAreCounted(t *testing.T) {
 	w := newWorld(t, 1, withFactors)
 	revoked := w.tokenOfAnn(true)

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"dormouse/codec/format"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
 )
@@ -26,6 +27,7 @@ type failures struct {
 	WrongTokens     int64        `json:"wrongTokens,omitempty"`
 	MissingCodes    int64        `json:"missingCodes,omitempty"` // the password was right
 	RejectedSignOns int64        `json:"rejectedSignOns,omitempty"`
+	WhileDisabled   int64        `json:"attemptsWhileDisabled,omitempty"` // the password was not checked
 	Locks           int64        `json:"locks,omitempty"`
 	NetworkLocks    int64        `json:"networkLocks,omitempty"`
 	WhileLocked     int64        `json:"attemptsWhileLocked,omitempty"`
@@ -43,10 +45,13 @@ func (s *Service) noteFailure(login *access.Login, source netip.Addr, err error)
 	if login.Bearer != "" || !isLocked && !errors.Is(err, access.ErrUnauthorized) {
 		return
 	}
+	isDisabled := s.isDisabled(login.Home, login.User) && s.group.FormatLevel() >= format.Ninth
 	s.countFailure(login.Home, login.User, func(f *failures) {
 		switch {
 		case isLocked:
 			f.WhileLocked++
+		case isDisabled:
+			f.WhileDisabled++
 		case err == ErrCodeRequired:
 			f.MissingCodes++
 		case err == ErrWrongCode:
@@ -56,6 +61,13 @@ func (s *Service) noteFailure(login *access.Login, source netip.Addr, err error)
 		}
 		f.addSource(source)
 	})
+}
+
+// isDisabled reports whether a user exists, but is disabled or belongs to a suspended tenant.
+func (s *Service) isDisabled(tenant, name string) bool {
+	_, exists, _ := s.user(tenant, name) // what cannot be read counts as unknown
+	_, err := s.welcome(tenant, name)
+	return exists && err == access.ErrUnauthorized
 }
 
 func (f *failures) addSource(source netip.Addr) {
@@ -107,7 +119,8 @@ func (s *Service) reportFailures(ctx context.Context, list []failureSummary) {
 	for _, f := range list {
 		s.o.Log.Warn("logins have failed", "tenant", f.Tenant, "user", f.User, "wrongPasswords", f.WrongPasswords,
 			"wrongCodes", f.WrongCodes, "wrongTokens", f.WrongTokens, "missingCodes", f.MissingCodes, "locks", f.Locks,
-			"rejectedSignOns", f.RejectedSignOns, "networkLocks", f.NetworkLocks, "attemptsWhileLocked", f.WhileLocked, "sources", f.Sources)
+			"rejectedSignOns", f.RejectedSignOns, "networkLocks", f.NetworkLocks, "attemptsWhileLocked", f.WhileLocked,
+			"attemptsWhileDisabled", f.WhileDisabled, "sources", f.Sources)
 	}
 	for chunk := range slices.Chunk(list, together) {
 		err := recordFailures.Do(ctx, s, nil, chunk)

@@ -15,6 +15,7 @@ var failureCounts = []struct{ field, noun, suffix string }{
 	{"wrongTokens", "wrong token", ""},
 	{"missingCodes", "missing code", ""},
 	{"rejectedSignOns", "rejected single sign-on", ""},
+	{"attemptsWhileDisabled", "attempt", " while the account was disabled"},
 	{"locks", "lockout", ""},
 	{"networkLocks", "lockout", " of a network"},
 	{"attemptsWhileLocked", "attempt", " while locked out"},
