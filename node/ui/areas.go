@@ -90,5 +90,5 @@ func sharedTemplates() []fs.FS {
 
 // allPages builds the catalog on first use, so that commands which serve no pages parse no templates.
 var allPages = sync.OnceValue(func() *web.Catalog {
-	return web.NewCatalog(areas(), sharedTemplates(), helpTopics)
+	return web.NewCatalog(areas(), sharedTemplates(), helpTopics).WithOutcomes(outcomes)
 })

@@ -88,6 +88,8 @@ var helpTopics = map[string]string{
 	"settings/retention":        "data#retention",
 	"settings/waking":           "waking",
 	"tenants":                   "logins#tenants",
+	"tenants/{tenant}/audit":    "logins#audit",
+	"tenants/{tenant}/policy":   "logins#setting-a-login-policy",
 	"types":                     "device-types",
 	"types/after":               "commands#requests-after-a-device-registers",
 	"types/script":              "decoders",

@@ -77,11 +77,11 @@ func TestOpenAlarmsInTheListAndOnTheMap(t *testing.T) {
 	w.visit("/ui/map")
 	w.until("two markers with an alarm", `document.querySelectorAll(".map-pin[data-alarm=Major]").length === 2`)
 
-	// The focus stays on the alarm. If that leaves the list, the focus goes to the next one.
-	for _, list := range []struct{ address, focused string }{{"/ui/alarms?status=ACTIVE", "Acknowledge"}, {"/ui/alarms", "Mark as new"}} {
-		w.visit(list.address)
+	// The focus stays on the alarm, even if that no longer belongs to the list.
+	for _, list := range []string{"/ui/alarms?status=ACTIVE", "/ui/alarms"} {
+		w.visit(list)
 		ask[bool](w, `window.pressed = document.querySelector("[value=ack]"), pressed.focus(), pressed.click(), true`)
-		w.until("the focus on "+list.focused, `!pressed.isConnected && document.activeElement.innerText === "`+list.focused+`"`)
+		w.until("the focus on the alarm", `!pressed.isConnected && document.activeElement.innerText === "Mark as new"`)
 	}
 }
 

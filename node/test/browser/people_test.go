@@ -81,7 +81,7 @@ func TestUsersAndWhoDeletedADevice(t *testing.T) {
 	answers(t, fitter, http.StatusOK, http.MethodGet, kept)
 	w.visit("/ui/people/users/fitter")
 	w.press("Unlock")
-	w.see("Saved.")
+	w.see("fitter is not locked out any more.")
 	w.fill("Sign-in", "no")
 	w.press("Save")
 	w.see("fitter is disabled")

@@ -5,7 +5,9 @@ import (
 	"net/url"
 
 	"dormouse/codec/platform"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/words"
 )
 
 // setAlarmStatus returns the form action that sets the status of one alarm. It never reopens an alarm that has
@@ -24,8 +26,19 @@ func setAlarmStatus(to string) web.FormAction {
 			return "", web.NewError(http.StatusConflict,
 				"The alarm has been cleared since the page was loaded. It stays cleared.")
 		}
+		v.Outcome = web.Outcome{Message: describeChange(v, &current, to), Rows: v.PostFormValue("rows")}
 		return "", v.Do(http.MethodPut, path, platform.AlarmChangeJSON{Status: to}, nil)
 	}
+}
+
+// statusVerbs says what has happened to an alarm that has got a status.
+var statusVerbs = map[string]string{"ACTIVE": "marked as new", "ACKNOWLEDGED": "acknowledged", "CLEARED": "cleared"}
+
+func describeChange(v *web.Visit, a *platform.AlarmJSON, to string) string {
+	devices, _ := deviceview.LoadDevices(v, []string{a.Source.ID}) // without the device, the alarm's own name for it is used
+	device := deviceview.SourceLink(devices, a.Source.ID, a.Source.Name, "")
+	return "The alarm “" + words.ClipForSentence(v.Clock.LocalTimes(a.Text)) + "” of " + words.ClipForSentence(device.Name) +
+		" has been " + statusVerbs[to] + "."
 }
 
 func alarmPath(id string) string { return platform.AlarmsPath + "/" + url.PathEscape(id) }

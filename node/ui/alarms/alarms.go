@@ -2,6 +2,7 @@ package alarms
 
 import (
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -51,6 +52,8 @@ type alarmRow struct {
 	Latest         string // the most recent value, for an alarm that a mapping raised
 	LatestAt       words.Moment
 	ShelvedUntil   words.Moment // zero unless its rule is shelved for the device
+	IsKept         bool         // the alarm has left the list; see keptRows
+	KeptRows       string       // the value of web.Outcome.Rows after a change of this alarm
 }
 
 // showAlarms lists a device's alarms. While the page is open, new alarms are only counted and
@@ -80,15 +83,21 @@ func showAlarms(v *web.Visit, top *deviceview.Header) (web.View, error) {
 	if next != "" {
 		p.Next = "?" + url.Values{"after": {next}}.Encode()
 	}
-	for _, a := range open {
+	shown, kept := keepChangedAlarms(v, slices.Clone(open))
+	for _, a := range shown {
 		if a.Created.After(since) {
 			p.New++
 			continue
 		}
 		p.Active = p.Active || a.Status == "ACTIVE"
-		p.Open = append(p.Open, p.newRow(v, &a))
+		row := p.newRow(v, &a)
+		kept.place(&row, len(p.Open))
+		p.Open = append(p.Open, row)
 	}
 	for _, a := range past {
+		if kept.has(a.ID) {
+			continue
+		}
 		row := p.newRow(v, &a)
 		if a.Updated.After(since) { // just cleared: the row stays among the open ones
 			p.Open = append(p.Open, row)
@@ -124,7 +133,7 @@ func newAlarmRow(v *web.Visit, a *platform.AlarmJSON, shelves *shelfFinder) alar
 	c := v.Clock
 	origin := originOf(a)
 	r := alarmRow{
-		ID: a.ID, Text: withInstance(a.Text, origin.ResourcePath), Type: a.Type, Severity: web.SeverityLooks[a.Severity],
+		ID: a.ID, Text: withInstance(c.LocalTimes(a.Text), origin.ResourcePath), Type: a.Type, Severity: web.SeverityLooks[a.Severity],
 		Status: a.Status, Count: a.Count, Last: c.Moment(a.Time),
 	}
 	r.TypeName = fleetview.AlarmTypeName(a.Type)

@@ -41,7 +41,11 @@ func setStatusOfUnchangedAlarms(v *web.Visit, selection url.Values, to string) e
 	limited, cancel := web.WithTimeout(v, web.PageTimeout*2/3) // leave time to render the page
 	defer cancel()
 	path := web.WithQuery(platform.AlarmsPath, unchangedAlarms(v, selection))
-	err := limited.Do(http.MethodPut, path, platform.AlarmChangeJSON{Status: to}, nil)
+	chosen, err := countAlarms(limited, unchangedAlarms(v, selection))
+	if err != nil {
+		return err
+	}
+	err = limited.Do(http.MethodPut, path, platform.AlarmChangeJSON{Status: to}, nil)
 	var remaining int64
 	if err == nil {
 		remaining, err = countAlarms(limited, selection)
@@ -49,6 +53,7 @@ func setStatusOfUnchangedAlarms(v *web.Visit, selection url.Values, to string) e
 	if err != nil {
 		return describeInterruption(err, limited.Context().Err() != nil)
 	}
+	v.Outcome.Message = words.Count(chosen, "alarm") + human.OneOrMany(chosen, " has", " have") + " been " + statusVerbs[to] + "."
 	if remaining > 0 {
 		v.Warnings = append(v.Warnings, words.Count(remaining, "alarm")+human.OneOrMany(remaining, " was", " were")+
 			" not "+strings.ToLower(to)+", because "+human.OneOrMany(remaining, "it was", "they were")+

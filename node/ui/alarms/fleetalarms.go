@@ -226,6 +226,7 @@ func (p *fleetAlarmsPage) addRows(v *web.Visit) error {
 	if next != "" {
 		p.Next = v.AddressWith("after", next)
 	}
+	found, kept := keepChangedAlarms(v, found)
 	var shelves shelfFinder
 	loaded := v.LoadTime()
 	p.AsOf = formatAsOf(loaded)
@@ -250,6 +251,7 @@ func (p *fleetAlarmsPage) addRows(v *web.Visit) error {
 		if path, is := mappingAlarmPath(a.Type); is && showsMappings && devices[a.Source.ID] != nil {
 			row.MappingAddress, row.MappingLabel = mappingLink(v, path, devices[a.Source.ID])
 		}
+		kept.place(&row.alarmRow, len(p.Rows))
 		p.Rows = append(p.Rows, row)
 	}
 	return err

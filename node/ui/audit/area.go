@@ -18,8 +18,10 @@ func Area(vocabulary auditlog.Vocabulary) web.Area {
 	return web.Area{
 		Templates: templates,
 		Pages: map[string]web.Page{
-			"people/audit": {Show: vocabulary.PassTo(showAudit)},
-			downloadPage:   {Send: web.Export(sendAudit(vocabulary))},
+			"people/audit":               {Show: vocabulary.PassTo(showAudit)},
+			"tenants/{tenant}/audit":     {Show: vocabulary.PassTo(showAudit)},
+			"tenants/{tenant}/audit.csv": {Send: web.Export(sendAudit(vocabulary))},
+			downloadPage:                 {Send: web.Export(sendAudit(vocabulary))},
 		},
 		MainMenu: web.Menu{
 			{

@@ -44,13 +44,18 @@ type auditRow struct {
 // showAudit lists one page of the audit log, filtered by topic, user, search words and days.
 func showAudit(v *web.Visit, vocabulary auditlog.Vocabulary) (web.View, error) {
 	p := auditPage{Params: v.URL.Query()}
+	other := v.OtherTenant()
+	v, err := v.InShownTenant()
+	if err != nil {
+		return web.View{}, err
+	}
 	selected, err := newSelection(v, vocabulary)
 	if err != nil {
 		return web.View{}, err
 	}
 	params := v.URL.Query()
 	params.Del("after")
-	p.Download = web.WithQuery(web.Root+downloadPage, params)
+	p.Download = web.WithQuery(v.URL.EscapedPath()+".csv", params)
 	if p.Params.Has("after") {
 		p.Pager.First = v.URL.EscapedPath() + "?" + params.Encode()
 	}
@@ -59,7 +64,11 @@ func showAudit(v *web.Visit, vocabulary auditlog.Vocabulary) (web.View, error) {
 		p.Tabs = append(p.Tabs, web.Tab{Name: topic.name, Address: "?" + params.Encode(), Here: topic.id == p.Params.Get("topic")})
 	}
 	records, next, err := selected.read(v, p.Params.Get("after"), web.PageSize)
-	for _, line := range auditlog.Sentences(v, vocabulary, records) {
+	lines := auditlog.Sentences(v, vocabulary, records)
+	if other != "" {
+		auditlog.KeepLinksIn(other, lines)
+	}
+	for _, line := range lines {
 		when := v.Clock.Moment(line.At)
 		when.Text = v.Clock.Stamp(line.At)
 		p.Rows = append(p.Rows, auditRow{line, when})

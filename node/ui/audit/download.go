@@ -21,6 +21,10 @@ const (
 // sendAudit returns the handler that downloads the rows of all pages with the current filters.
 func sendAudit(vocabulary auditlog.Vocabulary) func(*web.Visit, http.ResponseWriter) error {
 	return func(v *web.Visit, w http.ResponseWriter) error {
+		v, err := v.InShownTenant()
+		if err != nil {
+			return err
+		}
 		selected, err := newSelection(v, vocabulary)
 		if err != nil {
 			return err
@@ -32,7 +36,8 @@ func sendAudit(vocabulary auditlog.Vocabulary) func(*web.Visit, http.ResponseWri
 		w.Header().Set("Content-Type", "text/csv; charset=utf-8")
 		w.Header().Set("Content-Disposition", `attachment; filename="audit.csv"`)
 		file := table.Download(w)
-		err = file.Row(table.Text("time"), table.Text("user"), table.Text("action"), table.Text("details"), table.Text("from"))
+		err = file.Row(table.Text("time"), table.Text("user"), table.Text("action"), table.Text("details"), table.Text("from"),
+			table.Text("entry"))
 		for err == nil && len(records) > 0 {
 			lines := auditlog.Sentences(v, vocabulary, records)
 			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout)) // not every writer supports it
@@ -55,8 +60,13 @@ func sendAudit(vocabulary auditlog.Vocabulary) func(*web.Visit, http.ResponseWri
 
 func writeLines(file table.Writer, lines []auditlog.Line, zone *time.Location) error {
 	for _, line := range lines {
+		var entry []string
+		for _, c := range line.Changes {
+			entry = append(entry, c.Field+": "+c.Value)
+		}
 		err := file.Row(table.Text(line.At.In(zone).Format(time.RFC3339)), table.Text(line.Who),
-			table.Text(strings.TrimSpace(line.Did+" "+line.What)), table.Text(line.Detail), table.Text(line.From))
+			table.Text(strings.TrimSpace(line.Did+" "+line.What)), table.Text(line.Detail), table.Text(line.From),
+			table.Text(strings.Join(entry, "; ")))
 		if err != nil {
 			return err
 		}

@@ -23,14 +23,14 @@ func AuditWording() auditlog.Wording {
 // rewordCampaign adds the campaign's name to an audit line. It also says which wave was opened, which
 // devices were excluded, or why the campaign was paused, resumed or stopped.
 func rewordCampaign(r *auditlog.Record, verb string, line *auditlog.Line) {
-	line.What = words.ClipForSentence(cmp.Or(r.Value("name"), line.What))
+	line.What = cmp.Or(r.Value("name"), line.What)
 	switch verb {
 	case "advanced":
 		line.Did = "opened wave " + r.Value("wave") + " of the campaign"
 	case "narrowed":
 		n, _ := strconv.ParseInt(r.Value("devices"), 10, 64) // absent if a filter selected the devices
-		line.Detail = words.ClipForSentence(cmp.Or(r.Value("filter"), words.Count(n, "device")))
+		line.Detail = cmp.Or(r.Value("filter"), words.Count(n, "device"))
 	case "paused", "resumed", "stopped":
-		line.Detail = words.ClipForSentence(r.Value("reason"))
+		line.Detail = r.Value("reason")
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"dormouse/node/ui/parts/auditlog"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words"
 )
 
 // AuditWording returns the wording of the audit entries about certificates.
@@ -44,7 +43,7 @@ func nameTrustedCAs(v *web.Visit, lines []auditlog.Line) {
 			list, _ := listTrustedCAs(v, v.User.Tenant) // on an error, the lines keep their fingerprints
 			names = map[string]string{}
 			for _, c := range list {
-				names[c.Fingerprint] = words.ClipForSentence(c.Name)
+				names[c.Fingerprint] = c.Name
 			}
 		}
 		lines[i].What = cmp.Or(names[lines[i].What], lines[i].What)
@@ -53,7 +52,7 @@ func nameTrustedCAs(v *web.Visit, lines []auditlog.Line) {
 
 // rewordTrustedCA improves the sentence of an entry about a trusted certificate.
 func rewordTrustedCA(r *auditlog.Record, verb string, line *auditlog.Line) {
-	line.What = cmp.Or(words.ClipForSentence(r.Value("name")), line.What)
+	line.What = cmp.Or(r.Value("name"), line.What)
 	switch {
 	case verb != "changed":
 	case r.Value("proofOfPossessionValid") == "true":

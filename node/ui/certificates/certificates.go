@@ -54,11 +54,12 @@ func trustTenant(v *web.Visit) string {
 }
 
 // inTrustTenant returns a URL below deviceview.CertificatesAddress that preserves the page's choice of tenant.
-func inTrustTenant(v *web.Visit, path string, flags ...string) string {
+func inTrustTenant(v *web.Visit, path string) string {
+	query := url.Values{}
 	if tenant := trustTenant(v); tenant != v.User.Tenant {
-		flags = append(flags, "tenant="+url.QueryEscape(tenant))
+		query.Set("tenant", tenant)
 	}
-	return strings.TrimSuffix(deviceview.CertificatesAddress+path+"?"+strings.Join(flags, "&"), "?")
+	return web.WithQuery(deviceview.CertificatesAddress+path, query)
 }
 
 func newTrustedCA(v *web.Visit, c *pki.Certificate, usage *pki.Usage) trustedCA {
@@ -245,11 +246,11 @@ func addTrustedCAs(v *web.Visit) (string, error) {
 	if err := v.Do(http.MethodPost, pki.Path(trustTenant(v))+"/bulk", wanted, nil); err != nil {
 		return "", err
 	}
-	return inTrustTenant(v, "", "saved"), nil
+	return inTrustTenant(v, ""), nil
 }
 
 func changeOwnCA(path string) web.FormAction {
 	return func(v *web.Visit) (string, error) {
-		return deviceview.CertificatesAddress + "?saved", v.Do(http.MethodPost, path, nil, nil)
+		return deviceview.CertificatesAddress, v.Do(http.MethodPost, path, nil, nil)
 	}
 }

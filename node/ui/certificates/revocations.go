@@ -72,5 +72,5 @@ func revokeCertificates(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return v.URL.Path + "?saved", response.Body.Close()
+	return v.URL.Path, response.Body.Close()
 }

@@ -73,7 +73,7 @@ func addServerCertificate(v *web.Visit) (string, error) {
 		Hosts:       strings.Fields(strings.ReplaceAll(v.FormText("hosts"), ",", " ")),
 		Certificate: chain, PrivateKey: key,
 	}
-	return serverCertificatesAddress + "?saved", v.Do(http.MethodPost, pki.ServerCertificatesPath, wanted, nil)
+	return serverCertificatesAddress, v.Do(http.MethodPost, pki.ServerCertificatesPath, wanted, nil)
 }
 
 // formPEMFile returns an uploaded certificate or key as text that can be sent in JSON.
@@ -112,7 +112,7 @@ func serverCertificateStep(method, suffix, button, question, effect string) web.
 			return web.ConfirmationView(v, access.PlatformAdmin, "certificates", ask)
 		},
 		Actions: map[string]web.FormAction{"confirm": func(v *web.Visit) (string, error) {
-			return serverCertificatesAddress + "?saved", v.Do(method, path(v)+suffix, nil, nil)
+			return serverCertificatesAddress, v.Do(method, path(v)+suffix, nil, nil)
 		}},
 	}
 }

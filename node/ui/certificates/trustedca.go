@@ -19,8 +19,8 @@ func trustedCAPath(v *web.Visit) string {
 	return pki.Path(trustTenant(v)) + "/" + url.PathEscape(v.PathValue("fingerprint"))
 }
 
-func trustedCAAddress(v *web.Visit, flags ...string) string {
-	return inTrustTenant(v, "/trusted/"+url.PathEscape(v.PathValue("fingerprint")), flags...)
+func trustedCAAddress(v *web.Visit) string {
+	return inTrustTenant(v, "/trusted/"+url.PathEscape(v.PathValue("fingerprint")))
 }
 
 func loadTrustedCA(v *web.Visit) (c pki.Certificate, usage pki.Usage, err error) {
@@ -107,7 +107,7 @@ func saveTrustedCA(v *web.Visit) (web.APIChange, error) {
 		Name: new(v.FormText("name")), Status: new(v.FormText("status")), AutoRegistration: new(v.FormText("registers") == "true"),
 	}
 	return web.APIChange{
-		Method: http.MethodPut, Path: trustedCAPath(v), Body: body, Next: trustedCAAddress(v, "saved"),
+		Method: http.MethodPut, Path: trustedCAPath(v), Body: body, Next: trustedCAAddress(v),
 	}, nil
 }
 
@@ -118,7 +118,7 @@ func proofStep(step string) func(*web.Visit) (web.APIChange, error) {
 		c := web.APIChange{
 			Method: http.MethodPost,
 			Path:   pki.Path(trustTenant(v)) + "-pop/" + url.PathEscape(v.PathValue("fingerprint")) + "/" + step,
-			Next:   trustedCAAddress(v, "saved"),
+			Next:   trustedCAAddress(v),
 		}
 		if step == "pop" {
 			c.Body = pki.SignedCode{Signature: v.FormText("signature")}

@@ -29,7 +29,7 @@ func rewordSubscription(r *auditlog.Record, verb string, line *auditlog.Line) {
 	case "created", "removed":
 		var target map[string]any
 		_ = json.Unmarshal([]byte(r.Value("target")), &target) // on failure, the entry only lacks its detail
-		line.Detail = words.ClipForSentence(describeTarget(target))
+		line.Detail = describeTarget(target)
 		if n := r.Value("unsentChanges"); n != "" && n != "0" {
 			if r.Value("countIsIncomplete") != "" {
 				n = "at least " + n
@@ -38,7 +38,7 @@ func rewordSubscription(r *auditlog.Record, verb string, line *auditlog.Line) {
 		}
 	case "tested":
 		line.Address = "" // a target can be tested under a name that is never saved
-		line.Detail = words.ClipForSentence(cmp.Or(r.Value("error"), r.Value("url")))
+		line.Detail = cmp.Or(r.Value("error"), r.Value("url"))
 	case "changed":
 		var members []string
 		var now string
@@ -62,7 +62,7 @@ func rewordSubscription(r *auditlog.Record, verb string, line *auditlog.Line) {
 			line.Did = "paused the subscription"
 			line.Detail = ""
 			if msgcode.OfSubscriptionPause(code, now) != msgcode.PausedByUser {
-				line.Detail = words.ClipForSentence(now)
+				line.Detail = now
 			}
 		}
 	}

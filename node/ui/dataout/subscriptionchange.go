@@ -178,7 +178,6 @@ func saveSubscription(v *web.Visit) (string, error) {
 	if d.stored != nil {
 		method = http.MethodPut
 		path = subscriptionPath(d.name())
-		next += "?saved"
 	}
 	if web.WantsCommand(v) {
 		hideSecrets(body.Target)

@@ -137,7 +137,7 @@ func describeLag(s *client.SubscriptionStatus) string {
 		return "1 s behind"
 	case lag < minLag:
 		return "Up to date"
-	case s.Trend == "falling":
+	case s.Trend == "falling" && s.State == "active": // otherwise the lag falls because changes expire, or are given up
 		return human.Duration(lag) + " behind, catching up"
 	case s.Trend == "rising":
 		return human.Duration(lag) + " behind, lag increasing"

@@ -80,6 +80,7 @@ func TestSubscriptionStatusInWords(t *testing.T) {
 		{client.SubscriptionStatus{State: "active", Lag: .2, HoursLeft: .001}, "Up to date", false},
 		{client.SubscriptionStatus{State: "active", UnreachableShards: 3, HoursLeft: 72}, "Not known", false},
 		{client.SubscriptionStatus{State: "active", Lag: 840, Trend: "falling", HoursLeft: 71}, "14 min behind, catching up", false},
+		{client.SubscriptionStatus{State: "failing", Lag: 840, Trend: "falling", HoursLeft: 71}, "14 min behind", false},
 		{client.SubscriptionStatus{State: "failing", Lag: .2, HoursLeft: 72}, "1 s behind", false},
 		{client.SubscriptionStatus{State: "paused", Lag: 7200, Trend: "rising", HoursLeft: 1}, "2 h behind, lag increasing", true},
 	} {

@@ -139,7 +139,7 @@ func showDevices(v *web.Visit) (web.View, error) {
 	if v.CanInScope(web.DataPermissions) {
 		p.Chart = web.DataURL(nil, "q", (&search.Search{Words: parsed.Words}).String())
 	}
-	if v.Can(access.OperationCreate) && found.Count.Total > 1 {
+	if v.Can(access.OperationCreate) && found.Count.Total > 0 {
 		p.Selectable = words.Count(found.Count.Total, "device")
 	}
 	p.Filter.Complete = fleetview.FilterSuggestions(parsed, all)

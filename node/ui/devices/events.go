@@ -80,10 +80,10 @@ func showEvents(v *web.Visit, top *deviceview.Header) (web.View, error) {
 func newEventRow(e *platform.EventJSON, c words.Clock) eventRow {
 	var resource string
 	_ = json.Unmarshal(e.Members["resourcePath"], &resource) // most events have none
-	r := eventRow{At: c.Moment(e.Time), What: words.WithResource(e.Text, resource), Type: words.TypeName(e.Type)}
+	r := eventRow{At: c.Moment(e.Time), What: words.WithResource(c.LocalTimes(e.Text), resource), Type: words.TypeName(e.Type)}
 	if label := lifecycleLabel(e.Type); label != "" {
 		r.What = label
-		r.More = e.Text
+		r.More = c.LocalTimes(e.Text)
 		r.Type = ""
 	}
 	if position := positionOf(e); position.Known() {

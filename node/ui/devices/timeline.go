@@ -47,7 +47,7 @@ func showTimeline(v *web.Visit, top *deviceview.Header) (web.View, error) {
 		return view, p.explain(err)
 	}
 	for _, e := range slices.Backward(timeline.Entries) {
-		row := timelineRow{Time: v.Clock.Stamp(e.Time.Time), Label: timelineLabels[e.Kind], Text: e.Text}
+		row := timelineRow{Time: v.Clock.Stamp(e.Time.Time), Label: timelineLabels[e.Kind], Text: v.Clock.LocalTimes(e.Text)}
 		if !e.Until.IsZero() && v.Clock.Stamp(e.Until.Time) != row.Time {
 			row.Until = v.Clock.Stamp(e.Until.Time)
 		}
@@ -57,7 +57,7 @@ func showTimeline(v *web.Visit, top *deviceview.Header) (web.View, error) {
 		p.Rows = append(p.Rows, row)
 	}
 	for _, g := range timeline.Gaps {
-		p.Gaps = append(p.Gaps, timelineRow{Time: v.Clock.Stamp(g.From.Time), Until: v.Clock.Stamp(g.To.Time), Text: g.Text})
+		p.Gaps = append(p.Gaps, timelineRow{Time: v.Clock.Stamp(g.From.Time), Until: v.Clock.Stamp(g.To.Time), Text: v.Clock.LocalTimes(g.Text)})
 	}
 	return view, nil
 }

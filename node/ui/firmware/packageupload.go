@@ -46,7 +46,8 @@ func serveVersionForm(v *web.Visit, w http.ResponseWriter) error {
 			return err
 		})
 		if err == nil {
-			http.Redirect(w, v.Request, r.PackageAddress(id), http.StatusSeeOther)
+			v.Outcome.Message = "The version has been added. No device was changed."
+			v.Redirect(w, r.PackageAddress(id))
 			return nil
 		}
 		form.Typed, v.FormError = v.PostForm, web.AsError(err)

@@ -46,7 +46,7 @@ func changeGroup(build plan) web.FormAction {
 			return "", web.ErrShowFormAgain
 		}
 		v.Warnings = groupedit.Preview(v.Context(), v.API(), requests...)
-		return web.GroupURL(group.ID) + "?saved", groupedit.Send(v.Context(), v.API(), requests...)
+		return web.GroupURL(group.ID), groupedit.Send(v.Context(), v.API(), requests...)
 	}
 }
 

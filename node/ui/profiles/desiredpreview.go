@@ -33,6 +33,10 @@ type desiredPreview struct {
 	Confirm   []web.Input
 }
 
+// onlyPresentDevices explains that the form evaluates its filter once.
+const onlyPresentDevices = "Only the devices that match now get the profile. To cover devices that match later, " +
+	"such as new members of a group, choose “In waves…” and tick “Also include devices that match later”."
+
 // showDesiredForm shows the form that sets a desired state. It adds the preview if the form was posted
 // or the URL has the parameter "preview".
 func showDesiredForm(v *web.Visit) (web.View, error) {
@@ -54,6 +58,7 @@ func showDesiredForm(v *web.Visit) (web.View, error) {
 			group, rest = fleetview.SplitGroup(v, v.URL.Query().Get("q"))
 		}
 		f.Fields = []web.Input{deviceview.FilterField.Filled("q", rest), fleetview.GroupField.Filled("group", group)}
+		f.Fields[1].Hint += " Devices that join the group later are not included."
 		f.Fields = append(f.Fields, fleetview.IncludeUnknownField(fleetview.IncludesUnknown(v)))
 	}
 	drift := web.Input{Name: "keep", Label: "If a device differs", Options: []web.InputOption{
@@ -102,6 +107,9 @@ func (f *desiredForm) addPreview(v *web.Visit) error {
 			"It skips devices that lack a required object instance, "+
 			"and pauses if many devices fail. %s To change these options, choose “In waves…”.",
 			usual.Limits.StartsPerMinute, view.DescribeWatch(&usual))
+	}
+	if !f.Ticked {
+		p.Effect += " " + onlyPresentDevices
 	}
 	if plan.stored {
 		p.Profile = "These settings are already saved as the profile “" + plan.profile.Name + "”."

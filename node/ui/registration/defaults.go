@@ -148,6 +148,6 @@ func saveDefault(v *web.Visit) (web.APIChange, error) {
 	}
 	return web.APIChange{
 		Method: http.MethodPut, Path: api.DefaultsPath, Body: platform.Members{v.PathValue("setting"): platform.Encode(value)},
-		Next: web.Root + "settings?saved",
+		Next: web.Root + "settings",
 	}, nil
 }

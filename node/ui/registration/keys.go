@@ -40,6 +40,11 @@ type keysPage struct {
 
 	query      url.Values
 	selections []credentials.RotationSelection
+	terms      string                 // the filter as the URL has it
+	ticked     map[string][]keyHolder // the ticked devices, by the filter for the state of their keys
+
+	Rows               []keyRow
+	Switched, Replaced string // see addRows
 }
 
 func loadKeys(v *web.Visit) (p keysPage, err error) {
@@ -56,6 +61,7 @@ func loadKeys(v *web.Visit) (p keysPage, err error) {
 		p.selections = []credentials.RotationSelection{{Endpoint: p.Names[0]}}
 	default:
 		filter := strings.TrimSpace(params.Get("q"))
+		p.terms = filter
 		p.Filter = fleetview.NameGroups(v, filter)
 		p.query = url.Values{"q": {filter}}
 		p.selections = []credentials.RotationSelection{{Filter: cmp.Or(filter, platform.AllDevices), IncludeUnknown: fleetview.IncludesUnknown(v)}}
@@ -80,6 +86,7 @@ func (p *keysPage) addTicked(v *web.Visit, ticked []string) error {
 	if len(devices) == 0 {
 		return web.InvalidInput("The selected devices no longer exist.")
 	}
+	p.ticked = map[string][]keyHolder{}
 	for _, id := range slices.Sorted(maps.Keys(devices)) {
 		p.Names = append(p.Names, devices[id].Endpoint)
 		one := []credentials.RotationSelection{{Endpoint: devices[id].Endpoint}}
@@ -91,6 +98,10 @@ func (p *keysPage) addTicked(v *web.Visit, ticked []string) error {
 			return err
 		}
 		p.Status.Add(status)
+		for _, row := range status.Rows() {
+			holder := keyHolder{web.Link{Name: devices[id].Name, Address: web.DeviceURL(id, "")}, devices[id].IsReplaced()}
+			p.ticked[row.Filter] = append(p.ticked[row.Filter], holder)
+		}
 		p.selections = append(p.selections, one...)
 	}
 	return nil
@@ -137,6 +148,9 @@ const noSuchKey = "None of the selected devices has such a key."
 
 func showKeys(v *web.Visit) (web.View, error) {
 	p, err := loadKeys(v)
+	if err == nil {
+		p.addRows(v)
+	}
 	return web.View{Template: "device-keys", Title: "Keys", Section: "devices", Data: p}, err
 }
 
@@ -207,9 +221,11 @@ func showRetirement(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
+	p.addRows(v)
 	return p.confirm(v, "retire", web.Confirmation{
 		Question: "Retire the older keys of " + words.Count(p.Status.Old, "device") + "?", Count: p.Status.Old, Button: "Retire the keys",
-		Effect: strings.Join(p.Status.Consequences(), " "), Warnings: p.Status.Remarks(), Digest: strconv.FormatInt(p.Status.Harms(), 10),
+		Effect: strings.Join(p.Status.Consequences(), " "), Warnings: append(p.nameHarmedDevices(), p.Status.Remarks()...),
+		Digest: strconv.FormatInt(p.Status.Harms(), 10),
 	})
 }
 

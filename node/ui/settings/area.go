@@ -20,7 +20,7 @@ func Area() web.Area {
 			"settings/waking": {
 				Show: showWaking,
 				Actions: map[string]web.FormAction{
-					"save": web.ChangeAction(saveWaking), "remove": web.ChangeAction(removeWaking),
+					"save": saveAndMarkSecrets, "remove": web.ChangeAction(removeWaking),
 					"pause": pauseWaking(true), "resume": pauseWaking(false),
 				},
 			},

@@ -2,6 +2,8 @@ package settings
 
 import (
 	"cmp"
+	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -156,18 +158,56 @@ func postedSource(v *web.Visit) (string, error) {
 	return text, nil
 }
 
-func saveRetention(v *web.Visit) (web.APIChange, error) {
+func saveRetention(v *web.Visit) (c web.APIChange, err error) {
 	days, daysErr := web.ParseDays(v, "days")
 	source, sourceErr := postedSource(v)
 	orAny := func(field string) string { return cmp.Or(v.FormText(field), "*") }
-	c := web.APIChange{Method: http.MethodPost, Path: platform.RetentionPath, Body: platform.RetentionRuleJSON{
+	rule := platform.RetentionRuleJSON{
 		DataType: orAny("dataType"), Type: orAny("type"), Fragment: orAny("fragmentType"), Source: source, MaximumAge: days,
-	}}
-	if id := v.FormText("rule"); id != "" {
+	}
+	id := v.FormText("rule")
+	err = cmp.Or(daysErr, sourceErr)
+	if err == nil && id == "" {
+		id, err = offerExistingRule(v, &rule)
+	}
+	c = web.APIChange{Method: http.MethodPost, Path: platform.RetentionPath, Body: rule}
+	if id != "" {
 		c.Method = http.MethodPut
 		c.Path = rulePath(id)
 	}
-	return c, cmp.Or(daysErr, sourceErr)
+	c.OnAnswer = func(answer []byte) (string, error) {
+		var stored platform.RetentionRuleJSON
+		err := json.Unmarshal(answer, &stored)
+		if stored.Warning != "" { // this rule, or another one, has no effect
+			v.Warnings = append(v.Warnings, stored.Warning)
+		}
+		return v.URL.EscapedPath(), err
+	}
+	return c, err
+}
+
+// offerExistingRule returns the ID of the rule in effect that selects the same data as a new one, or "" if there is none.
+// Of two such rules only one could apply, so it asks the user whether to change the existing rule instead.
+func offerExistingRule(v *web.Visit, wanted *platform.RetentionRuleJSON) (string, error) {
+	rules, err := web.GetShortList[platform.RetentionRuleJSON](v, platform.RetentionPath)
+	selection := func(r *platform.RetentionRuleJSON) *platform.RetentionRule {
+		return &platform.RetentionRule{DataType: r.DataType, Type: r.Type, Fragment: r.Fragment, Source: r.Source}
+	}
+	rules = slices.DeleteFunc(rules, func(r platform.RetentionRuleJSON) bool {
+		return !retention.SelectSameData(selection(&r), selection(wanted))
+	})
+	if len(rules) == 0 {
+		return "", err
+	}
+	existing := slices.MaxFunc(rules, func(a, b platform.RetentionRuleJSON) int { return cmp.Compare(a.MaximumAge, b.MaximumAge) })
+	if existing.MaximumAge == wanted.MaximumAge {
+		return existing.ID, nil
+	}
+	return existing.ID, web.RequireConfirmation(v, platform.Effect{
+		Code: fmt.Sprintf("change-rule-%s-%d", existing.ID, existing.MaximumAge),
+		Message: fmt.Sprintf("A rule already keeps this data for %s. If you go ahead, that rule is changed to %s, and no second rule is added.",
+			words.Count(existing.MaximumAge, "day"), words.Count(wanted.MaximumAge, "day")),
+	})
 }
 
 func removeRetention(v *web.Visit) (web.APIChange, error) {

@@ -2,12 +2,14 @@ package settings
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/domain/waking"
 	"dormouse/node/service/wakeup"
 	"dormouse/node/ui/web"
@@ -80,6 +82,27 @@ func wakingInputs(s *wakeup.Settings) []web.Input {
 		web.Input{Name: "allowUnencrypted", Label: "Secrets over http://", Type: "select", Value: strconv.FormatBool(s.AllowUnencrypted),
 			Options: []web.InputOption{{Value: "false", Label: "Reject"}, {Value: "true", Label: "Allow"}}},
 	)
+}
+
+// saveAndMarkSecrets saves the webhook. The API has one field for all secrets, whereas the form has one for each stored
+// secret, so an error about stored secrets is moved to their fields.
+func saveAndMarkSecrets(v *web.Visit) (string, error) {
+	next, err := web.ChangeAction(saveWaking)(v)
+	rejection, isRejected := errors.AsType[*web.Error](err)
+	rejected := web.FirstFieldError(rejection)
+	name, _, _ := strings.Cut(rejected.Reason, " ") // a reason about one stored secret begins with its name
+	if !isRejected || rejected.Field != "secrets" || !v.PostForm.Has(secretInput+name) {
+		return next, err
+	}
+	fields := []platform.FieldError{{Field: secretInput + name, Reason: "the secret " + rejected.Reason}}
+	if web.IsEdited(v, "url") || web.IsEdited(v, "ca") { // a page never shows a secret again, so all must be entered at once
+		for _, field := range slices.Sorted(maps.Keys(v.PostForm)) {
+			if strings.HasPrefix(field, secretInput) && field != secretInput+name {
+				fields = append(fields, platform.FieldError{Field: field, Reason: "enter this secret again too"})
+			}
+		}
+	}
+	return "", web.InvalidFields("The secret "+strings.TrimSuffix(rejected.Reason, ".")+".", fields)
 }
 
 func saveWaking(v *web.Visit) (web.APIChange, error) {

@@ -18,9 +18,10 @@ func Area(vocabulary auditlog.Vocabulary) web.Area {
 	user := web.Page{Show: vocabulary.PassTo(showUser), Actions: map[string]web.FormAction{
 		"save": web.ChangeAction(saveUser), "password": web.ChangeAction(setUserPassword),
 		"unlock": web.ChangeAction(unlockUser),
-		"delete": web.ChangeAction(deleteUser), "revoke": web.ChangeAction(revokeToken),
+		"delete": web.ChangeAction(deleteUser), "revoke": revokeTokenOfUser,
 		"enable": web.ChangeAction(enableUser), "reset": web.ChangeAction(resetFactor),
 	}}
+	policy := web.Page{Show: showPolicy, Actions: map[string]web.FormAction{"save": web.ChangeAction(savePolicy)}}
 	return web.Area{
 		Templates: templates,
 		SettingsTabs: web.Menu{
@@ -52,7 +53,8 @@ func Area(vocabulary auditlog.Vocabulary) web.Area {
 				"save": web.ChangeAction(saveTenant), "status": web.ChangeAction(setTenantStatus),
 				"delete": web.ChangeAction(deleteTenant),
 			}},
-			"people/policy": {Show: showPolicy, Actions: map[string]web.FormAction{"save": web.ChangeAction(savePolicy)}},
+			"people/policy":           policy,
+			"tenants/{tenant}/policy": policy,
 			"people/tokens": {
 				InScope: true,
 				Show:    showTokens,

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
+	"strings"
 
 	"dormouse/codec/platform"
 	"dormouse/node/api/access"
@@ -88,12 +90,34 @@ func userPath(v *web.Visit) string { return usersPath(v) + "/" + url.PathEscape(
 // usersAddresses returns the URL of the user list, and the prefix of the URLs of single users.
 func usersAddresses(v *web.Visit) (list, prefix string) {
 	if tenant := usersTenant(v); tenant != v.User.Tenant {
-		return tenantAddress(tenant) + "/users", tenantAddress(tenant) + "/users/"
+		return web.TenantURL(tenant) + "/users", web.TenantURL(tenant) + "/users/"
 	}
 	return web.Root + "people", web.Root + "people/users/"
 }
 
+// auditAddress returns the URL of the audit log of the tenant whose users the page shows.
+func auditAddress(v *web.Visit) string {
+	if v.OtherTenant() != "" {
+		return web.TenantURL(v.OtherTenant()) + "/audit"
+	}
+	return web.Root + "people/audit"
+}
+
+// peopleTabs returns the tabs of the section "Users". Those of another tenant all stay in that tenant. Its tokens are on the
+// pages of their users.
+func peopleTabs(v *web.Visit) []web.Tab {
+	if v.OtherTenant() == "" {
+		return v.SectionTabs(v.Site.Catalog.PeopleTabs)
+	}
+	below := strings.TrimPrefix(web.TenantURL(v.OtherTenant()), web.Root)
+	return v.SectionTabs(web.Menu{
+		{Name: "Users", Address: below + "/users"}, {Name: "Login policy", Address: below + "/policy"},
+		{Name: "Audit log", Address: below + "/audit"},
+	})
+}
+
 type peoplePage struct {
+	Audit    string // link to the audit log
 	Sentence string
 	Tabs     []web.Tab
 	Users    []user
@@ -104,7 +128,7 @@ type peoplePage struct {
 // showPeople lists one page of a tenant's users, and offers a form to add one.
 func showPeople(v *web.Visit) (web.View, error) {
 	p := peoplePage{
-		Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs), Sentence: "Users of " + usersTenant(v),
+		Tabs: peopleTabs(v), Audit: auditAddress(v), Sentence: "Users of " + usersTenant(v),
 	}
 	list, pager, err := web.LoadPagedList[platform.User](v, usersPath(v), nil, platform.UsersList)
 	if err == nil {
@@ -148,7 +172,8 @@ type userPage struct {
 	List                           web.Link
 	PasswordSet                    words.Moment
 	Tokens                         []tokenRow
-	RecentChanges                  []auditlog.Line
+	Changes, Activity              []auditlog.Line // what was changed about the user, and what the user has done
+	Audit                          string          // link to the audit log
 	Save, Password, Unlock, Delete *web.ChangeForm
 	ResetFactor                    *web.ChangeForm
 }
@@ -170,17 +195,49 @@ func showUser(v *web.Visit, vocabulary auditlog.Vocabulary) (_ web.View, err err
 	p.PasswordSet = v.Clock.Moment(p.PasswordChanged.Time)
 	roles := grantableRoles(v, usersTenant(v))
 	ownTenant := usersTenant(v) == v.User.Tenant
+	inTenant, err := v.InShownTenant()
+	if err != nil {
+		return web.View{}, err
+	}
 	if v.Can(access.UserAdmin) && (p.Role().Value == "" || slices.Contains(roles, p.Role())) {
 		p.addForms(v, roles, ownTenant && p.Name == v.User.User)
-		if ownTenant {
-			p.Tokens, err = tokenRows(v, p.Name)
-		}
+		p.Tokens, err = tokenRows(inTenant, p.Name)
 	}
-	if err == nil && ownTenant && v.Can(access.AuditRead) {
-		p.RecentChanges, err = auditlog.LoadLines(v, vocabulary,
-			url.Values{"user": {v.User.Tenant + "/" + p.Name}, "pageSize": {"5"}})
+	if err == nil && v.Can(access.AuditRead) {
+		p.Audit = auditAddress(v)
+		err = p.addHistory(inTenant, vocabulary)
+	}
+	if !ownTenant {
+		auditlog.KeepLinksIn(v.OtherTenant(), p.Changes)
+		auditlog.KeepLinksIn(v.OtherTenant(), p.Activity)
 	}
 	return web.View{Template: "user", Title: p.Name, Section: "people", Data: p}, err
+}
+
+// historyLength is the number of audit entries in each list on a user's page.
+const historyLength = 5
+
+// addHistory adds the newest audit entries about the user, and the newest ones by the user.
+func (p *userPage) addHistory(v *web.Visit, vocabulary auditlog.Vocabulary) (err error) {
+	subject := "user/" + p.Name
+	query := url.Values{"activity": {"user."}, "contains": {subject}, "pageSize": {strconv.Itoa(web.PageSize)}}
+	var about []auditlog.Record
+	for len(about) < historyLength {
+		records, next, err := web.GetListPage[auditlog.Record](v, platform.AuditPath, platform.AuditRecordsList, query)
+		if err != nil {
+			return err
+		}
+		// The API also finds the users whose names only begin with this one.
+		about = append(about, slices.DeleteFunc(records, func(r auditlog.Record) bool { return r.Details.Subject != subject })...)
+		if next == "" {
+			break
+		}
+		query.Set("cursor", next)
+	}
+	p.Changes = auditlog.Sentences(v, vocabulary, about[:min(len(about), historyLength)])
+	p.Activity, err = auditlog.LoadLines(v, vocabulary,
+		url.Values{"user": {v.User.Tenant + "/" + p.Name}, "pageSize": {strconv.Itoa(historyLength)}})
+	return err
 }
 
 // addForms adds the forms that change a user. Users who look at their own account (self) cannot set
@@ -260,4 +317,15 @@ func resetFactor(v *web.Visit) (web.APIChange, error) {
 func deleteUser(v *web.Visit) (web.APIChange, error) {
 	list, _ := usersAddresses(v)
 	return web.APIChange{Method: http.MethodDelete, Path: userPath(v), Next: list}, nil
+}
+
+// revokeTokenOfUser revokes a token in the tenant of the user whose page is shown.
+func revokeTokenOfUser(v *web.Visit) (string, error) {
+	inTenant, err := v.InShownTenant()
+	if err != nil {
+		return "", err
+	}
+	next, err := web.ChangeAction(revokeToken)(inTenant)
+	v.Command = inTenant.Command
+	return next, err
 }

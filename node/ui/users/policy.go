@@ -20,9 +20,9 @@ func showPolicy(v *web.Visit) (web.View, error) {
 	var policy login.Policy
 	err := v.User.Must(access.TenantAdmin)
 	if err == nil {
-		err = v.Get(login.PolicyPath(v.User.Tenant), nil, &policy)
+		err = v.Get(login.PolicyPath(usersTenant(v)), nil, &policy)
 	}
-	p := policyPage{Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs)}
+	p := policyPage{Tabs: peopleTabs(v)}
 	p.Save = web.NewEditForm(v, "save", "Save", "main",
 		web.Input{Name: "factor", Field: "requireSecondFactor", Label: "Second factor", Type: "radio", Value: strconv.FormatBool(policy.RequireSecondFactor),
 			Options: []web.InputOption{
@@ -64,6 +64,6 @@ func savePolicy(v *web.Visit) (web.APIChange, error) {
 	policy := login.Policy{
 		RequireSecondFactor: v.FormText("factor") == "true", MinPasswordLength: int(length), SessionIdleTime: idle, SessionMaxAge: age,
 	}
-	change := web.APIChange{Method: http.MethodPut, Path: login.PolicyPath(v.User.Tenant), Body: policy}
+	change := web.APIChange{Method: http.MethodPut, Path: login.PolicyPath(usersTenant(v)), Body: policy}
 	return change, cmp.Or(lengthErr, idleErr, ageErr)
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"maps"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,8 +16,6 @@ import (
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
-
-func tenantAddress(id string) string { return web.Root + "tenants/" + url.PathEscape(id) }
 
 func tenantPath(v *web.Visit) string { return platform.TenantAddress(v.PathValue("tenant")) }
 
@@ -178,6 +175,7 @@ func saveTenant(v *web.Visit) (c web.APIChange, err error) {
 }
 
 func setTenantStatus(v *web.Visit) (web.APIChange, error) {
+	v.Outcome.Message = "The tenant " + v.PathValue("tenant") + " is now " + strings.ToLower(v.FormText("status")) + "."
 	change := platform.TenantChange{Status: new(platform.TenantStatus(v.FormText("status")))}
 	return web.APIChange{Method: http.MethodPut, Path: tenantPath(v), Body: change}, nil
 }

@@ -34,6 +34,7 @@ type Catalog struct {
 
 	templates  *template.Template
 	helpTopics map[string]string
+	outcomes   Outcomes
 }
 
 // NewCatalog merges areas. The argument parts holds the templates that several areas use, and
@@ -59,6 +60,12 @@ func NewCatalog(areas []Area, parts []fs.FS, topics map[string]string) *Catalog 
 		templateDirs = append(templateDirs, a.Templates)
 	}
 	c.templates = ParseTemplates(templateDirs...)
+	return c
+}
+
+// WithOutcomes sets the messages of the actions, and returns c. It is part of building the catalog.
+func (c *Catalog) WithOutcomes(all Outcomes) *Catalog {
+	c.outcomes = all
 	return c
 }
 

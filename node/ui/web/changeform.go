@@ -107,7 +107,7 @@ type APIChange struct {
 	Body         any // the API's struct for the request, or nil
 	// Secrets names the JSON fields of Body that the curl command hides.
 	Secrets []string
-	// Next is the URL to redirect to. The default is the same page, with a note that it was saved.
+	// Next is the URL to redirect to. The default is the same page without its query.
 	Next string
 	// OnAnswer, if set, receives the API's response body and returns the URL to redirect to. Next is then ignored.
 	OnAnswer func(answer []byte) (string, error)
@@ -135,7 +135,7 @@ func ChangeAction(build func(*Visit) (APIChange, error)) FormAction {
 		case c.Next != "":
 			return c.Next, nil
 		}
-		return v.URL.EscapedPath() + "?saved", nil
+		return v.URL.EscapedPath(), nil
 	}
 }
 

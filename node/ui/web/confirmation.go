@@ -38,6 +38,8 @@ func ConfirmationView(v *Visit, needs access.Permissions, section string, c Conf
 	if err := v.User.InScope().Must(needs); err != nil {
 		return View{}, err
 	}
+	c.Effect = v.Clock.LocalTimes(c.Effect)
+	c.Warnings = v.localTimes(c.Warnings)
 	c.Typed = c.Count >= MinCountToConfirm
 	c.Before = v.Clock.Now.UTC().Format(time.RFC3339Nano)
 	return View{Template: "confirmation", Title: c.Question, Section: section, Data: c}, nil

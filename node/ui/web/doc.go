@@ -15,7 +15,8 @@
 //
 // Every form is carried out once, however often it is submitted (submission.go). A form that is marked as an edit changes
 // only what its user has changed (edit.go). A rejected form keeps its input, and shows the reasons beside its fields
-// (rejectedform.go). These rules work on the rendered page, so they apply to the forms of all templates.
+// (rejectedform.go). A form that has succeeded says what it has done (outcome.go).
+// These rules work on the rendered page, so they apply to the forms of all templates.
 //
 // [ChangeForm] is a short form that sends one API request, and [Input] describes a field of any form.
 // [Confirmation] is a confirmation page, and [HazardWarning] warns about a hazardous device command. A form can

@@ -9,8 +9,38 @@ import (
 	"dormouse/codec/platform"
 )
 
-// confirmedField is the form field with the codes of the harmful effects that the user has accepted.
-const confirmedField = "confirmed-effect"
+const (
+	// confirmedField is the form field with the codes of the harmful effects that the user has accepted.
+	confirmedField = "confirmed-effect"
+	// cancelledField is the button that returns to the form instead of accepting the effects.
+	cancelledField = "cancelled-effect"
+	// cancelledKind is the kind of the error of cancellation.
+	cancelledKind = "ui/cancelled"
+)
+
+// cancellation returns the reason for which a cancelled form is shown again. As with any error, the form keeps its input.
+func cancellation(posted url.Values) *Error {
+	message := "Nothing was changed. The form still has your input."
+	for name := range posted {
+		if secretFields.MatchString(name) && posted.Get(name) != "" {
+			message = "Nothing was changed. The form still has your input, but you must enter its secrets again."
+		}
+	}
+	return &Error{Status: http.StatusOK, Kind: cancelledKind, Message: message}
+}
+
+// IsCancelled reports whether the page shows a form whose confirmation the user has cancelled.
+func (f *Frame) IsCancelled() bool { return f.Fault != nil && f.Fault.Kind == cancelledKind }
+
+// RequireConfirmation returns nil if the user has accepted an effect that a page has found. Otherwise it returns an error
+// that makes the page ask, as it does for the effects that the API reports.
+func RequireConfirmation(v *Visit, effect platform.Effect) error {
+	if slices.Contains(v.PostForm[confirmedField], effect.Code) || WantsCommand(v) {
+		return nil
+	}
+	body := platform.Encode(platform.Fault{Unconfirmed: []platform.Effect{effect}})
+	return &Error{Status: http.StatusConflict, Message: effect.Message, Body: string(body)}
+}
 
 // effectsPage is the data of the page that shows the harmful effects of a form. Its button submits the form again.
 type effectsPage struct {
@@ -26,6 +56,9 @@ func (s *Site) askAboutEffects(w http.ResponseWriter, v *Visit, p Page) bool {
 	page := effectsPage{Effects: v.FormError.Unconfirmed(), Fields: v.PostForm, Address: v.URL.RequestURI()}
 	if len(page.Effects) == 0 {
 		return false
+	}
+	for i, effect := range page.Effects {
+		page.Effects[i].Message = v.Clock.LocalTimes(effect.Message)
 	}
 	if v.MultipartForm != nil {
 		page.Files = slices.Sorted(maps.Keys(v.MultipartForm.File))

@@ -77,6 +77,9 @@ type Visit struct {
 
 	// Warnings are about a change that has been made. They are shown before the user goes on to the next page.
 	Warnings []string
+	// Outcome is set by an action whose message depends on what it has found. While the next page is loaded, it is
+	// the outcome of the form that has led there.
+	Outcome Outcome
 
 	edited  map[string]bool // see IsEdited
 	secrets *secretVersions
@@ -112,6 +115,7 @@ func (s *Site) pageHandler(p Page) http.Handler {
 			return
 		}
 		v.ResponseHeader = w.Header()
+		v.Outcome = receivedOutcome(r)
 		if v.IsLimited() && !p.InScope {
 			s.turnAwayLimitedUser(w, v)
 			return
@@ -208,6 +212,8 @@ func (s *Site) handleForm(w http.ResponseWriter, v *Visit, p Page) bool {
 		v.FormError = NewError(http.StatusForbidden, "The form was opened in an earlier session and has expired. Try again.")
 	case do == nil:
 		v.FormError = NewError(http.StatusBadRequest, "This page does not support the submitted action.")
+	case v.PostForm.Has(cancelledField):
+		v.FormError = cancellation(v.PostForm)
 	}
 	if v.FormError != nil {
 		return false
@@ -225,10 +231,11 @@ func (s *Site) handleForm(w http.ResponseWriter, v *Visit, p Page) bool {
 	}
 	to = cmp.Or(to, v.URL.RequestURI())
 	if len(v.Warnings) > 0 {
-		s.Render(w, v, View{Template: "saved-with-warnings", Title: "Saved with warnings", Data: warningsPage{v.Warnings, to}})
+		s.Render(w, v, View{Template: "saved-with-warnings", Title: "Saved with warnings", Data: warningsPage{v.localTimes(v.Warnings), to}})
 		return true
 	}
-	http.Redirect(w, v.Request, to, http.StatusSeeOther)
+	v.Outcome.Message = cmp.Or(v.Outcome.Message, s.Catalog.outcomes.messageFor(v))
+	v.Redirect(w, to)
 	return true
 }
 

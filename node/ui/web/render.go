@@ -67,6 +67,8 @@ type Frame struct {
 	// forStream is true if the page is rendered for an event stream. Relative times are then left empty, so
 	// that the passing of time does not count as a change. The browser fills them in.
 	forStream bool
+	// hasOutcome is true once the page has shown the outcome of a form.
+	hasOutcome bool
 }
 
 // NewFrame returns the frame for a page's data, without a user or a menu. Its live parts are rendered
@@ -74,9 +76,6 @@ type Frame struct {
 func NewFrame(set *template.Template, data any) *Frame {
 	return &Frame{Page: data, templates: set, parts: map[string]string{}}
 }
-
-// JustSaved is Visit.JustSaved for templates.
-func (f *Frame) JustSaved() bool { return f.visit != nil && f.visit.JustSaved() }
 
 // Since renders a time relative to now, such as "10 h ago". The browser keeps it up to date.
 func (f *Frame) Since(m words.Moment) template.HTML {
@@ -164,6 +163,9 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 	}
 	if _, err := v.Cookie(browserCookie); err != nil && !f.Posted {
 		identifyBrowser(w, v.Request)
+	}
+	if f.hasOutcome {
+		setOutcomeCookie(w, "", -1)
 	}
 	status := shown.Status
 	if v.FormError != nil && status == 0 {

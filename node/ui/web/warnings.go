@@ -14,6 +14,14 @@ type warningsPage struct {
 	Next     string
 }
 
+// localTimes applies words.Clock.LocalTimes to each text.
+func (v *Visit) localTimes(texts []string) (local []string) {
+	for _, text := range texts {
+		local = append(local, v.Clock.LocalTimes(text))
+	}
+	return local
+}
+
 // headerWarnings collects the Warning headers of the API responses that one form causes.
 type headerWarnings struct {
 	mu    sync.Mutex // a form may send requests concurrently

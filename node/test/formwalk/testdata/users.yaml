@@ -38,6 +38,7 @@ cases:
 
   - {page: tenants, do: add, fields: {id: acme, company: Acme, admin: kim, password: a word that nobody guesses}}
   - {page: "tenants/{tenant}/users", at: tenants/acme/users, do: add, fields: {name: bob, password: a word that nobody guesses}}
+  - {page: "tenants/{tenant}/policy", at: tenants/acme/policy, do: save, fields: {length: "14"}, rival: {length: "15"}}
   - {page: "tenants/{tenant}", at: tenants/acme, do: save, fields: {company: Acme Ltd, devices: "50"}, rival: {devices: "60"}}
   - {page: "tenants/{tenant}", at: tenants/acme, do: status}
   - {page: "tenants/{tenant}", at: tenants/acme, do: delete}

@@ -3,19 +3,40 @@ package auditlog
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/node/ui/web/words"
 )
 
-// describeChanges lists the first changed fields with their old and new values.
+// Change is one stored field of an entry.
+type Change struct{ Field, Value string }
+
+// allChanges returns every field of the entry. The value of a replaced field has the form "from OLD to NEW".
+func (r *Record) allChanges() (list []Change) {
+	for _, c := range r.Changes {
+		value := words.FormatJSON(c.After)
+		if c.Before != nil {
+			value = "from " + cmp.Or(words.FormatJSON(c.Before), "nothing") + " to " + cmp.Or(value, "nothing")
+		}
+		list = append(list, Change{c.Attribute, value})
+	}
+	return list
+}
+
+// accessFields decide who may do what. A sentence names them first, so that no page cuts them off.
+var accessFields = []string{"passwordChanged", "deviceGroups", "enabled", "roles"}
+
+// describeChanges lists the changed fields with their old and new values.
 func (r *Record) describeChanges() string {
 	var list []string
-	for _, c := range r.Changes {
-		before := words.ClipForSentence(words.FormatJSON(c.Before))
-		after := words.ClipForSentence(words.FormatJSON(c.After))
+	byImportance := func(a, b platform.AuditChange) int {
+		return slices.Index(accessFields, b.Attribute) - slices.Index(accessFields, a.Attribute)
+	}
+	for _, c := range slices.SortedStableFunc(slices.Values(r.Changes), byImportance) {
+		before := words.FormatJSON(c.Before)
+		after := words.FormatJSON(c.After)
 		switch {
 		case slices.Contains(NoisyFields, c.Attribute):
 		case c.Attribute == "passwordChanged":
@@ -28,9 +49,6 @@ func (r *Record) describeChanges() string {
 			list = append(list, c.Attribute+" from "+cmp.Or(before, "nothing")+" to "+cmp.Or(after, "nothing"))
 		}
 	}
-	if more := len(list) - maxAuditChanges; more > 0 {
-		list = append(list[:maxAuditChanges], fmt.Sprint("and ", more, " more"))
-	}
 	return strings.Join(list, "; ")
 }
 
@@ -41,7 +59,7 @@ func describeScope(deviceGroups json.RawMessage) string {
 	err := json.Unmarshal(deviceGroups, &groups)
 	switch {
 	case err != nil && len(deviceGroups) > 0:
-		return words.ClipForSentence(string(deviceGroups))
+		return string(deviceGroups)
 	case groups == nil:
 		return "all devices"
 	case len(groups) == 0:
@@ -49,5 +67,5 @@ func describeScope(deviceGroups json.RawMessage) string {
 	case len(groups) == 1:
 		return "group " + groups[0]
 	}
-	return "groups " + words.ClipForSentence(strings.Join(groups, ", "))
+	return "groups " + strings.Join(groups, ", ")
 }

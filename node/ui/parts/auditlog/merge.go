@@ -25,6 +25,10 @@ func mergeRelatedLines(records []Record, lines []Line) (merged []Line) {
 		if n == 0 {
 			line, n = mergeTypeChange(records[i:], lines[i:])
 		}
+		line.Changes = nil
+		for _, part := range lines[i : i+n] {
+			line.Changes = append(line.Changes, part.Changes...)
+		}
 		merged = append(merged, line)
 		i += n
 	}

@@ -144,10 +144,10 @@ func (n *nameResolver) formerLabel(id string) (label string) {
 	return label
 }
 
-// label returns the shortened label of a managed object, or a general description if no label can be found.
+// label returns the label of a managed object, or a general description if no label can be found.
 func (n *nameResolver) label(id string) string {
 	label := n.knownLabel(id)
-	return words.ClipForSentence(cmp.Or(label, n.unlessOutage("an unknown object", "the object "+id)))
+	return cmp.Or(label, n.unlessOutage("an unknown object", "the object "+id))
 }
 
 // objectID matches a number that may be the ID of a managed object. IDs are random 64-bit numbers, so they practically
@@ -157,7 +157,7 @@ var objectID = regexp.MustCompile(`\b[0-9]{16,20}\b`)
 // replaceIDs replaces the IDs of known managed objects in a text by their labels.
 func (n *nameResolver) replaceIDs(text string) string {
 	return objectID.ReplaceAllStringFunc(text, func(id string) string {
-		return words.ClipForSentence(cmp.Or(n.knownLabel(id), id))
+		return cmp.Or(n.knownLabel(id), id)
 	})
 }
 
@@ -175,7 +175,7 @@ func (n *nameResolver) addNames(r *Record, line *Line) {
 	case kind == "campaign" && r.Value("name") == "":
 		var campaign platform.Source
 		_ = n.get(path, nil, &campaign) // if the campaign has been deleted, the line shows its number
-		line.What = cmp.Or(words.ClipForSentence(campaign.Name), line.What)
+		line.What = cmp.Or(campaign.Name, line.What)
 	case kind == "problemAside", kind == "device" && r.Source.ID == "":
 		line.What = n.replaceIDs(line.What)
 	case strings.HasPrefix(kind, "notification"):
@@ -197,7 +197,7 @@ func (n *nameResolver) addNames(r *Record, line *Line) {
 // sourceLabel returns the label of the managed object that an entry is about.
 func (n *nameResolver) sourceLabel(r *Record) string {
 	if o := r.object(); o.ID == r.Source.ID {
-		return words.ClipForSentence(objectLabel(&o))
+		return objectLabel(&o)
 	}
 	return n.label(r.Source.ID)
 }
@@ -230,7 +230,7 @@ func (n *nameResolver) nameChildren(r *Record, line *Line) {
 		labels = append(labels, objectLabel(&c.Object))
 	}
 	if list := strings.Join(labels, ", "); list != "" {
-		line.Did = "added " + words.ClipForSentence(list) + " to"
+		line.Did = "added " + list + " to"
 	}
 }
 
@@ -260,7 +260,7 @@ func (n *nameResolver) nameDeviceData(r *Record, path string, line *Line) {
 func (n *nameResolver) describeDeviceItem(text, device string) string {
 	var parts []string
 	if text != "" {
-		parts = append(parts, "“"+words.ClipForSentence(text)+"”")
+		parts = append(parts, "“"+text+"”")
 	}
 	if device != "" {
 		parts = append(parts, "of "+n.label(device))

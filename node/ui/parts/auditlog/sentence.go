@@ -9,6 +9,7 @@ import (
 	"unicode"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -22,8 +23,20 @@ type Record platform.AuditRecord
 type Line struct {
 	At                     time.Time
 	Who, Did, What, Detail string
-	Address                string // link to the subject, or "" if it has no page any more
-	From                   string // source address and token of the request
+	Address                string   // link to the subject, or "" if it has no page any more
+	From                   string   // source address and token of the request
+	Changes                []Change // everything that the entry has stored
+}
+
+// maxDetailRunes limits the end of a sentence on a page.
+const maxDetailRunes = 300
+
+// Short returns the line as pages show it. The line itself is never shortened, so that exports have all of it.
+func (l Line) Short() Line {
+	l.Did = human.Clip(l.Did, words.MaxTextLength)
+	l.What = human.Clip(l.What, words.MaxTextLength)
+	l.Detail = human.Clip(l.Detail, maxDetailRunes)
+	return l
 }
 
 // LoadLines reads the audit entries that match the API query, newest first, as sentences.
@@ -40,6 +53,7 @@ func Sentences(v *web.Visit, all Vocabulary, records []Record) (lines []Line) {
 	for i := range records {
 		line := records[i].sentence(all, v.User.Tenant, names.object(records[i].Source.ID))
 		names.addNames(&records[i], &line)
+		line.Changes = records[i].allChanges()
 		lines = append(lines, line)
 	}
 	for _, w := range all {
@@ -59,7 +73,7 @@ func (r *Record) rewordChild(line *Line, parent *platform.ManagedObjectJSON) {
 	}
 	var child platform.ManagedObjectJSON
 	if json.Unmarshal([]byte(r.Value("managedObject")), &child) == nil && child.Name != "" {
-		line.Did = "added " + words.ClipForSentence(child.Name) + " to"
+		line.Did = "added " + child.Name + " to"
 	}
 	line.What = cmp.Or(parent.Name, "the object "+r.Source.ID)
 }
@@ -224,9 +238,6 @@ var NoisyFields = []string{
 	"c8y_LwM2MRegistration", "dormouse_Waiting",
 }
 
-// maxAuditChanges is the maximum number of changed fields that a sentence names.
-const maxAuditChanges = 4
-
 // detail returns the end of the sentence: what changed, or a value that identifies the subject.
 func (r *Record) detail(all Vocabulary, kind, verb string) string {
 	switch {
@@ -235,17 +246,17 @@ func (r *Record) detail(all Vocabulary, kind, verb string) string {
 	case kind == "login":
 		return r.describeFailures()
 	case kind == "bulkOperation":
-		return words.ClipForSentence((&platform.BulkOperation{
+		return (&platform.BulkOperation{
 			Prototype: []byte(r.Value("operationPrototype")),
-		}).Summary())
+		}).Summary()
 	}
 	for _, w := range all {
 		if describe := w.Details[kind]; describe != nil {
 			return describe(r)
 		}
 	}
-	return words.ClipForSentence(cmp.Or(r.Value("lwm2mEndpoint"), r.Value("endpointId"), r.Value("roles"),
-		r.Value("value")))
+	return cmp.Or(r.Value("lwm2mEndpoint"), r.Value("endpointId"), r.Value("roles"),
+		r.Value("value"))
 }
 
 // IsLike reports whether two lines are similar enough to be shown as one. This is the case if the same user performed
@@ -254,4 +265,16 @@ func (l *Line) IsLike(other *Line) bool {
 	bothAdd := strings.HasPrefix(l.Did, "added ") && strings.HasPrefix(other.Did, "added ") && l.What != "" &&
 		l.What == other.What
 	return l.Who == other.Who && (l.Did == other.Did || bothAdd)
+}
+
+// KeepLinksIn changes the links of lines that are about another tenant than the user's own. Only users have pages
+// there, and any other link would lead to a record of the wrong tenant.
+func KeepLinksIn(tenant string, lines []Line) {
+	for i, line := range lines {
+		name, isUser := strings.CutPrefix(line.Address, web.Root+auditPages["user"])
+		lines[i].Address = ""
+		if isUser {
+			lines[i].Address = web.TenantURL(tenant) + "/users/" + name
+		}
+	}
 }

@@ -24,5 +24,9 @@ func renameDevice(v *web.Visit) (string, error) {
 
 func suspendDevice(v *web.Visit) (string, error) {
 	how := platform.Suspension{Suspended: v.PostFormValue("suspended") == "true"}
+	v.Outcome.Message = "The device has been resumed, and may connect again."
+	if how.Suspended {
+		v.Outcome.Message = "The device has been suspended."
+	}
 	return returnAddress(v), v.Do(http.MethodPut, platform.DeviceAddress(v.PathValue("id"), "suspension"), how, nil)
 }

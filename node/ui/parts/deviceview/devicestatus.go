@@ -115,11 +115,16 @@ func rejectedAttemptSince(v *web.Visit, d *Device, heard time.Time) *fleetview.R
 	var all api.Refusals
 	_ = v.Get(platform.RefusalsPath, nil, &all) // on error, the page is shown without rejected attempts
 	for _, r := range all.List {
-		if r.Device == d.ID && r.Time.After(heard) {
+		if r.Device == d.ID && r.Time.After(heard) && !isLifted(&r, d) {
 			return new(fleetview.NewRejectionRow(v, &r))
 		}
 	}
 	return nil
+}
+
+// isLifted reports whether the device was rejected for a suspension that has ended.
+func isLifted(r *api.Refusal, d *Device) bool {
+	return r.Cause == "suspended" && !d.Registration.Suspended
 }
 
 // describeWaitingCount returns a sentence that says how many operations are waiting. It starts with a space,

@@ -47,6 +47,7 @@ func LoadFirstContact(v *web.Visit, d *Device) (*FirstContact, error) {
 			})
 		}
 		switch {
+		case isLifted(&r, d):
 		case r.Device == d.ID || r.Endpoint == d.Endpoint || r.Identity != "" && r.Identity == f.Identity:
 			f.Refusals = append(f.Refusals, fleetview.NewRejectionRow(v, &r))
 			f.Attempts = append(f.Attempts, r)

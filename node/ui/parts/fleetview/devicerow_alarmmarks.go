@@ -74,7 +74,7 @@ func readAlarmTexts(v *web.Visit, severity string, sources []string, texts map[s
 		readAlarmTexts(v, severity, sources[half:], texts)
 	}
 	for _, a := range slices.Backward(found) {
-		texts[a.Source.ID] = human.Clip(a.Text, maxMarkText)
+		texts[a.Source.ID] = human.Clip(v.Clock.LocalTimes(a.Text), maxMarkText)
 	}
 	rest := slices.DeleteFunc(slices.Clone(sources), func(id string) bool { _, known := texts[id]; return known })
 	if next != "" && len(rest) > 0 && len(rest) < len(sources) {

@@ -56,7 +56,7 @@ func AlarmGroupRow(g *api.AlarmGroup, deviceGroup string, c words.Clock) Problem
 		button = "Show " + strings.ToLower(severity.Word) + " alarms"
 	}
 	return ProblemRow{
-		State: severity, Count: words.Number(g.Count), Title: title, Text: text,
+		State: severity, Count: words.Number(g.Count), Title: c.LocalTimes(title), Text: c.LocalTimes(text),
 		Button: button, Address: list.Address(""),
 	}
 }

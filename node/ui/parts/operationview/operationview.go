@@ -28,6 +28,7 @@ type View struct {
 	Cancellable  bool
 	RetryCommand string // the command to run again, or "" if the page should not offer that
 	By           string // the name of the user who created the operation
+	Purpose      string // why the server has created the operation, if it serves a desired state
 	Lines        []LineView
 	IsHidden     bool // the user is limited to device groups, and may neither see nor cancel the commands
 	Unread       bool // the result is newer than the user's last visit
@@ -51,6 +52,9 @@ func New(o *Operation, c words.Clock) View {
 	view := View{
 		ID: o.ID, Text: strings.TrimSpace(o.Command.Text), State: web.OperationLooks[o.StateKey()],
 		Made: c.Moment(o.Created), By: userNameOf(o.Creator), IsHidden: o.Hidden,
+	}
+	if o.Members["dormouse_Repair"] != nil {
+		view.Purpose = o.Description
 	}
 	view.Lines = newLineViews(o)
 	if slices.ContainsFunc(o.Lines(), func(l command.Line) bool { return l.Firmware != nil }) {

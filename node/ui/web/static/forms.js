@@ -23,7 +23,34 @@
     e.stopPropagation();
   }
 
+  /** @type {{x: number, y: number, subject: string} | null} the last click that has posted a form, until the pointer moves */
+  let lastPost = null;
+
+  /** @param {MouseEvent} e */
+  const hasMoved = (e) => !lastPost || Math.hypot(e.clientX - lastPost.x, e.clientY - lastPost.y) > 4;
+
+  /**
+   * ignoreSlidRow drops a click on the button of a row that has slid under the resting pointer, in place of the row that
+   * the user has just changed.
+   * @param {MouseEvent} e
+   */
+  function ignoreSlidRow(e) {
+    const button = e.target instanceof Element && e.target.closest("button");
+    const row = button && button.form?.getAttribute("method") === "post" && button.closest("tr, li");
+    if (e.detail === 0 || !row) return; // the keyboard has no pointer
+    const subject = row.querySelector("[name=id], [name=operation]")?.getAttribute("value") ?? row.querySelector("a")?.href ?? "";
+    if (hasMoved(e) || lastPost?.subject === subject) {
+      lastPost = { x: e.clientX, y: e.clientY, subject };
+      return;
+    }
+    e.preventDefault();
+    e.stopPropagation();
+  }
+
   document.addEventListener("click", ignoreSecondClick, true);
+  document.addEventListener("click", ignoreSlidRow, true);
+  document.addEventListener("pointermove", (e) => { if (hasMoved(e)) lastPost = null; });
+  document.addEventListener("input", () => document.getElementById("outcome")?.remove()); // it may cover the form's button
   // The forms of live parts arrive without a value.
   document.addEventListener("parts:updated", () => renewSubmissions('input[name=submission][value=""]'));
   // A form that stays on the page after its response has been shown can be used again on purpose.
@@ -55,6 +82,7 @@
 
   /**
    * addPicker puts an input below a text area. What the user chooses there is added to the text area as a line.
+   * So is a text that the user has only typed, which the server then accepts or rejects like any other line.
    * @param {HTMLTextAreaElement} area
    */
   function addPicker(area) {
@@ -63,12 +91,16 @@
     Object.assign(picker.dataset, area.dataset);
     delete area.dataset.choices;
     const add = () => {
-      if (![...picker.list?.options ?? []].some((option) => option.value === picker.value)) return;
-      const lines = area.value.split("\n").filter((line) => line.trim() && line !== picker.value);
-      area.value = [...lines, picker.value].join("\n");
+      const typed = picker.value.trim();
+      if (!typed) return;
+      const lines = area.value.split("\n").filter((line) => line.trim() && line !== typed);
+      area.value = [...lines, typed].join("\n");
+      area.dispatchEvent(new Event("input", { bubbles: true }));
       picker.value = "";
     };
-    picker.addEventListener("change", add);
+    picker.addEventListener("change", () => [...picker.list?.options ?? []].some((option) => option.value === picker.value) && add());
+    picker.addEventListener("focusout", () => document.hasFocus() && add());
+    area.form?.addEventListener("submit", add, true);
     picker.addEventListener("keydown", (e) => {
       if (e.key !== "Enter") return;
       e.preventDefault(); // it would submit the form

@@ -422,30 +422,27 @@
     if (field instanceof HTMLInputElement) field.value = location.search.slice(1);
   }
 
-  let focusedAlarmRow = -1; // the row of the list of alarms whose form is being sent
+  let focusedAlarm = ""; // the selector of the element that stands for the alarms whose form is being sent
 
   /**
    * noteAlarmFocus remembers where the user is when a button changes one alarm, or all of them.
    * @param {SubmitEvent} e
    */
   function noteAlarmFocus({ submitter }) {
-    const row = submitter?.closest(".alarms tr");
-    focusedAlarmRow = row instanceof HTMLTableRowElement ? row.sectionRowIndex : submitter?.matches("[value=ackall]") ? 0 : -1;
+    const cell = submitter?.closest(".alarms tr")?.querySelector("td[id^=alarm-]");
+    focusedAlarm = cell ? "#" + cell.id : submitter?.matches("[value=ackall]") ? "#open, #main h1" : "";
   }
 
   /**
-   * restoreAlarmFocus moves the focus to the alarm that has taken the place of the changed one, or to the heading
-   * if none is left. If the pressed button is still there, htmx has kept the focus on it.
+   * restoreAlarmFocus moves the focus to the status of the changed alarm, or to the heading. It avoids the buttons of other
+   * alarms, which a second key press would change. If the pressed button is still there, htmx has kept the focus on it.
    */
   function restoreAlarmFocus() {
-    const row = focusedAlarmRow;
-    focusedAlarmRow = -1;
-    if (row < 0 || document.activeElement?.closest(".alarms")) return;
-    const buttons = document.querySelectorAll(".alarms .acts button:first-of-type");
-    const to = buttons[Math.min(row, buttons.length - 1)] ?? document.querySelector("#open, #main h1");
-    if (!(to instanceof HTMLElement)) return;
-    if (buttons.length === 0) to.tabIndex = -1;
-    to.focus();
+    const to = focusedAlarm && document.querySelector(focusedAlarm);
+    focusedAlarm = "";
+    if (!(to instanceof HTMLElement) || document.activeElement?.closest(".alarms")) return;
+    to.tabIndex = -1;
+    to.focus({ preventScroll: true });
   }
 
   function initPage() {

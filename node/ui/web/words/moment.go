@@ -1,6 +1,8 @@
 package words
 
 import (
+	"regexp"
+	"strings"
 	"time"
 
 	"dormouse/internal/util/human"
@@ -65,6 +67,26 @@ func (c Clock) TimeOfDay(t time.Time) string { return t.In(c.zone()).Format("15:
 
 // Stamp formats a time with its full date, for tables that span many days.
 func (c Clock) Stamp(t time.Time) string { return t.In(c.zone()).Format("2 Jan 2006, 15:04") }
+
+// utcTime matches a time in UTC in the two forms in which the server writes it into sentences.
+var utcTime = regexp.MustCompile(`\b\d{4}-\d\d-\d\d(?:T\d\d:\d\d:\d\d(?:\.\d+)?Z| \d\d:\d\d UTC)\b`)
+
+// LocalTimes converts the times in a sentence of the server, such as the text of an alarm, from UTC to the user's zone.
+func (c Clock) LocalTimes(sentence string) string {
+	if c.zone().String() == "UTC" {
+		return sentence
+	}
+	return utcTime.ReplaceAllStringFunc(sentence, func(text string) string {
+		t, err := time.Parse(time.RFC3339, strings.Replace(strings.Replace(text, " UTC", ":00Z", 1), " ", "T", 1))
+		switch {
+		case err != nil:
+			return text
+		case t.Second() != 0:
+			return c.Stamp(t) + t.Format(":05")
+		}
+		return c.Stamp(t)
+	})
+}
 
 // date returns midnight UTC of the same calendar day, so that days can be counted by subtraction.
 func date(t time.Time) time.Time {

@@ -57,3 +57,16 @@ func TestValues(t *testing.T) {
 		t.Error(Unit("Cel"), Unit("bottles"))
 	}
 }
+
+func TestLocalTimes(t *testing.T) {
+	c := Clock{Zone: time.FixedZone("CET", 3600)}
+	for sentence, want := range map[string]string{
+		"Silent since 2027-01-09 23:30 UTC.":     "Silent since 10 Jan 2027, 00:30.",
+		"Erased until 2027-01-09T08:00:05.250Z.": "Erased until 9 Jan 2027, 09:00:05.",
+		"Lot 2027-13-45 10:00 UTC":               "Lot 2027-13-45 10:00 UTC",
+	} {
+		if got := c.LocalTimes(sentence); got != want {
+			t.Errorf("%q became %q, want %q", sentence, got, want)
+		}
+	}
+}
