@@ -69,8 +69,9 @@ func (d *device) listen() {
 func TestStrikes(t *testing.T) {
 	for name, tc := range map[string]struct{ steps, want string }{
 		"it keeps the value":           {"1h 900h", "same, 1 writes, 0 strikes"},
-		"the repair waits for a day":   {"undo 23h", "drifted, 1 writes, 1 strikes"},
-		"a write earns one strike":     {"undo 1h heal 1h undo 1h heal 1h undo 1h", "drifted, 1 writes, 1 strikes"},
+		"the first repair is at once":  {"undo 1m", "same, 2 writes, 1 strikes"},
+		"the next waits for a day":     {"undo 1m undo 23h", "drifted, 2 writes, 2 strikes"},
+		"a write earns one strike":     {"undo 1m undo 1h heal 1h undo 1h heal 1h undo 1h", "drifted, 2 writes, 2 strikes"},
 		"it undoes at once":            {"undo 1m 24h undo 1m 24h undo 1m 24h 900h", "givenUp, 3 writes, 3 strikes"},
 		"it undoes after a day":        {"undo 25h undo 25h undo 25h undo 25h", "givenUp, 3 writes, 3 strikes"},
 		"it undoes within each week":   {"undo 167h undo 167h undo 167h", "givenUp, 3 writes, 3 strikes"},
@@ -78,7 +79,7 @@ func TestStrikes(t *testing.T) {
 		"the third write holds":        {"undo 25h undo 25h 1h", "same, 3 writes, 2 strikes"},
 		"a week forgives":              {"undo 25h undo 25h 168h", "same, 3 writes, 0 strikes"},
 		"drift after a week is new":    {"undo 25h undo 25h 168h undo 1m", "same, 4 writes, 0 strikes"},
-		"a week of drift is no peace":  {"undo 1m 900h undo 1m 900h undo 1m", "givenUp, 3 writes, 3 strikes"},
+		"a week of drift is no peace":  {"undo 1m undo 1m 900h undo 1m", "givenUp, 3 writes, 3 strikes"},
 		"giving up outlasts the drift": {"undo 25h undo 25h undo 25h heal 1h 900h undo 1h", "givenUp, 3 writes, 3 strikes"},
 	} {
 		d := newDevice(t)
@@ -103,7 +104,7 @@ func TestStrikes(t *testing.T) {
 	}
 }
 
-// No device gets two writes within a day, or more than three without a week in which it showed no drift.
+// No device gets two repairs within a day, or more than three writes without a week in which it showed no drift.
 func TestWritesAreBounded(t *testing.T) {
 	for seed := range uint64(300) {
 		r, d := rand.New(rand.NewPCG(seed, 0)), newDevice(t)
@@ -125,7 +126,7 @@ func TestWritesAreBounded(t *testing.T) {
 				peace = d.now
 			}
 			n := len(d.writes)
-			if writes += n - before; writes > 3 || n > 1 && d.writes[n-1].Sub(d.writes[n-2]) < day {
+			if writes += n - before; writes > 3 || n > 2 && d.writes[n-1].Sub(d.writes[n-2]) < day {
 				t.Fatalf("seed %d, step %d: %d writes without peace, at %v", seed, step, writes, d.writes)
 			}
 			if d.State() == Drifted && !d.NeedsRepair() || d.State() == Same && d.value != 60 {
@@ -243,4 +244,31 @@ func FuzzParse(f *testing.F) {
 			t.Errorf("%x is written as %x: %v", b, k.Append(nil), err)
 		}
 	})
+}
+
+func TestTheFirstWriteIsNotTheRepairOfTheDay(t *testing.T) {
+	for _, c := range []struct {
+		readBack int64
+		isPaced  bool
+	}{{60, false}, {5, true}} {
+		k := keep(setting("/1/0/2", lwm2m.Integer(60)))
+		write := func(now time.Time, readBack int64) {
+			k.BeginRepair(9)
+			k.See(period, lwm2m.Integer(readBack), true)
+			k.EndRepair(now)
+			k.Judge(now, DefaultPace)
+			k.See(period, lwm2m.Integer(5), true)
+			k.Judge(now.Add(time.Minute), DefaultPace)
+		}
+		k.Ask()
+		write(start.Add(time.Second), c.readBack)
+		later := start.Add(time.Hour)
+		if due := k.RepairAt(DefaultPace); due.After(later) != c.isPaced {
+			t.Errorf("after a first write that was read back as %d, the repair is due at %v", c.readBack, due)
+		}
+		write(later, 60)
+		if due := k.RepairAt(DefaultPace); !due.Equal(later.Add(24 * time.Hour)) {
+			t.Errorf("after a repair, the next one is due at %v", due)
+		}
+	}
 }

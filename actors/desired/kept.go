@@ -17,9 +17,9 @@ import (
 type Kept struct {
 	Profile    string
 	Revision   int64
-	ReportOnly bool // drift is reported, but never repaired
-	Since      time.Time
-	// LastBefore is the ID of the shard's newest operation at the time Since, or else of the operation
+	ReportOnly bool      // drift is reported, but never repaired
+	Since      time.Time // when the profile was assigned, or when the write that applied it ended
+	// LastBefore is the ID of the shard's newest operation when the profile was assigned, or else of the operation
 	// of the campaign that applied the profile. Operations up to this ID do not make a setting Exempt.
 	LastBefore ids.Operation
 	Settings   []Setting // sorted by path

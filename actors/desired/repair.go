@@ -93,10 +93,21 @@ func (k *Kept) NeedsRepair() bool {
 // RepairAt returns the earliest time at which drifted settings may be written to the device again. A time in
 // the past, however distant, means that there is no need to wait.
 func (k *Kept) RepairAt(pace Pace) time.Time {
-	if k.Written.IsZero() {
+	if k.Written.IsZero() || k.wasOnlyApplied() {
 		return k.Since
 	}
 	return k.Written.Add(time.Duration(pace))
+}
+
+// wasOnlyApplied reports whether the last write was the one that applied the profile, and has succeeded. Such a write is
+// not a repair, so it does not delay the first one. It is recognized by having ended at the time Since.
+func (k *Kept) wasOnlyApplied() bool {
+	for s := range k.all() {
+		if s.Status == Differs && !s.Since.After(k.Written) {
+			return false
+		}
+	}
+	return k.Written.Equal(k.Since)
 }
 
 func (k *Kept) isToBeWritten(s *Setting) bool {
@@ -129,7 +140,6 @@ func (k *Kept) BeginRepair(op ids.Operation) {
 		s.writing = k.isToBeWritten(s)
 	}
 	k.Repair = op
-	k.asked = false
 	k.misses = 0
 }
 
@@ -158,6 +168,10 @@ func (k *Kept) EndRepair(now time.Time) {
 	k.endWrites()
 	k.Repair = 0
 	k.Wrote(now)
+	if k.asked {
+		k.Since = now // see wasOnlyApplied
+		k.asked = false
+	}
 }
 
 func (k *Kept) endWrites() {

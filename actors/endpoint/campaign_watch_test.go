@@ -73,8 +73,8 @@ func TestEndOfTheWatchReadsTheProfile(t *testing.T) {
 				}
 				if !keep {
 					c.expect(desired.None, append([]string{checkRequest}, want.requests...)...)
-				} else if want.cause == campaign.NotKept && c.e.at.Desired == desired.Same {
-					t.Error("the kept profile shows no loss")
+				} else if want.cause == campaign.NotKept && !slices.Contains(c.log, "PUT 1/0/2") && c.e.at.Desired == desired.Same {
+					t.Error("the kept profile neither shows nor repairs the loss")
 				}
 			}
 		})

@@ -31,7 +31,7 @@ func TestBusySleeperIsReadAtItsCheckIn(t *testing.T) {
 	k.expect(desired.Same, checkRequest, checkRequest, checkRequest)
 	clear(k.answers)
 	k.update()
-	k.expect(desired.Drifted, checkRequest)
+	k.expect(desired.Same, checkRequest, repairRequests)
 }
 
 func TestReadsOfABusyDeviceAreBounded(t *testing.T) {

@@ -97,8 +97,12 @@ func (t *desiredTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *E
 // the queue or the disk is full. An invalid command is recorded as a failed operation, so that users can see the
 // reason.
 func (e profileWork) repair(now time.Time, k *desired.Kept, fx *Effects) bool {
+	description := "Repair the drift from the profile " + k.Profile
+	if k.Asked() {
+		description = "Keep the profile " + k.Profile
+	}
 	extra, _ := json.Marshal(map[string]any{ // encoding strings and numbers cannot fail
-		"description":     "Keep the profile " + k.Profile,
+		"description":     description,
 		"dormouse_Repair": map[string]any{"profile": k.Profile, "revision": k.Revision},
 	})
 	repair := &Submit{Text: k.RepairCommand(), Extra: string(extra)}

@@ -21,13 +21,11 @@ func TestSeesawGetsThreeWrites(t *testing.T) {
 		k := newKeeper(t, "")
 		k.resets, k.periods["3"] = seesaw, second
 		k.keep(false)
-		k.expect(desired.Drifted, checkRequest, firstRepair)
 		next, last := otherRepairRequests, repairRequests
 		if second == "7" {
 			next, last = last, next
 		}
-		k.wait(25 * time.Hour)
-		k.expect(desired.Drifted, next)
+		k.expect(desired.Drifted, checkRequest, firstRepair, next)
 		k.wait(900 * time.Hour)
 		k.expect(desired.GivenUp, last)
 	}

@@ -141,13 +141,13 @@ func keptKeeper(t *testing.T, query string) *keeper {
 
 func givenUpKeeper(t *testing.T) *keeper {
 	k := keptKeeper(t, "")
-	for range 2 {
-		k.undo()
-		k.wait(22 * time.Hour)
-		k.expect(desired.Drifted)
-		k.wait(3 * time.Hour)
-		k.expect(desired.Same, repairRequests)
-	}
+	k.undo()
+	k.expect(desired.Same, repairRequests) // the first write was not a repair
+	k.undo()
+	k.wait(22 * time.Hour)
+	k.expect(desired.Drifted)
+	k.wait(3 * time.Hour)
+	k.expect(desired.Same, repairRequests)
 	k.want("alarms", "")
 	k.undo()
 	k.want("alarms", DriftAlarm+"*1")
@@ -183,6 +183,8 @@ func TestSleeperIsRepairedWhenItWakes(t *testing.T) {
 	k.expect(desired.Unknown)
 	k.update()
 	k.expect(desired.Same, checkRequest, repairRequests)
+	k.undo()
+	k.expect(desired.Same, repairRequests)
 	k.wait(time.Hour)
 	k.periods["2"] = "5"
 	k.register()

@@ -58,6 +58,8 @@ func TestUpdateContradictsAWrittenLifetime(t *testing.T) {
 	k.expect(desired.Same, checkRequest)
 	has("60000000")
 	update()
+	k.expect(desired.Same, checkRequest, "PUT 1/0/1", "GET 1/0/1")
+	update()
 	k.expect(desired.Drifted, checkRequest)
 	update()
 	k.expect(desired.Drifted)

@@ -86,6 +86,18 @@ func TestKeepOneSettingOnAGroup(t *testing.T) {
 		t.Fatalf("the devices have %s and %s", got, meters[1].Value(timezone))
 	}
 
+	// The first write was not the repair of the day, so the first drift is repaired at once.
+	meters[1].Set(utcOffset, lwm2m.String("-05:00"))
+	drifting := n.page(t, meters[1])
+	w.visit(drifting + "/desired")
+	w.press("Read them now")
+	w.within("desired", "The device has reverted or rejected 1 write.")
+	w.within("desired", "The device matches the profile")
+	w.visit(drifting + "/operations")
+	w.see("Repair the drift from the profile UTC Offset +09:00")
+	w.picture("repair-labelled")
+	n.waitForCount(t, "desired:same", 3)
+
 	meters[1].Set(utcOffset, lwm2m.String("-03:00")) // and it tells nobody
 	w.visit("/ui/devices?q=group:Harbour")
 	w.within("keeping", "3 without drift when last read")
