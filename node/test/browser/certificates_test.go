@@ -110,7 +110,7 @@ func TestCertificates(t *testing.T) {
 	w.see("Saved.")
 	w.visit("/ui/certificates/servers/lwm2m/remove")
 	w.press("Remove")
-	w.see("Saved.")
+	w.see("The server certificate lwm2m has been removed.")
 
 	const alarms = "/alarm/alarms?type=dormouse_TrustedCertificateExpiry"
 	r.await(t, alarms+"&status=ACTIVE&severity=MAJOR", "Meters")

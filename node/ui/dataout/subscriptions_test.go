@@ -92,7 +92,7 @@ func TestSubscriptionStatusInWords(t *testing.T) {
 	if p := newSubscriptionPage(&client.Subscription{Status: &client.SubscriptionStatus{State: "paused", Lag: 9}}, words.Clock{}); !p.Losing {
 		t.Error("a loss does not show")
 	}
-	if got := summarizeSubscriptions(all); got != "5 subscriptions, 1 failing, 1 paused, 1 behind, 1 with unknown lag" {
+	if got := summarizeSubscriptions(all); got != "6 subscriptions, 2 failing, 1 paused, 1 behind, 1 with unknown lag" {
 		t.Error(got)
 	}
 	if got := words.IndentJSON([]byte(`{"b":18446744073709551615,"a":1}`)); got != "{\n  \"b\": 18446744073709551615,\n  \"a\": 1\n}" {
