@@ -90,7 +90,7 @@ func TestFirmwareUpdate(t *testing.T) {
 	w.press("Add")
 	w.see(fmt.Sprintf("%x", sha256.Sum256([]byte(image))))
 	w.see("200 kB")
-	if log := reader(t, n).text(t, "/ui/people/audit"); strings.Count(log, "meter.bin") != 1 || !strings.Contains(log, "2.0, from the file meter.bin") {
+	if log := reader(t, n).text(t, "/ui/people/audit"); strings.Count(log, "from the file meter.bin") != 1 || strings.Contains(log, "created the file") || !strings.Contains(log, "2.0, from the file meter.bin") {
 		t.Errorf("the upload is not one line of the audit log:\n%s", log)
 	}
 	packagePage := ask[string](w, "location.pathname")
