@@ -18,7 +18,7 @@ import (
 )
 
 // maxWeight bounds a page with all that it loads, in bytes before compression.
-const maxWeight = 315_000
+const maxWeight = 300_000
 
 // maxMapWeight is that bound for a page with a map.
 const maxMapWeight = 600_000
