@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
@@ -88,7 +89,7 @@ func TestGroupTreeSpansPagesAndTurns(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		const count = platform.MaxPageSize + 100
 		for i := range count { // most are in one shard, and their names exceed the bytes of a turn
-			m := platform.ManagedObject{ID: ids.Object(i+1) << 50, Name: fmt.Sprint(strings.Repeat("x", 200), i)}
+			m := platform.ManagedObject{ID: ids.Object(i+1) << 50, Name: fmt.Sprint(strings.Repeat("x", 200), i), Created: time.Now()}
 			m.Fragments = platform.Fragments{{Name: isGroup, Raw: []byte("{}")}}
 			n.put(n.env.Shards.OfObject(m.ID), wire.ClassObject, wire.ObjectKey(m.ID), appendObject(nil, &m, ""))
 		}
