@@ -62,6 +62,7 @@ const searchRejected = "status 409"
 // The names are sorted, unless the filter sorts by name itself.
 func (c caller) search(filter string) (result string) {
 	c.t.Helper()
+	parsed := must[search.Search](c.t)(search.Parse(filter))
 	check(c.t, apptest.Eventually(func() error {
 		r := must[apptest.Reply](c.t)(c.api.Do(http.MethodGet, platform.DevicesPath+"?q="+url.QueryEscape(filter), ""))
 		var found struct {
@@ -84,7 +85,7 @@ func (c caller) search(filter string) (result string) {
 			return fmt.Errorf("the result for %s is incomplete: %s", filter, r.Body)
 		case r.Status != http.StatusOK:
 			result = fmt.Sprint("status ", r.Status)
-		case found.Unknown != nil:
+		case found.Unknown != nil && len(parsed.Doubtful) == 0: // a doubtful term is reported, but is still a text to find
 			result = "an unknown term"
 		}
 		return nil
@@ -98,8 +99,8 @@ func (c caller) acceptsInBulkOperation(filter string) bool {
 	body := fmt.Sprintf(`{"filter":%q,"startDate":%q,"operationPrototype":{"c8y_Command":{"text":"read /3/0/0"}}}`,
 		"type:* "+filter, time.Now().Add(24*time.Hour).UTC().Format(time.RFC3339))
 	r := must[apptest.Reply](c.t)(c.api.Do(http.MethodPost, platform.BulkOperationsPath, body, platform.ConfirmHeader, coverage.UnmatchedExclusion))
-	if r.Status == http.StatusUnprocessableEntity && (strings.Contains(filter, "4711") || filter == "CN=pump") {
-		return true // the format level allows the term, but no group has the sample ID, or an action needs quotes
+	if r.Status == http.StatusUnprocessableEntity && strings.Contains(filter, "4711") {
+		return true // the format level allows the term, but no group has the sample ID
 	}
 	if r.Status != http.StatusCreated && r.Status != http.StatusConflict {
 		c.t.Errorf("a bulk operation for %s: %d %s", filter, r.Status, r.Body)
