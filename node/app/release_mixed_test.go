@@ -9,6 +9,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/api/preferences"
+	"dormouse/node/app/apptest"
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/service/dataout/subscriptions"
@@ -73,7 +74,8 @@ func (m *mixedCluster) defineSchedule() {
 }
 
 // defineRuleAndRenameItsGroup raises alarms on devices of all nodes. They must stay open through the rest
-// of the upgrade, and through the rename of their group, which has to wait until then.
+// of the upgrade, and through the rename of their group. If a node of the release coordinates that rename, it rewrites
+// the rule's filter. An upgraded node rejects the rename until the upgrade is finalized.
 func (m *mixedCluster) defineRuleAndRenameItsGroup() {
 	const devices = 6
 	group := m.new.addGroup("Cold room")
@@ -85,7 +87,15 @@ func (m *mixedCluster) defineRuleAndRenameItsGroup() {
 	}
 	open := slices.Repeat([]string{"Rule_warm_0 CRITICAL ACTIVE"}, devices)
 	m.old.awaitAlarms(open...)
-	m.new.expectStatus(http.StatusConflict, http.MethodPut, platform.ObjectsPath+"/"+group, `{"name":"Freezers"}`)
+	r := must[apptest.Reply](m.t)(m.new.api.Do(http.MethodPut, platform.ObjectsPath+"/"+group, `{"name":"Freezers"}`))
+	switch r.Status {
+	case http.StatusOK:
+		m.old.await(alarmrules.Path+"/warm", `"filter":"group:Freezers"`)
+	case http.StatusConflict:
+		m.old.await(platform.ObjectsPath+"/"+group, `"name":"Cold room"`)
+	default:
+		m.t.Errorf("renaming the group: %d %s", r.Status, r.Body)
+	}
 	m.checks = append(m.checks, func() {
 		m.new.renameGroup(group, "Freezers")
 		m.old.await(alarmrules.Path+"/warm", `"filter":"group:Freezers"`)
