@@ -86,8 +86,10 @@ func (d Device) WithFragments(f platform.Fragments) Device {
 		}
 	}
 	required := f.Get(requiredAvailability)
-	if !d.AutoAvailabilityInterval.Value || required != nil && !isAbsent(required) {
-		d.AvailabilityInterval = intervalOf(required)
+	interval := intervalOf(required)
+	isInMaintenance := required != nil && !isAbsent(required) && !interval.Given
+	if !d.AutoAvailabilityInterval.Value || isInMaintenance {
+		d.AvailabilityInterval = interval
 	}
 	return d
 }

@@ -52,6 +52,11 @@ func TestAnAutomaticIntervalFollowsTheLifetime(t *testing.T) {
 	if got := d.WithFragments(d.Fragments()); !reflect.DeepEqual(got, d) {
 		t.Errorf("%+v", got)
 	}
+	object := d.Fragments()
+	object[0].Raw = []byte(`{"responseInterval":62}`)
+	if got := d.WithFragments(object); !reflect.DeepEqual(got, d) {
+		t.Errorf("the interval that is derived from the lifetime has become a setting: %+v", got)
+	}
 }
 
 func TestAnIntervalEndsMaintenanceModeAlthoughItIsAutomatic(t *testing.T) {
