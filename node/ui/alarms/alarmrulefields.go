@@ -27,7 +27,7 @@ var ruleFields = map[string]web.Input{
 	"filter": {
 		Label: "Devices", Placeholder: "all",
 		Hint: "Device names or a search filter, such as hw:M200. " +
-			"You can also filter by endpoint, type, group, hwrev, fw and cell.",
+			"You can also filter by endpoint, group, attr, type, hwrev, fw and cell.",
 	},
 	"path": {
 		Label: "Resource",
