@@ -128,7 +128,7 @@ func TestConsumptionReportByMail(t *testing.T) {
 
 	in.call(http.StatusNoContent, http.MethodDelete, "/inventory/managedObjects/"+group+"?cascade=false", "")
 	in.call(http.StatusOK, http.MethodPut, mail.ReportsPath+"/r", `{"paused":false}`)
-	in.awaitReport(`Süd\" does not exist`)
+	in.awaitReport(`Süd\" has been removed`)
 	server.await(4)
 }
 
@@ -208,5 +208,5 @@ func TestAlarmReportByMail(t *testing.T) {
 	}
 
 	in.call(http.StatusNoContent, http.MethodDelete, "/inventory/managedObjects/"+group+"?cascade=false", "")
-	expectText(t, in.call(422, http.MethodPost, mail.ReportsPath+"/r/send", ""), group)
+	expectText(t, in.call(422, http.MethodPost, mail.ReportsPath+"/r/send", ""), `North\" has been removed`)
 }
