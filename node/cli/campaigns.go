@@ -173,7 +173,7 @@ func (c *campaignsCommand) create() error {
 	case len(c.arguments) == 0 && plan["firmware"] == nil && plan["operationPrototype"] == nil && plan["profile"] == nil:
 		return wrong("the campaign has nothing to send to the devices: pass a plan file, or one of --firmware, --command and --profile")
 	case len(c.arguments) == 0 && plan["targets"] == nil:
-		return wrong("select the devices with at least one of --filter, --group and --device")
+		return errNoSelection
 	case c.dryRun:
 		return c.preview(plan)
 	}

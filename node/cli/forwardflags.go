@@ -5,7 +5,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/search"
+	"dormouse/node/api"
 )
 
 // forwardFlags holds the flags with which `subscriptions` and `tail` select devices. There, --filter is a condition.
@@ -32,7 +32,7 @@ func (o *forwardFlags) selection(inv *invocation, devices []string) (string, err
 	if filter == platform.AllDevices {
 		filter = ""
 	}
-	var s search.Search
+	var groupID ids.Object
 	if inv.flags.Changed("group") {
 		if o.group == "" {
 			return "", wrong("--group must not be empty")
@@ -41,22 +41,18 @@ func (o *forwardFlags) selection(inv *invocation, devices []string) (string, err
 		if err != nil {
 			return "", err
 		}
-		id, err := ids.ParseObject(group.ID)
+		groupID, err = ids.ParseObject(group.ID)
 		if err != nil {
 			return "", err
 		}
-		s = search.InGroup(id)
 	}
-	named := search.Word{Key: search.Endpoint}
+	var endpoints []string
 	for _, name := range devices {
 		device, err := inv.findDevice(name)
 		if err != nil {
 			return "", err
 		}
-		named.Values = append(named.Values, search.Value{Text: device.endpoint})
+		endpoints = append(endpoints, device.endpoint)
 	}
-	if len(devices) > 0 {
-		s.Words = append(s.Words, named)
-	}
-	return strings.TrimSpace(s.String() + " " + filter), nil
+	return api.JoinSelection(endpoints, groupID, filter), nil
 }
