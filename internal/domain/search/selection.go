@@ -102,7 +102,7 @@ func (s Selection) Names(d *Device) bool {
 // its own fields, where earlier releases and the API have them.
 type Selections []Selection
 
-// Of returns the selection with the given text. If the text has no bindings, the result has none either.
+// Of returns the stored selection that has the given text, or else a new one whose names are not bound.
 func (all Selections) Of(text string, mode Mode) Selection {
 	s := Selection{Text: text}
 	i := slices.IndexFunc(all, func(s Selection) bool { return s.Text == text })
