@@ -140,6 +140,10 @@ func (f *follower) takeSamples(all []sample) {
 		all = slices.DeleteFunc(all, func(s sample) bool { return s.Kind == reading.Old })
 	}
 	all = f.skipKnown(f.holdBackLoneCoordinate(all))
+	if len(all) > 0 && f.last.IsSetForward(all[0].Time) {
+		f.current.breakRuns() // before the jump can pass as time
+		all[0].afterGap = true
+	}
 	var late []sample
 	for _, s := range all {
 		if s.Kind == reading.Old && s.isTimed() && !f.last.isTimed() && s.Order() < f.last.Order() {

@@ -86,6 +86,17 @@ func TestAWrongClockIsShownAtOnceAndBelievedAfterAnHour(t *testing.T) {
 	}
 }
 
+func TestAClockThatIsSetForwardDoesNotCompleteTheWaitOfARule(t *testing.T) {
+	r := newFreezer(t, "30m")
+	r.sendByClock(time.Minute, wrongClocks["two days slow"], 39)
+	for range 2 {
+		r.sendByClock(16*time.Minute, rightClock, 39)
+		r.wantState("39", false, 1) // only the mapping's alarm
+	}
+	r.sendByClock(16*time.Minute, rightClock, 39)
+	r.wantState("39", false, 2)
+}
+
 func TestALateUploadNeitherClearsNorRaisesAnAlarm(t *testing.T) {
 	for name, c := range map[string]struct {
 		pause, step, messages int    // the seconds between two arrivals and between two timestamps
