@@ -88,7 +88,7 @@ func eraseState(e *Endpoint, now, until time.Time, fx *Effects) {
 
 // EachValueBefore calls visit for each of a device's last values that has arrived before until, or is dated before it.
 func EachValueBefore(s wire.Scanner, shard ids.Shard, id ids.Endpoint, until time.Time, visit func(lwm2m.Path, *LastValue)) error {
-	return eachIntactValue(s, shard, id, func(p lwm2m.Path, v *LastValue) {
+	return EachIntactValue(s, shard, id, func(p lwm2m.Path, v *LastValue) {
 		if v.isBefore(until) {
 			visit(p, v)
 		}
@@ -99,7 +99,8 @@ func (v *LastValue) isBefore(until time.Time) bool {
 	return v.Received.Before(until) || v.Time().Before(until)
 }
 
-func eachIntactValue(s wire.Scanner, shard ids.Shard, id ids.Endpoint, visit func(lwm2m.Path, *LastValue)) error {
+// EachIntactValue calls visit for each of a device's last values that can be decoded.
+func EachIntactValue(s wire.Scanner, shard ids.Shard, id ids.Endpoint, visit func(lwm2m.Path, *LastValue)) error {
 	prefix := wire.EndpointKey(id)
 	return wire.EachRecord(s, shard, wire.ClassValue, prefix, func(key, record []byte) error {
 		p, _, pathErr := lwm2m.ParseStoredPath(key[len(prefix):])
@@ -114,7 +115,7 @@ func eachIntactValue(s wire.Scanner, shard ids.Shard, id ids.Endpoint, visit fun
 func eraseValues(e *Endpoint, until time.Time, fx *Effects) {
 	const location, latitude = 6, 0
 	erased := map[lwm2m.Path]bool{}
-	fx.Fail(eachIntactValue(e.shard.state(), e.shard.ID, e.id, func(p lwm2m.Path, v *LastValue) {
+	fx.Fail(EachIntactValue(e.shard.state(), e.shard.ID, e.id, func(p lwm2m.Path, v *LastValue) {
 		e.rememberStoppedClock(v, until)
 		if !v.isBefore(until) {
 			return

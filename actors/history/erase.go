@@ -10,14 +10,15 @@ import (
 // Amounts are the numbers of a device's stored items.
 type Amounts struct{ Measurements, Events, ClearedAlarms int64 }
 
-// CountBefore counts the device's items whose time lies before until, in Unix milliseconds. It calls check regularly,
-// and stops with its error.
-func (p *Place) CountBefore(until int64, check func() error) (n Amounts, err error) {
+// Count counts the device's items in the range [from, to), in Unix milliseconds. It calls check regularly, and stops
+// with its error.
+func (p *Place) Count(from, to int64, check func() error) (n Amounts, err error) {
 	first, found, err := p.firstBucket(timeClasses...)
 	if err != nil || !found {
 		return n, err
 	}
-	for _, err := range p.Points(first.Start(), until, false, noColumns) {
+	from = max(from, first.Start())
+	for _, err := range p.Points(from, to, false, noColumns) {
 		if err == nil && n.Measurements%series.MaxChunk == 0 {
 			err = check()
 		}
@@ -26,7 +27,7 @@ func (p *Place) CountBefore(until int64, check func() error) (n Amounts, err err
 		}
 		n.Measurements++
 	}
-	for report, err := range p.Reports(first.Start(), until, false) {
+	for report, err := range p.Reports(from, to, false) {
 		switch {
 		case err != nil:
 			return n, err

@@ -216,16 +216,38 @@ func TestAnErasureLeavesNoTraceOfTheFormerCustomer(t *testing.T) {
 	expectNoTrace("after late uploads")
 }
 
-func TestTheConfirmationOfAnErasureNamesMeasurementsInTheFuture(t *testing.T) {
+func TestAnErasureReachesReadingsThatAFastClockHasDatedAfterIt(t *testing.T) {
 	t.Parallel()
 	n := start(t, settings(t.TempDir()), app.Options{})
 	admin := caller{t, n.api}
-	id := n.object(t, n.device(t, "meter")).ID.String()
-	request := fmt.Sprintf(`{"until":%q}`, stampOf(cutoffNow(t)))
-	ahead := time.Now().Add(2 * time.Hour).UTC()
-	admin.postReading(id, ahead.Add(-time.Minute), 1)
-	admin.postReading(id, ahead, 2)
-	n.refused(t, 409, "erase again until "+ahead.Add(time.Second).Format(time.RFC3339), "POST", erasurePath(id), request)
+	d := n.device(t, "meter")
+	id := n.object(t, d).ID.String()
+	const lead = 2 * time.Hour
+	sendLog := func(values map[time.Duration]float64) {
+		var nodes []lwm2m.Node
+		for age, value := range values {
+			at := lwm2m.Stamp(time.Now().Add(lead - age).UnixNano())
+			nodes = append(nodes, lwm2m.Node{Path: lwm2m.NewPath(3303, 0, 5700), Value: lwm2m.Float(value), At: at})
+		}
+		must[coap.Code](t)(d.Send(nodes...))
+	}
+	sendLog(map[time.Duration]float64{5 * time.Hour: 1, 90 * time.Minute: 2, 30 * time.Minute: 3, 0: 4})
+	admin.postReading(id, time.Now().Add(10*time.Hour), 5) // no clock explains this date
+	admin.postReading(id, time.Now().Add(30*time.Hour), 6) // a device cannot have reported this one
+
+	until := time.Now().Add(-time.Hour)
+	request := fmt.Sprintf(`{"until":%q}`, stampOf(until))
+	n.refused(t, 409, "The numbers include 2 measurements and 0 events", "POST", erasurePath(id), request)
+	result := admin.erase(id, until)
+	if got := admin.temperatures(""); !slices.Equal(got, []float64{3, 4, 6}) || result.Erased.Measurements != 3 {
+		t.Errorf("%d measurements were erased, and %v are left", result.Erased.Measurements, got)
+	}
+
+	admin.postReading(id, time.Now(), 7) // the clock has been set
+	admin.erase(id, until)
+	if got := admin.temperatures(""); !slices.Equal(got, []float64{3, 4, 6, 7}) {
+		t.Errorf("after the same erasure again, %v are left", got)
+	}
 }
 
 func TestAnErasureIsCheckedAndConfirmed(t *testing.T) {

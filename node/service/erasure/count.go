@@ -26,12 +26,12 @@ func (s *Service) count(ctx context.Context, at owner.Here, a *deviceArgs) (n ap
 	place, found, err := j.place()
 	var amounts history.Amounts
 	if err == nil && found {
-		amounts, err = place.CountBefore(a.Until.UnixMilli(), ctx.Err)
+		amounts, err = place.Count(0, a.Until.UnixMilli(), ctx.Err)
 	}
 	if err != nil {
 		return n, err
 	}
-	n = api.ErasureCounts{Measurements: amounts.Measurements, Events: amounts.Events, ClearedAlarms: amounts.ClearedAlarms}
+	n = countsOf(amounts)
 	countJob := func(p *decoding.Place, _ *decoding.Job) error {
 		if p.Dead {
 			n.DeadLetters++
@@ -49,6 +49,10 @@ func (s *Service) count(ctx context.Context, at owner.Here, a *deviceArgs) (n ap
 		return n, err
 	}
 	return n, j.countOwnRecords(ctx, &n)
+}
+
+func countsOf(a history.Amounts) api.ErasureCounts {
+	return api.ErasureCounts{Measurements: a.Measurements, Events: a.Events, ClearedAlarms: a.ClearedAlarms}
 }
 
 // countOwnRecords counts the records that belong to whichever tenant has the device, if that is the job's tenant.

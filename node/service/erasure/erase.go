@@ -10,6 +10,7 @@ import (
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/reading"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -30,6 +31,7 @@ type deviceArgs struct {
 	Endpoint string                 `json:"endpoint"`
 	Until    time.Time              `json:"until"`
 	Former   []history.FormerTenant `json:"former,omitempty"`
+	Misdated []reading.Span         `json:"misdated,omitempty"` // later dates of data that was reported before Until
 }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
@@ -52,11 +54,6 @@ func (s *Service) Erase(ctx context.Context, device ids.Object, request api.Eras
 	if d == nil {
 		return api.ErasureResult{}, api.Refuse(api.ErrNotFound, "There is no device with ID %s.", device)
 	}
-	note, err := s.noteOnFuture(device)
-	if err != nil {
-		return api.ErasureResult{}, err
-	}
-	d.notes += note
 	return s.confirmAndErase(ctx, deviceArgs{Device: device, Endpoint: d.name}, request, d.describe, audit)
 }
 
@@ -97,6 +94,15 @@ func (s *Service) confirmAndErase(
 	if err != nil {
 		return r, err
 	}
+	var ahead misdated
+	if args.Until.After(before.Until) { // the first erasure up to this time has dealt with it
+		ahead, err = s.findMisdated(ctx, args)
+	}
+	if err != nil {
+		return r, err
+	}
+	args.Misdated = ahead.spans
+	r.Erased = r.Erased.Plus(ahead.counts)
 	hasData := r.Erased != api.ErasureCounts{}
 	hasFormerData := reachesFormerTenant(&before, args.Until)
 	if args.Until.Before(before.Until) { // an erasure works up to the cut-off, which would be more than was requested
@@ -108,7 +114,8 @@ func (s *Service) confirmAndErase(
 		return api.ErasureResult{DeviceErasure: presentState(&before)}, nil
 	}
 	if hasData || hasFormerData || args.Until.After(before.Until) {
-		err = api.RequireConfirmation(ctx, effectOf(describe(args.Endpoint, showTime(args.Until, zone), r.Erased), r.Erased))
+		message := describe(args.Endpoint, showTime(args.Until, zone), r.Erased) + ahead.describe(zone)
+		err = api.RequireConfirmation(ctx, effectOf(message, r.Erased))
 	}
 	if err == nil {
 		entries := []api.ErasureEntry{args.entry(s.tenant, r.Erased)}
@@ -194,6 +201,11 @@ func effectOf(message string, n api.ErasureCounts) platform.Effect {
 func (s *Service) begin(ctx context.Context, at owner.Here, a *deviceArgs) error {
 	if s.door.Env.Full() {
 		return api.ErrFull
+	}
+	for _, span := range a.Misdated { // first, because the cut-off erases the last values that show the clock's lead
+		if err := s.telemetry.In(s.tenant).EraseSpan(ctx, at, a.Device, span); err != nil {
+			return err
+		}
 	}
 	defer s.runner.Wake(at.Shard())
 	return at.Tell(context.WithoutCancel(ctx), a.Device.Endpoint(), func(reply func(error)) endpoint.Event {

@@ -95,7 +95,8 @@ func (s *Service) findMissing(e api.Erasure, creation TenantCreation) (missing [
 			return nil, err
 		}
 		if isMissing {
-			missing = append(missing, &repetition{tenant: place.Tenant, deviceArgs: deviceArgs{device, e.Endpoint, place.Until, moves[:i]}})
+			args := deviceArgs{Device: device, Endpoint: e.Endpoint, Until: place.Until, Former: moves[:i]}
+			missing = append(missing, &repetition{tenant: place.Tenant, deviceArgs: args})
 		}
 	}
 	return missing, nil
