@@ -1,12 +1,13 @@
 package platform
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 )
 
-// ConfirmHeader is the request header with which a client accepts harmful effects. Its value is a list of their codes,
-// separated by commas.
+// ConfirmHeader is the request header with which a client accepts harmful effects. Its value is a list, separated by
+// commas, of the tokens of plans that the client has shown, and of the codes of effects that it accepts in advance.
 const ConfirmHeader = "Dormouse-Confirm"
 
 // Effect describes a harmful effect that a request would have. The response that rejects such a request lists the
@@ -15,6 +16,21 @@ type Effect struct {
 	Code    string           `json:"code"`             // identifies the kind of effect, such as "expire-data"
 	Message string           `json:"message"`          // says in complete sentences what would happen, with the numbers
 	Counts  map[string]int64 `json:"counts,omitempty"` // the numbers of the message, such as {"devices": 12}
+	// Devices has the names of the devices that the effect concerns. A response has only the first of them, and
+	// Counts["devices"] is their number.
+	Devices []string `json:"devices,omitempty"`
+}
+
+// Describe returns the message, followed by the names of the devices.
+func (e Effect) Describe() string {
+	if len(e.Devices) == 0 {
+		return e.Message
+	}
+	names := strings.Join(e.Devices, ", ")
+	if more := e.Counts["devices"] - int64(len(e.Devices)); more > 0 {
+		names += fmt.Sprintf(" and %d more", more)
+	}
+	return e.Message + " This concerns " + names + "."
 }
 
 // ConfirmationOf returns the value of ConfirmHeader that accepts all the effects.

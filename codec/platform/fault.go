@@ -13,6 +13,7 @@ type Fault struct {
 
 	FieldErrors []FieldError `json:"fieldErrors,omitempty"`
 	Unconfirmed []Effect     `json:"unconfirmed,omitempty"` // the effects that the client must confirm
+	Plan        *Plan        `json:"plan,omitempty"`        // everything that the request would do, if its route has a plan
 	Faults      []Remark     `json:"faults,omitempty"`      // what is wrong in a mapping or in a file of object definitions
 }
 

@@ -26,6 +26,8 @@ type answer struct {
 	signed   bool        // what was changed names who did it: no entry in the audit
 	refusal  error       // of a page that is too large: it is sent instead
 
+	pending *pendingChange // instead of everything else; see planned
+
 	secretsVersion string // of an editable resource; see api.SecretsVersionHeader
 	reusable       []byte // memory that nothing needs after the answer has been sent; see recyclePage
 }
@@ -95,6 +97,7 @@ func (s *site) refuse(w http.ResponseWriter, r *http.Request, area string, err e
 	fault := platform.Fault{Error: area + "/" + http.StatusText(v.Status), Message: sentence, Info: v.Info()}
 	fault.FieldErrors = api.RejectedFields(err)
 	fault.Unconfirmed = api.UnconfirmedEffects(err)
+	fault.Plan = api.UnconfirmedPlan(err)
 	answer{status: v.Status, media: platform.MediaError, body: platform.Encode(fault)}.write(w, r)
 }
 

@@ -120,6 +120,7 @@ func (r *route) operation(c components, sharedParameters tree) tree {
 		o["parameters"] = parameters
 	}
 	r.describeVersioning(o)
+	r.describePlanning(o)
 	content := tree{}
 	for media, form := range r.form {
 		content[media] = tree{"schema": form}

@@ -57,14 +57,14 @@ func (s *site) getStorage(_ http.ResponseWriter, r *http.Request) (answer, error
 
 // needsQuotaCheck reports whether a request must be checked against the tenant's storage quota. In general, every
 // POST and PUT of a tenant that has a quota is checked. The exceptions are cluster administration routes,
-// routes marked quotaFree, and requests that store nothing: dry runs and those in a transient processing
+// routes marked quotaFree, and requests that store nothing: dry runs, previews and those in a transient processing
 // mode.
 func (s *site) needsQuotaCheck(m *route, r *http.Request) bool {
 	writes := r.Method == http.MethodPost || r.Method == http.MethodPut
 	if !writes || s.Storage == nil || m.area == "cluster" {
 		return false
 	}
-	if m.quotaFree || isTransient(r) || callerOf(r) == nil || !s.Storage.Limited(callerOf(r).Tenant) {
+	if m.quotaFree || isTransient(r) || isPreview(r) || callerOf(r) == nil || !s.Storage.Limited(callerOf(r).Tenant) {
 		return false
 	}
 	dryRun := slices.Contains(m.parameterNames(), "dryRun") && parseQuery(r.URL.RawQuery).bool("dryRun")

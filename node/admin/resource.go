@@ -135,11 +135,14 @@ func (s *site) serve(res resource, w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Allow", res.allow())
 		s.refuse(w, r, res.area, api.Refuse(api.ErrMethod, "The method %s is not allowed for this URL. The allowed methods are %s.", r.Method, res.allow()))
 		return
+	case isPreview(r) && !m.plans:
+		s.refuse(w, r, res.area, errNoPreview)
+		return
 	case m.serve.raw != nil:
 		m.serve.raw.ServeHTTP(w, r)
 		return
 	}
-	if ok, _ := acceptable(r.Header.Values("Accept")); !ok && !m.anyAccept && !(m.tables && acceptedForm(r) != "") {
+	if ok, _ := acceptable(r.Header.Values("Accept")); !ok && !m.anyAccept && !isPreview(r) && !(m.tables && acceptedForm(r) != "") {
 		s.refuse(w, r, res.area, api.ErrNotAcceptable)
 		return
 	}
@@ -174,8 +177,8 @@ const created = ".created"
 
 // do carries a method out, and has the audit know of it.
 func (s *site) do(m *route, w http.ResponseWriter, r *http.Request) (a answer, err error) {
-	if m.audit == "" {
-		return m.serve.do(w, r)
+	if m.audit == "" || isPreview(r) {
+		return m.run(w, r)
 	}
 	record := access.Record{Activity: m.audit, What: r.URL.Path}
 	if m.before == nil && r.Method == http.MethodDelete && r.URL.RawQuery != "" { // it says what was deleted
@@ -186,7 +189,7 @@ func (s *site) do(m *route, w http.ResponseWriter, r *http.Request) (a answer, e
 			record.Before = json.RawMessage(before.body)
 		}
 	}
-	if a, err = m.serve.do(w, r); err != nil {
+	if a, err = m.run(w, r); err != nil {
 		return a, err
 	}
 	if strings.HasSuffix(m.audit, created) && a.status != http.StatusCreated {

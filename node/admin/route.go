@@ -45,6 +45,8 @@ type route struct {
 	audit  string
 	before handler // answers the state before the change, for that entry; nil for something new
 
+	plans bool // the handler changes nothing, and returns the result of planned
+
 	quotaFree   bool   // a POST or PUT that a tenant may send when its quota of stored bytes is used up
 	freeMembers string // members that a PUT may lengthen then, with blanks between them
 	changesMany bool   // the number of items that a request changes has no small limit; see site.withTimeout
@@ -149,6 +151,7 @@ type Route struct {
 	Method  string
 	Needs   access.Permissions
 	Open    bool // without a login
+	Plans   bool // it has a preview, and binds consent to its plan
 	// Scope is how the route treats users who are limited to device groups: "denied", "neutral" or "filtered".
 	Scope string
 }
@@ -158,7 +161,7 @@ func Routes(o Options) (list []Route) {
 	s, _ := newSite(o)
 	for pattern, r := range s.table {
 		for name, m := range r.methods {
-			list = append(list, Route{pattern, name, m.serve.needs, m.serve.open, string(m.scope)})
+			list = append(list, Route{pattern, name, m.serve.needs, m.serve.open, m.plans, string(m.scope)})
 		}
 	}
 	slices.SortFunc(list, func(a, b Route) int {

@@ -13,6 +13,7 @@ import (
 // openapi.json adds what a Go type cannot say, such as descriptions, bounds and enumerations.
 var sharedTypes = describer{
 	reflect.TypeFor[platform.Fault]():                                   "Error",
+	reflect.TypeFor[platform.Plan]():                                    "Plan",
 	reflect.TypeFor[platform.Source]():                                  "Source",
 	reflect.TypeFor[platform.PageStatistics]():                          "PageStatistics",
 	reflect.TypeFor[platform.ManagedObjectJSON]():                       "ManagedObject",

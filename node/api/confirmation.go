@@ -9,41 +9,33 @@ import (
 	"dormouse/codec/platform"
 )
 
-type confirmedKey struct{}
+// Consent has the codes of the harmful effects that the sender of a request accepts. The zero value accepts none.
+type Consent []string
 
-// WithConfirmed returns a context for a request whose sender has accepted the effects with the given codes.
-func WithConfirmed(ctx context.Context, codes ...string) context.Context {
-	return context.WithValue(ctx, confirmedKey{}, codes)
-}
+// Covers reports whether the sender accepts the effect with the given code.
+func (c Consent) Covers(code string) bool { return slices.Contains(c, code) }
 
-// IsConfirmed reports whether the sender of the request has accepted the effect with the given code. The context does
-// not travel between nodes, so a call to the leader of a shard must carry the result as an argument.
-func IsConfirmed(ctx context.Context, code string) bool {
-	codes, _ := ctx.Value(confirmedKey{}).([]string)
-	return slices.Contains(codes, code)
-}
-
-// RequireConfirmation returns nil if the sender of the request has accepted all the effects. Otherwise it returns a
-// conflict that lists the other effects. Call it on the node that has received the request, before anything is changed.
-func RequireConfirmation(ctx context.Context, effects ...platform.Effect) error {
-	var open []platform.Effect
-	var messages []string
-	for _, effect := range effects {
-		if IsConfirmed(ctx, effect.Code) {
-			continue
-		}
-		open = append(open, effect)
-		messages = append(messages, effect.Message)
-	}
-	if len(open) == 0 {
+// Require returns nil if the sender accepts all the effects. Otherwise it returns a conflict that lists the other effects.
+// It is for simple effects, which need no [Plan]. Call it on the node that has received the request, before anything is changed.
+func (c Consent) Require(effects ...platform.Effect) error {
+	question := platform.Plan{Effects: c.open(effects)}
+	if len(question.Effects) == 0 {
 		return nil
 	}
-	refusal := Refuse(ErrConflict, "%s To go ahead, repeat the request with the header \"%s: %s\".",
-		strings.Join(messages, " "), platform.ConfirmHeader, platform.ConfirmationOf(open))
-	return &unconfirmedError{refusal, open}
+	return &unconfirmedError{error: askFor(question.Paragraphs(), question.Confirmation()), effects: question.Effects}
 }
 
-// UnconfirmedEffects returns the effects that an error of [RequireConfirmation] lists, and nil for any other error.
+// open returns those of the effects that the sender has not accepted.
+func (c Consent) open(effects []platform.Effect) []platform.Effect {
+	return slices.DeleteFunc(slices.Clone(effects), func(e platform.Effect) bool { return c.Covers(e.Code) })
+}
+
+func askFor(paragraphs []string, confirmation string) error {
+	return Refuse(ErrConflict, "%s To go ahead, repeat the request with the header \"%s: %s\".",
+		strings.Join(paragraphs, " "), platform.ConfirmHeader, confirmation)
+}
+
+// UnconfirmedEffects returns the effects for which an error asks for consent, and nil for any other error.
 func UnconfirmedEffects(err error) []platform.Effect {
 	if unconfirmed, ok := errors.AsType[*unconfirmedError](err); ok {
 		return unconfirmed.effects
@@ -51,9 +43,47 @@ func UnconfirmedEffects(err error) []platform.Effect {
 	return nil
 }
 
+// UnconfirmedPlan returns the plan that an error of [Plan.Approve] shows, and nil for any other error.
+func UnconfirmedPlan(err error) *platform.Plan {
+	if unconfirmed, ok := errors.AsType[*unconfirmedError](err); ok {
+		return unconfirmed.plan
+	}
+	return nil
+}
+
 type unconfirmedError struct {
 	error
 	effects []platform.Effect
+	plan    *platform.Plan
 }
 
 func (e *unconfirmedError) Unwrap() error { return e.error }
+
+type confirmedKey struct{}
+
+// WithConfirmed returns a context for a request whose sender has accepted the effects with the given codes.
+func WithConfirmed(ctx context.Context, codes ...string) context.Context {
+	return context.WithValue(ctx, confirmedKey{}, new(Consent(codes)))
+}
+
+// ExtendConfirmed replaces the codes in a context of [WithConfirmed] once a plan has been approved.
+func ExtendConfirmed(ctx context.Context, approved Consent) {
+	if consent, ok := ctx.Value(confirmedKey{}).(*Consent); ok {
+		*consent = approved
+	}
+}
+
+func consentIn(ctx context.Context) Consent {
+	if consent, ok := ctx.Value(confirmedKey{}).(*Consent); ok {
+		return *consent
+	}
+	return nil
+}
+
+// IsConfirmed is [Consent.Covers] for the consent in a context. New code takes a Consent as an argument.
+func IsConfirmed(ctx context.Context, code string) bool { return consentIn(ctx).Covers(code) }
+
+// RequireConfirmation is [Consent.Require] for the consent in a context. New code takes a Consent as an argument.
+func RequireConfirmation(ctx context.Context, effects ...platform.Effect) error {
+	return consentIn(ctx).Require(effects...)
+}

@@ -59,8 +59,8 @@ type nodeAPI struct {
 	accept   string // the media type of responses, "" for the route's default
 	once     string // the Idempotency-Key of a request that may be repeated, "" for none
 
-	confirmed []string                           // the codes of --confirm
-	askUser   func([]platform.Effect) (yes bool) // nil without a terminal
+	confirmed []string                        // the codes of --confirm
+	askUser   func(*platform.Plan) (yes bool) // nil without a terminal
 
 	warnings *log.Logger // prints the Warning headers of responses, which may arrive concurrently
 }
@@ -259,8 +259,8 @@ func (a *nodeAPI) explain(err error) error {
 		return a.unauthorized()
 	case a.wantsTLS(answer):
 		return fmt.Errorf("the node requires HTTPS at this address: use %s", a.withScheme("https"))
-	case len(answer.Unconfirmed()) > 0:
-		return apiError{answer.Status, errUnconfirmed(answer.Unconfirmed())}
+	case answer.Plan() != nil:
+		return apiError{answer.Status, errUnconfirmed(answer.Plan())}
 	case malformed != nil || fault.Message == "":
 		return apiError{answer.Status, fmt.Errorf("the server responded with HTTP status %d %s", answer.Status, http.StatusText(answer.Status))}
 	}

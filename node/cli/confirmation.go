@@ -13,7 +13,7 @@ import (
 )
 
 // sendConfirmed sends a request with the codes of --confirm. If the node rejects it for a further harmful effect, and the
-// user accepts that effect at the terminal, it repeats the request. That consent covers only this request.
+// user accepts its plan at the terminal, it repeats the request with the plan's token.
 func (a *nodeAPI) sendConfirmed(request *http.Request, send func(*http.Request) (*http.Response, error)) (*http.Response, error) {
 	for _, code := range a.confirmed {
 		request.Header.Add(platform.ConfirmHeader, code)
@@ -25,12 +25,12 @@ func (a *nodeAPI) sendConfirmed(request *http.Request, send func(*http.Request) 
 		if err != nil || !canAsk {
 			return response, err
 		}
-		effects := peekAtEffects(response)
-		if len(effects) == 0 || !a.askUser(effects) {
+		plan := peekAtPlan(response)
+		if plan == nil || !a.askUser(plan) {
 			return response, nil
 		}
 		request = request.Clone(request.Context())
-		request.Header.Add(platform.ConfirmHeader, platform.ConfirmationOf(effects))
+		request.Header.Add(platform.ConfirmHeader, plan.Confirmation())
 		if hasBody {
 			request.Body, err = request.GetBody()
 		}
@@ -40,27 +40,27 @@ func (a *nodeAPI) sendConfirmed(request *http.Request, send func(*http.Request) 
 	}
 }
 
-// peekAtEffects returns the unconfirmed effects that a response lists. The body can still be read afterwards.
-func peekAtEffects(response *http.Response) []platform.Effect {
+// peekAtPlan returns the plan that a response asks to confirm, or nil. The body can still be read afterwards.
+func peekAtPlan(response *http.Response) *platform.Plan {
 	if response.StatusCode != http.StatusConflict {
 		return nil
 	}
 	body, _ := io.ReadAll(io.LimitReader(response.Body, platform.MaxCollection)) // the status is enough if this fails
 	response.Body.Close()
 	response.Body = io.NopCloser(bytes.NewReader(body))
-	return platform.ParseUnconfirmed(body)
+	return platform.ParsePlan(body)
 }
 
-// askAboutEffects returns the function that asks the user to accept effects, or nil if there is no terminal.
-func (s System) askAboutEffects() func([]platform.Effect) bool {
+// askAboutEffects returns the function that asks the user to accept a plan, or nil if there is no terminal.
+func (s System) askAboutEffects() func(*platform.Plan) bool {
 	if _, isTerminal := s.terminal(); !isTerminal {
 		return nil
 	}
 	var mu sync.Mutex // a command may send requests concurrently
-	return func(effects []platform.Effect) bool {
+	return func(plan *platform.Plan) bool {
 		mu.Lock()
 		defer mu.Unlock()
-		fmt.Fprintf(s.Err, "%s\nGo ahead? [y/N] ", describeEffects(effects))
+		fmt.Fprintf(s.Err, "%s\nGo ahead? [y/N] ", describeEffects(plan, "\n"))
 		line, _ := readLine(s.In) // the end of the input means no
 		answer := strings.ToLower(strings.TrimSpace(string(line)))
 		return answer == "y" || answer == "yes"
@@ -70,15 +70,20 @@ func (s System) askAboutEffects() func([]platform.Effect) bool {
 // errNotConfirmed is in the chain of the errors of errUnconfirmed.
 var errNotConfirmed = errors.New("repeat the command with --confirm")
 
-// errUnconfirmed describes effects, and names the flag that accepts them.
-func errUnconfirmed(effects []platform.Effect) error {
-	return fmt.Errorf("%s To go ahead, %w %s", describeEffects(effects), errNotConfirmed, printable(platform.ConfirmationOf(effects)))
+// errUnconfirmed describes a plan, and names the flag that accepts its effects.
+func errUnconfirmed(plan *platform.Plan) error {
+	confirmation := platform.ConfirmationOf(plan.Effects)
+	if plan.IsChanged {
+		confirmation = plan.Token
+	}
+	return fmt.Errorf("%s To go ahead, %w %s", describeEffects(plan, " "), errNotConfirmed, printable(confirmation))
 }
 
-func describeEffects(effects []platform.Effect) string {
-	var messages []string
-	for _, effect := range effects {
-		messages = append(messages, printable(effect.Message))
+// describeEffects returns the paragraphs of a plan, with the separator between them.
+func describeEffects(plan *platform.Plan, separator string) string {
+	paragraphs := plan.Paragraphs()
+	for i, text := range paragraphs {
+		paragraphs[i] = printable(text)
 	}
-	return strings.Join(messages, " ")
+	return strings.Join(paragraphs, separator)
 }

@@ -23,13 +23,13 @@ func TestEffectsAreConfirmedByFlagOrAtTheTerminal(t *testing.T) {
 		io.Copy(w, r.Body)
 	}))
 	defer node.Close()
-	accepts := func(codes string) func([]platform.Effect) bool {
-		return func(effects []platform.Effect) bool { return strings.Contains(codes, effects[0].Code) }
+	accepts := func(codes string) func(*platform.Plan) bool {
+		return func(plan *platform.Plan) bool { return strings.Contains(codes, plan.Confirmation()) }
 	}
 	const advice = "It hurts. To go ahead, repeat the command with --confirm "
 	for name, c := range map[string]struct {
 		flag    []string
-		askUser func([]platform.Effect) bool
+		askUser func(*platform.Plan) bool
 		want    string
 	}{
 		"no consent":           {nil, nil, advice + "first"},

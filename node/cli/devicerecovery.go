@@ -136,8 +136,9 @@ func (c *recoverCommand) confirm(effects []platform.Effect) error {
 	if len(open) == 0 {
 		return nil
 	}
-	if c.api.askUser == nil || !c.api.askUser(open) {
-		return errUnconfirmed(open)
+	plan := &platform.Plan{Effects: open}
+	if c.api.askUser == nil || !c.api.askUser(plan) {
+		return errUnconfirmed(plan)
 	}
 	c.api.confirmed = append(c.api.confirmed, platform.ConfirmationOf(open))
 	return nil

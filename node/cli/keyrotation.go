@@ -245,8 +245,8 @@ func (k *keysCommand) retire() error {
 	}
 	allowsLockout := k.yes || slices.Contains(k.api.confirmed, credentials.LockOutCode)
 	if status.Harms() > 0 && !allowsLockout {
-		lockout := []platform.Effect{{Code: credentials.LockOutCode, Message: fmt.Sprintf("An older key is still needed by %s. "+
-			"The filter key:oldBootstrap selects only the devices that have finished.", human.Count(status.Harms(), "device"))}}
+		lockout := &platform.Plan{Effects: []platform.Effect{{Code: credentials.LockOutCode, Message: fmt.Sprintf("An older key is still needed by %s. "+
+			"The filter key:oldBootstrap selects only the devices that have finished.", human.Count(status.Harms(), "device"))}}}
 		allowsLockout = k.api.askUser != nil && k.api.askUser(lockout)
 		if !allowsLockout {
 			return fmt.Errorf("no key was ended. %w", errUnconfirmed(lockout))

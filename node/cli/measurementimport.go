@@ -171,9 +171,9 @@ func (m *measurementImport) send(ctx context.Context, query url.Values, file io.
 	node.media = "application/octet-stream"
 	node.accept = historyimport.MediaEvents
 	if m.api.askUser != nil {
-		node.askUser = func(effects []platform.Effect) bool {
+		node.askUser = func(plan *platform.Plan) bool {
 			m.progress.end()
-			return m.api.askUser(effects)
+			return m.api.askUser(plan)
 		}
 	}
 	c, _ := client.New(client.Config{URL: node.base, Transport: upload{node, file, m.progress}}) // newAPI has checked the URL

@@ -42,8 +42,12 @@ func (e *Error) FieldErrors() []platform.FieldError {
 }
 
 // Unconfirmed returns the harmful effects for which the node has rejected the request, or nil if the request failed for
-// another reason. To accept the effects, repeat the request with a context from [Confirm].
+// another reason.
 func (e *Error) Unconfirmed() []platform.Effect { return platform.ParseUnconfirmed([]byte(e.Body)) }
+
+// Plan returns the plan that the node asks the caller to confirm, or nil if the request failed for another reason. To
+// accept it, repeat the request with the context Confirm(ctx, plan.Confirmation()).
+func (e *Error) Plan() *platform.Plan { return platform.ParsePlan([]byte(e.Body)) }
 
 // StatusCode returns the HTTP status of the [*Error] in err, or 0 if err holds none.
 func StatusCode(err error) int {

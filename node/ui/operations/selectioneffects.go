@@ -15,14 +15,15 @@ import (
 // harmfulRequests collects the effects for which the API has rejected the changes of selected devices. The user's confirmation
 // applies to the whole selection, so the page must show their sum. It is safe for concurrent use.
 type harmfulRequests struct {
-	mu      sync.Mutex
-	effects map[string][]platform.Effect // by code
+	mu            sync.Mutex
+	effects       map[string][]platform.Effect // by code
+	confirmations []string
 }
 
 // collect notes an error that asks for a confirmation, and returns any other error.
 func (h *harmfulRequests) collect(err error) error {
-	effects := web.AsError(err).Unconfirmed()
-	if len(effects) == 0 {
+	plan := web.AsError(err).Plan()
+	if plan == nil {
 		return err
 	}
 	h.mu.Lock()
@@ -30,7 +31,8 @@ func (h *harmfulRequests) collect(err error) error {
 	if h.effects == nil {
 		h.effects = map[string][]platform.Effect{}
 	}
-	for _, e := range effects {
+	h.confirmations = append(h.confirmations, plan.Confirmation())
+	for _, e := range plan.Effects {
 		h.effects[e.Code] = append(h.effects[e.Code], e)
 	}
 	return nil
@@ -51,14 +53,16 @@ func (h *harmfulRequests) asError(selected int) error {
 		if len(effects) > 1 {
 			sum.Message += describeCounts(sum.Counts) + "This is the effect on one of them: "
 		}
-		sum.Message += effects[0].Message
+		sum.Message += effects[0].Describe()
 		sums = append(sums, sum)
 	}
-	if len(sums) == 0 {
+	if len(h.confirmations) == 0 {
 		return nil
 	}
-	body := platform.Encode(platform.Fault{Unconfirmed: sums})
-	return &web.Error{Status: http.StatusConflict, Message: sums[0].Message, Body: string(body)}
+	slices.Sort(h.confirmations)
+	plan := &platform.Plan{Effects: sums, IsChanged: len(sums) == 0, Token: strings.Join(slices.Compact(h.confirmations), ",")}
+	body := platform.Encode(platform.Fault{Plan: plan})
+	return &web.Error{Status: http.StatusConflict, Message: plan.Paragraphs()[0], Body: string(body)}
 }
 
 func describeCounts(counts map[string]int64) string {

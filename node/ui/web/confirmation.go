@@ -17,8 +17,9 @@ import (
 type Confirmation struct {
 	Question, Effect string
 	Warnings         []string
-	Obstacle         string // why the action is not possible now; if set, the page has no button
-	Digest           string // posted as the field "digest", so that the action can tell what the user has been shown
+	Plan             *ShownPlan // if set, the page shows it, and its button accepts it
+	Obstacle         string     // why the action is not possible now; if set, the page has no button
+	Digest           string     // posted as the field "digest", so that the action can tell what the user has been shown
 	Button, Command  string
 	Back             Link
 	Count            int64 // number of affected items

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// confirmedField is the form field with the codes of the harmful effects that the user has accepted.
+	// confirmedField is the form field with the confirmations of the plans that the user has accepted.
 	confirmedField = "confirmed-effect"
 	// cancelledField is the button that returns to the form instead of accepting the effects.
 	cancelledField = "cancelled-effect"
@@ -42,24 +42,33 @@ func RequireConfirmation(v *Visit, effect platform.Effect) error {
 	return &Error{Status: http.StatusConflict, Message: effect.Message, Body: string(body)}
 }
 
+// ShownPlan is the data of the template "plan", which shows a plan inside a form. Submitting that form accepts the plan.
+type ShownPlan struct {
+	Paragraphs   []string
+	Confirmation string
+}
+
+// ShowPlan prepares a plan for a page. The plan comes from an [Error], or from the Preview of the API's client.
+func ShowPlan(v *Visit, plan *platform.Plan) *ShownPlan {
+	return &ShownPlan{v.localTimes(plan.Paragraphs()), plan.Confirmation()}
+}
+
 // effectsPage is the data of the page that shows the harmful effects of a form. Its button submits the form again.
 type effectsPage struct {
-	Effects []platform.Effect
+	Plan    *ShownPlan
 	Fields  url.Values // everything that the form has posted, including its XSRF token
 	Files   []string   // the names of the file fields, which the user must fill in again
 	Address string
 	Origin  string // the title of the page with the form, or "" if that page cannot be loaded
 }
 
-// askAboutEffects shows the effects for which the API has rejected a form of the page p. It reports whether there were any.
+// askAboutEffects shows the plan for which the API has rejected a form of the page p. It reports whether there is one.
 func (s *Site) askAboutEffects(w http.ResponseWriter, v *Visit, p Page) bool {
-	page := effectsPage{Effects: v.FormError.Unconfirmed(), Fields: v.PostForm, Address: v.URL.RequestURI()}
-	if len(page.Effects) == 0 {
+	plan := v.FormError.Plan()
+	if plan == nil {
 		return false
 	}
-	for i, effect := range page.Effects {
-		page.Effects[i].Message = v.Clock.LocalTimes(effect.Message)
-	}
+	page := effectsPage{Plan: ShowPlan(v, plan), Fields: v.PostForm, Address: v.URL.RequestURI()}
 	if v.MultipartForm != nil {
 		page.Files = slices.Sorted(maps.Keys(v.MultipartForm.File))
 	}

@@ -1,0 +1,102 @@
+package admin
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+
+	"dormouse/codec/platform"
+	"dormouse/node/api"
+)
+
+// pendingChange is a change that a handler has planned, but not made. Package api describes plans.
+type pendingChange struct {
+	plan  api.Plan
+	apply func(api.Consent) (answer, error)
+	// discard, if set, frees what the plan holds, such as an uploaded file. It is called in place of apply.
+	discard func()
+}
+
+// planned is what the handler of a route with the field plans returns. The router calls apply if the sender accepts the plan.
+// The consent covers the plan's effects, and the codes that the sender has accepted in advance.
+func planned(plan api.Plan, apply func(api.Consent) (answer, error)) (answer, error) {
+	return answer{pending: &pendingChange{plan: plan, apply: apply}}, nil
+}
+
+// consentOf returns what the sender of a request accepts in advance. A route with a plan gets its consent from the router.
+func consentOf(r *http.Request) api.Consent {
+	header := strings.Join(r.Header.Values(platform.ConfirmHeader), ",")
+	return strings.Fields(strings.ReplaceAll(header, ",", " "))
+}
+
+func isPreview(r *http.Request) bool { return len(r.Header.Values(platform.PreviewHeader)) > 0 }
+
+var errNoPreview = api.Refuse(api.ErrBadRequest, "This request has no preview, so nothing was done. To carry it out, remove the header %s.", platform.PreviewHeader)
+
+// run calls the handler of a route. If the route has a plan, it checks the sender's consent, and then applies the plan.
+func (m *route) run(w http.ResponseWriter, r *http.Request) (answer, error) {
+	if !m.plans {
+		a, err := m.serve.do(w, r)
+		if a.pending != nil {
+			return answer{}, errors.New("admin: the route " + m.id + " has returned a plan, but does not declare that")
+		}
+		return a, err
+	}
+	body := sha256.New()
+	if r.Body != nil {
+		r.Body = struct {
+			io.Reader
+			io.Closer
+		}{io.TeeReader(r.Body, body), r.Body}
+	}
+	a, err := m.serve.do(w, r)
+	if err != nil {
+		return answer{}, err
+	}
+	if a.pending == nil {
+		return answer{}, errors.New("admin: the route " + m.id + " has returned no plan")
+	}
+	request := api.PlanRequest{
+		Identity: fmt.Sprintf("%q %s %q %q", callerOf(r).Tenant, m.id, r.URL.Path, r.URL.Query().Encode()),
+		Consent:  consentOf(r),
+	}
+	if m.form != nil { // another file is an outdated plan of the same request, whereas another JSON body is another request
+		request.File = string(body.Sum(nil))
+	} else {
+		request.Identity += string(body.Sum(nil))
+	}
+	return a.pending.settle(w, r, request)
+}
+
+// settle shows, rejects or applies the change.
+func (c *pendingChange) settle(w http.ResponseWriter, r *http.Request, request api.PlanRequest) (answer, error) {
+	consent, wasShown, err := c.plan.Approve(request)
+	if c.discard != nil && (err != nil || isPreview(r)) {
+		c.discard()
+	}
+	if isPreview(r) {
+		return jsonAnswer("", c.plan.Show(request), nil)
+	}
+	if err != nil {
+		return answer{}, err
+	}
+	api.ExtendConfirmed(r.Context(), consent)
+	a, err := c.apply(consent)
+	if err == nil && !wasShown && r.Header.Get(api.PreviewedHeader) == "" {
+		addWarningHeaders(w, c.plan.Notices)
+	}
+	return a, err
+}
+
+// describePlanning adds the headers for plans to the OpenAPI description of a route.
+func (r *route) describePlanning(operation tree) {
+	if !r.plans {
+		return
+	}
+	parameters, _ := operation["parameters"].([]tree)
+	operation["parameters"] = append(parameters, refer("parameters", "confirmParam"), refer("parameters", "previewParam"))
+	operation["x-preview"] = shared("Plan").reference()
+}
