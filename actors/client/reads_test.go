@@ -17,7 +17,7 @@ var errDisk = errors.New("the disk fails")
 
 // failingState counts reads, and fails one.
 type failingState struct {
-	endpoint.State
+	wire.Reader
 	reads, failing int // counted from 1
 }
 
@@ -25,14 +25,14 @@ func (s *failingState) Get(shard ids.Shard, c wire.Class, key, dst []byte) ([]by
 	if s.reads++; s.reads == s.failing {
 		return nil, false, errDisk
 	}
-	return s.State.Get(shard, c, key, dst)
+	return s.Reader.Get(shard, c, key, dst)
 }
 
 func (s *failingState) Scan(shard ids.Shard, c wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
 	if s.reads++; s.reads == s.failing {
 		return errDisk
 	}
-	return s.State.Scan(shard, c, from, to, reverse, f)
+	return s.Reader.Scan(shard, c, from, to, reverse, f)
 }
 
 // playBootstraps has a device ask for a bootstrap over DTLS, and again after the node has failed in the middle of one.
@@ -58,7 +58,7 @@ func TestAFailedReadChangesNoBootstrap(t *testing.T) {
 	// run returns the end of the story, and the number of the event that was disturbed, 0 for none.
 	run := func(failingRead, reloadBefore int) (end string, disturbed int) {
 		w, events := newWorld(t), 0
-		state := &failingState{State: w.store, failing: failingRead}
+		state := &failingState{Reader: w.store, failing: failingRead}
 		w.intercept = func(ev endpoint.Event, fx *endpoint.Effects) bool {
 			if events++; events != reloadBefore {
 				before := state.reads

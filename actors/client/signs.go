@@ -3,6 +3,7 @@ package client
 import (
 	"dormouse/actors/conn"
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -50,6 +51,6 @@ func contactMayUse(env *endpoint.Env, id ids.Endpoint, stored []byte, sign wire.
 	if err := c.LoadSecret(env.State, env.Shards.Of(id), key); err != nil {
 		return true
 	}
-	own, err := conn.OpenCIDSign(env.Seal, c.Secret, endpoint.SealPlace(wire.ClassContact, key))
+	own, err := conn.OpenCIDSign(env.Seal, c.Secret, nodeenv.SealPlace(wire.ClassContact, key))
 	return err != nil || own == sign
 }

@@ -20,7 +20,7 @@ import (
 //
 // `level` is the format level of the restored data, and `now` is the time of the restore. endedUpdates lists the update
 // commands that the restore has marked as failed.
-func RestoreVersions(s State, shard ids.Shard, id ids.Endpoint, c *Contact, endedUpdates []string,
+func RestoreVersions(s wire.Reader, shard ids.Shard, id ids.Endpoint, c *Contact, endedUpdates []string,
 	level format.Level, now time.Time, b *wire.Batch,
 ) error {
 	if c.Gateway != 0 {

@@ -8,7 +8,7 @@ import (
 
 // CampaignHold returns the reason why a rollout campaign is delaying the operation op, or "" if none is. Callers can
 // skip this lookup for a device that is in no campaign (Contact.Campaigns is false).
-func CampaignHold(s State, shards ids.Shards, id ids.Endpoint, op ids.Operation) (why string, err error) {
+func CampaignHold(s wire.Reader, shards ids.Shards, id ids.Endpoint, op ids.Operation) (why string, err error) {
 	parts, err := loadParts(s, shards.Of(id), id)
 	for _, p := range parts {
 		if p.Progress.Operation == op {
@@ -20,7 +20,7 @@ func CampaignHold(s State, shards ids.Shards, id ids.Endpoint, op ids.Operation)
 
 // CampaignAwaited returns the ID of the rollout campaign whose permission the operation op is waiting for, or 0 if
 // there is none. Callers can skip this lookup for a device that is in no campaign (Contact.Campaigns is false).
-func CampaignAwaited(s State, shards ids.Shards, id ids.Endpoint, op ids.Operation) (campaign int64, err error) {
+func CampaignAwaited(s wire.Reader, shards ids.Shards, id ids.Endpoint, op ids.Operation) (campaign int64, err error) {
 	parts, err := loadParts(s, shards.Of(id), id)
 	for _, p := range parts {
 		if p.Progress.Operation == op && p.AwaitsPermit() {
@@ -30,7 +30,7 @@ func CampaignAwaited(s State, shards ids.Shards, id ids.Endpoint, op ids.Operati
 	return campaign, err
 }
 
-func loadParts(s State, shard ids.Shard, id ids.Endpoint) ([]*campaignwork.Part, error) {
+func loadParts(s wire.Reader, shard ids.Shard, id ids.Endpoint) ([]*campaignwork.Part, error) {
 	raw, found, err := s.Get(shard, wire.ClassCampaigns, wire.EndpointKey(id), nil)
 	if err != nil || !found {
 		return nil, err

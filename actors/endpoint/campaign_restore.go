@@ -13,7 +13,7 @@ import (
 // RestoreCampaigns keeps campaigns from repeating a device's firmware update after a restore from a backup. It marks
 // each pending retry so that the retry first checks whether the update has already run. The changed record is added to
 // b.
-func RestoreCampaigns(s State, shard ids.Shard, id ids.Endpoint, b *wire.Batch) error {
+func RestoreCampaigns(s wire.Reader, shard ids.Shard, id ids.Endpoint, b *wire.Batch) error {
 	record, _, err := s.Get(shard, wire.ClassCampaigns, wire.EndpointKey(id), nil)
 	if err != nil {
 		return err
@@ -37,7 +37,7 @@ func RestoreCampaigns(s State, shard ids.Shard, id ids.Endpoint, b *wire.Batch) 
 }
 
 // IsCampaignOperation reports whether a campaign has created one of a device's stored operations.
-func IsCampaignOperation(s State, shard ids.Shard, id ids.Endpoint, op ids.Operation) (bool, error) {
+func IsCampaignOperation(s wire.Reader, shard ids.Shard, id ids.Endpoint, op ids.Operation) (bool, error) {
 	record, _, err := s.Get(shard, wire.ClassCampaigns, wire.EndpointKey(id), nil)
 	parts, _ := campaignwork.ParseParts(record) // a damaged record is reported when the device is used
 	return slices.ContainsFunc(parts, func(p *campaignwork.Part) bool { return p.Progress.Operation == op }), err

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 )
@@ -79,7 +80,7 @@ func (ev *ClockCorrected) correctValues(e *Endpoint, fx *Effects) {
 			continue
 		}
 		v.Received = v.Received.Add(-ev.Ahead)
-		if v.At.Sub(v.Received) > MaxClockLead {
+		if v.At.Sub(v.Received) > nodeenv.MaxClockLead {
 			v.At = v.At.Add(-ev.Ahead)
 		}
 		e.values[p] = newKnownValue(&v)
@@ -87,10 +88,10 @@ func (ev *ClockCorrected) correctValues(e *Endpoint, fx *Effects) {
 	}
 }
 
-// forgetFuture removes the server outages that end more than MaxClockLead in the future, which were recorded by a wrong
+// forgetFuture removes the server outages that end more than nodeenv.MaxClockLead in the future, which were recorded by a wrong
 // clock. Outages extend the lifetime of registrations, so these entries would keep registrations from expiring.
 func (s *Served) forgetFuture(now time.Time) {
-	for n := len(s.Outages); n > 0 && s.Outages[n-1].End.Sub(now) > MaxClockLead; n-- {
+	for n := len(s.Outages); n > 0 && s.Outages[n-1].End.Sub(now) > nodeenv.MaxClockLead; n-- {
 		s.Outages = s.Outages[: n-1 : n-1]
 	}
 }

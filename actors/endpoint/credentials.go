@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/keyring"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
@@ -16,15 +17,6 @@ import (
 // ErrCredentials says that an endpoint has credentials already, or that those
 // which a handshake was made with are not its any more.
 var ErrCredentials = errors.New("endpoint: credentials")
-
-// Sealer encrypts what must not lie readable on a disk (persistence/seal). data
-// binds a sealed text to its place.
-type Sealer interface {
-	Seal(dst, text, data []byte) []byte
-	Open(dst, sealed, data []byte) ([]byte, error)
-	// Current reports that the text was sealed under the key that seals now.
-	Current(sealed []byte) bool
-}
 
 // Credentials are the pre-shared key that a client proves itself with
 // (wire.ClassCredentials). An endpoint that has them is not served without.
@@ -165,19 +157,13 @@ func ParseCredentials(b []byte) (c Credentials, err error) {
 	return c, nil
 }
 
-// SealPlace is the additional data of what is sealed in a record: a sealed text
-// that is moved to another record does not open.
-func SealPlace(class wire.Class, key []byte) []byte {
-	return append([]byte{byte(class)}, key...)
-}
-
 // Open is the key, by whoever may open it.
-func (c *Credentials) Open(s Sealer, key []byte) ([]byte, error) {
+func (c *Credentials) Open(s nodeenv.Sealer, key []byte) ([]byte, error) {
 	return c.open(s, key, c.Key)
 }
 
-func (c *Credentials) open(s Sealer, place, sealed []byte) ([]byte, error) {
-	plain, err := s.Open(nil, sealed, SealPlace(wire.ClassCredentials, place))
+func (c *Credentials) open(s nodeenv.Sealer, place, sealed []byte) ([]byte, error) {
+	plain, err := s.Open(nil, sealed, nodeenv.SealPlace(wire.ClassCredentials, place))
 	if err != nil {
 		return nil, fmt.Errorf("endpoint: cannot decrypt the stored key of %q: %w", c.Endpoint, err)
 	}
@@ -186,7 +172,7 @@ func (c *Credentials) open(s Sealer, place, sealed []byte) ([]byte, error) {
 
 // HasKey reports that key, in the clear, is that of c, whose record is at place
 // (wire.EndpointKey). One that does not open is no key at all.
-func (c *Credentials) HasKey(s Sealer, place, key []byte) bool {
+func (c *Credentials) HasKey(s nodeenv.Sealer, place, key []byte) bool {
 	plain, err := c.Open(s, place)
 	return err == nil && subtle.ConstantTimeCompare(plain, key) == 1
 }

@@ -113,7 +113,7 @@ func (e profileWork) cancelRepair(now time.Time, why string, fx *Effects) {
 }
 
 // keptValues loads the value that the device last reported for each of the desired settings in k.
-func keptValues(state State, shard ids.Shard, id ids.Endpoint, k *desired.Kept) (map[lwm2m.Path]LastValue, error) {
+func keptValues(state wire.Reader, shard ids.Shard, id ids.Endpoint, k *desired.Kept) (map[lwm2m.Path]LastValue, error) {
 	values := map[lwm2m.Path]LastValue{}
 	prefix := wire.EndpointKey(id)
 	err := state.Scan(shard, wire.ClassValue, prefix, wire.PrefixEnd(prefix), false, func(key, record []byte) bool {

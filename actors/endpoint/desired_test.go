@@ -346,7 +346,7 @@ func TestDesiredStateEnds(t *testing.T) {
 
 // profileReads counts the reads of kept profiles.
 type profileReads struct {
-	State
+	wire.Reader
 	n int
 }
 
@@ -354,12 +354,12 @@ func (s *profileReads) Get(shard ids.Shard, class wire.Class, key, dst []byte) (
 	if class == wire.ClassDesired {
 		s.n++
 	}
-	return s.State.Get(shard, class, key, dst)
+	return s.Reader.Get(shard, class, key, dst)
 }
 
 func TestProfileIsReadOnlyWhenItMatters(t *testing.T) {
 	k := newKeeper(t, "")
-	reads := &profileReads{State: k.env.State}
+	reads := &profileReads{Reader: k.env.State}
 	k.env.State, k.e = reads, nil
 	k.register()
 	k.undo()

@@ -44,7 +44,7 @@ func (d *diaryWriter) discard(fx *Effects) {
 }
 
 // ReadDiary returns a device's stored diary. A malformed record is replaced by an empty diary that begins now.
-func ReadDiary(state State, shard ids.Shard, id ids.Endpoint, now time.Time) (diary.Device, error) {
+func ReadDiary(state wire.Reader, shard ids.Shard, id ids.Endpoint, now time.Time) (diary.Device, error) {
 	record, found, err := state.Get(shard, wire.ClassDiary, wire.EndpointKey(id), nil)
 	if err != nil {
 		return diary.Device{}, fmt.Errorf("endpoint %016x: cannot read the diary: %w", uint64(id), err)
@@ -64,7 +64,7 @@ func parseDiary(record []byte, now time.Time) diary.Device {
 }
 
 // ReadShardDiary returns a shard's stored diary. The diary is empty if the record is missing or malformed.
-func ReadShardDiary(state State, shard ids.Shard) (diary.Shard, error) {
+func ReadShardDiary(state wire.Reader, shard ids.Shard) (diary.Shard, error) {
 	record, _, err := state.Get(shard, wire.ClassMeta, diary.ShardKey, nil)
 	if err != nil {
 		return diary.Shard{}, fmt.Errorf("shard %d: cannot read the diary: %w", shard, err)

@@ -13,6 +13,7 @@ import (
 	"dormouse/actors/decoding"
 	"dormouse/actors/desired"
 	"dormouse/actors/history"
+	"dormouse/actors/nodeenv"
 	"dormouse/actors/observe"
 	"dormouse/actors/operations"
 	"dormouse/actors/overload"
@@ -85,22 +86,14 @@ type Config struct {
 	Profiles map[string]link.ObjectList
 }
 
-// State reads what is committed. Keys are without class and shard.
-type State interface {
-	wire.Reader
-}
-
 // Env is what the endpoints of a node share. It is not changed after start, but by
 // Change.
 type Env struct {
+	nodeenv.Base
+
 	Config Config // at the start
-	State  State
-	Key    ids.Key
-	Shards ids.Shards
 	Model  *model.Registry
 	Random func() uint32 // safe for concurrent use, unpredictable
-	Full   func() bool   // the disk's watermark is passed: refuse what is new
-	Seal   Sealer        // of keys that are stored; nil where no endpoint has credentials
 	Audit  session.Audit // of sealed records; nil: none
 
 	// Suspended are the tenants whose devices are refused, by the names that records
@@ -190,9 +183,6 @@ type Env struct {
 	// Tracer keeps what is said with devices that are recorded; nil: nobody does.
 	Tracer Tracer
 
-	// Clock protects stored data from a wrong wall clock. If it is nil, the wall clock is trusted.
-	Clock Clock
-
 	// NodeUpSince returns when a node of the cluster last came up, or the zero time. It must not block, and may be nil.
 	NodeUpSince func(ids.Node) time.Time
 
@@ -202,9 +192,6 @@ type Env struct {
 	// WaitingHandshakes returns the number of devices that are waiting for their handshake to begin. It is called
 	// concurrently, must not block, and may be nil.
 	WaitingHandshakes func() int
-
-	// Level is the format level to write at, which may rise. If it is nil, the newest level is used.
-	Level func() format.Level
 
 	changed atomic.Pointer[Config]
 	eras    atomic.Uint32
@@ -229,17 +216,6 @@ func (e *Env) ModelOf(tenant string) *model.Registry {
 	}
 	return e.Model
 }
-
-// FormatLevel returns the format level at which records are written.
-func (e *Env) FormatLevel() format.Level {
-	if e.Level == nil {
-		return format.Program().Newest
-	}
-	return e.Level()
-}
-
-// SignShard is the shard that holds a signpost.
-func (e *Env) SignShard(s wire.Sign) ids.Shard { return s.Shard(e.Key, e.Shards) }
 
 // Shard is what the endpoints of one shard share; one goroutine owns it.
 type Shard struct {

@@ -34,7 +34,7 @@ func checkEndDevicesRemoved(e *Endpoint) error {
 
 // RestoreGateway marks a gateway's list of attached devices as outdated after a restore, because the list may have
 // changed since the backup. It does nothing for other devices. It modifies c, which the caller must store.
-func RestoreGateway(s State, shard ids.Shard, id ids.Endpoint, c *Contact, b *wire.Batch) error {
+func RestoreGateway(s wire.Reader, shard ids.Shard, id ids.Endpoint, c *Contact, b *wire.Batch) error {
 	if c.AsGateway == NoGateway {
 		return nil
 	}

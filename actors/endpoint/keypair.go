@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/changelog"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
@@ -53,7 +54,7 @@ func (e *Endpoint) secureByKeyPair(now time.Time, ev *Announce, old *Credentials
 		return
 	}
 	// Store an encrypted empty key, so that re-encryption and backups need no special case for key pairs.
-	c.Key = e.shard.Env.Seal.Seal(nil, nil, SealPlace(wire.ClassCredentials, wire.EndpointKey(e.id)))
+	c.Key = e.shard.Env.Seal.Seal(nil, nil, nodeenv.SealPlace(wire.ClassCredentials, wire.EndpointKey(e.id)))
 	if keepFormer && old.Mode == c.Mode {
 		// If former credentials still exist, the device never used the ones being replaced, so the former ones stay.
 		c.Former = old.Former

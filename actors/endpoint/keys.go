@@ -6,6 +6,7 @@ import (
 
 	"dormouse/actors/agenda"
 	"dormouse/actors/keyring"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
@@ -48,7 +49,7 @@ func (c *Credentials) HasPreSharedKey() bool { return c.Endpoint != "" && c.Mode
 
 // OpenKey decrypts k, one of the device's pre-shared keys. The parameter place is the database key under which the
 // credentials are stored.
-func (c *Credentials) OpenKey(s Sealer, place []byte, k keyring.Key) ([]byte, error) {
+func (c *Credentials) OpenKey(s nodeenv.Sealer, place []byte, k keyring.Key) ([]byte, error) {
 	return c.open(s, place, k.Encrypted)
 }
 
@@ -166,7 +167,7 @@ func describeBootstrap(r *keyring.Ring, configuration *Provision) {
 // bootstrapKeyOf encrypts the bootstrap key in the device configuration d, and returns it with its identity and the
 // given serial number.
 func (e *Endpoint) bootstrapKeyOf(d *provision.Device, serial uint64) keyring.Key {
-	sealed := e.shard.Env.Seal.Seal(nil, d.BootstrapPSKKey.Bytes(), SealPlace(wire.ClassCredentials, wire.EndpointKey(e.id)))
+	sealed := e.shard.Env.Seal.Seal(nil, d.BootstrapPSKKey.Bytes(), nodeenv.SealPlace(wire.ClassCredentials, wire.EndpointKey(e.id)))
 	return keyring.Key{Identity: d.BootstrapIdentity(), Encrypted: sealed, Serial: serial}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"dormouse/actors/keyring"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
@@ -30,7 +31,7 @@ func (e *Endpoint) deletion(tenant string) (keyring.Deletion, error) {
 	return readDeletion(e.shard.state(), e.shard.ID, e.id, tenant)
 }
 
-func readDeletion(s State, shard ids.Shard, id ids.Endpoint, tenant string) (keyring.Deletion, error) {
+func readDeletion(s wire.Reader, shard ids.Shard, id ids.Endpoint, tenant string) (keyring.Deletion, error) {
 	record, found, err := s.Get(shard, wire.ClassDeletion, wire.DeletionKey(tenant, id), nil)
 	if err != nil || !found {
 		return keyring.Deletion{}, err
@@ -42,7 +43,7 @@ func (e *Endpoint) fingerprint(key []byte) keyring.Fingerprint { return e.keyPri
 
 // keyPrinter computes the fingerprints of the keys of one device.
 type keyPrinter struct {
-	seal  Sealer
+	seal  nodeenv.Sealer
 	place []byte // the key of the device's records
 }
 
@@ -54,7 +55,7 @@ func (p keyPrinter) of(key []byte) keyring.Fingerprint { return keyring.Fingerpr
 
 // ofSealed is like of, for an encrypted key of the credentials or the ring. A key that cannot be decrypted counts as none.
 func (p keyPrinter) ofSealed(sealed []byte) keyring.Fingerprint {
-	key, _ := p.seal.Open(nil, sealed, SealPlace(wire.ClassCredentials, p.place))
+	key, _ := p.seal.Open(nil, sealed, nodeenv.SealPlace(wire.ClassCredentials, p.place))
 	return p.of(key)
 }
 

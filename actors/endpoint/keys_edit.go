@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"dormouse/actors/keyring"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
@@ -117,7 +118,7 @@ func (e *Endpoint) isSuperseded(c Credentials, key []byte) bool {
 
 // HasSuperseded reports whether key equals one of the previous keys that c remembers, whether still valid or not. The
 // parameter place is the database key under which the credentials are stored.
-func (c *Credentials) HasSuperseded(s Sealer, place, key []byte) bool {
+func (c *Credentials) HasSuperseded(s nodeenv.Sealer, place, key []byte) bool {
 	r := c.Ring()
 	return len(key) > 0 && slices.ContainsFunc(r.SealedKeys(), func(sealed *[]byte) bool {
 		known, err := c.open(s, place, *sealed)

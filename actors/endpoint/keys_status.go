@@ -27,7 +27,7 @@ func KeyStatusOf(c Credentials, p *Provision) KeyStatus {
 }
 
 // ReadKeyStatus is [KeyStatusOf] for the stored records of an endpoint in any tenant.
-func ReadKeyStatus(state State, shard ids.Shard, id ids.Endpoint) (KeyStatus, error) {
+func ReadKeyStatus(state wire.Reader, shard ids.Shard, id ids.Endpoint) (KeyStatus, error) {
 	var c Credentials
 	record, found, err := state.Get(shard, wire.ClassCredentials, wire.EndpointKey(id), nil)
 	if found {

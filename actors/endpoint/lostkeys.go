@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"dormouse/actors/keyring"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
@@ -12,13 +13,13 @@ import (
 // LostKeys replaces the pre-shared keys that were encrypted with a lost seal key by random ones. The device then stays
 // protected, its handshakes are rejected as having a wrong key, and the ordinary commands can give it another key.
 type LostKeys struct {
-	Seal   Sealer
+	Seal   nodeenv.Sealer
 	IsLost func(sealed []byte) bool // reports whether the seal key of an encrypted text is missing
 	NewKey func() []byte            // returns a random pre-shared key
 }
 
 // Replace adds the changes for one device of a restored shard to b. It reports whether the device has lost a key.
-func (l LostKeys) Replace(state State, shard ids.Shard, place []byte, b *wire.Batch) (hasLostKey bool, err error) {
+func (l LostKeys) Replace(state wire.Reader, shard ids.Shard, place []byte, b *wire.Batch) (hasLostKey bool, err error) {
 	credentials, hasCredentials, err := state.Get(shard, wire.ClassCredentials, place, nil)
 	if err != nil {
 		return false, err
@@ -118,6 +119,6 @@ func (l LostKeys) replaceInRing(r *keyring.Ring, place []byte) {
 // replaceKey stores key in the place of an encrypted key whose seal key is lost.
 func (l LostKeys) replaceKey(sealed *[]byte, place, key []byte) {
 	if l.IsLost(*sealed) {
-		*sealed = l.Seal.Seal(nil, key, SealPlace(wire.ClassCredentials, place))
+		*sealed = l.Seal.Seal(nil, key, nodeenv.SealPlace(wire.ClassCredentials, place))
 	}
 }

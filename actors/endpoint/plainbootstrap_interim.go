@@ -28,7 +28,7 @@ func (e *Endpoint) gatePlace() gatePlace {
 }
 
 // readGate returns the gate that applies to the configuration p.
-func (p *Provision) readGate(s State, at gatePlace) (keyring.PlainGate, error) {
+func (p *Provision) readGate(s wire.Reader, at gatePlace) (keyring.PlainGate, error) {
 	if !p.Gate.IsZero() {
 		return p.Gate, nil
 	}

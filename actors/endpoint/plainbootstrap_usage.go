@@ -35,7 +35,7 @@ func usageByHandshakes(at *Contact, c *Credentials, history traffic.HandshakeHis
 }
 
 // storedUsage is secretUsage for an endpoint that is not loaded. A missing or damaged record gives no evidence.
-func storedUsage(s State, shard ids.Shard, key []byte) (keyring.PlainUsage, error) {
+func storedUsage(s wire.Reader, shard ids.Shard, key []byte) (keyring.PlainUsage, error) {
 	records := map[wire.Class][]byte{}
 	for _, class := range []wire.Class{wire.ClassContact, wire.ClassRegistration, wire.ClassCredentials, wire.ClassHandshakes} {
 		record, _, err := s.Get(shard, class, key, nil)
@@ -62,7 +62,7 @@ func storedUsage(s State, shard ids.Shard, key []byte) (keyring.PlainUsage, erro
 }
 
 // storedGatePlace is Endpoint.gatePlace for an endpoint that is not loaded.
-func storedGatePlace(s State, shard ids.Shard, key []byte) (gatePlace, error) {
+func storedGatePlace(s wire.Reader, shard ids.Shard, key []byte) (gatePlace, error) {
 	at := gatePlace{shard: shard, key: key}
 	record, _, err := s.Get(shard, wire.ClassRegistration, key, nil)
 	if err != nil {
@@ -77,7 +77,7 @@ func storedGatePlace(s State, shard ids.Shard, key []byte) (gatePlace, error) {
 
 // MayHaveUsedKey reports whether the device gets secrets by plain bootstrap, and may have used them. p must be the
 // stored configuration of the endpoint id.
-func (p *Provision) MayHaveUsedKey(s State, shard ids.Shard, id ids.Endpoint) (bool, error) {
+func (p *Provision) MayHaveUsedKey(s wire.Reader, shard ids.Shard, id ids.Endpoint) (bool, error) {
 	stored, err := p.readPlainBootstrap(s, shard, id)
 	return stored.mayHaveUsedKey(), err
 }
@@ -94,7 +94,7 @@ func (b *storedPlainBootstrap) mayHaveUsedKey() bool {
 }
 
 // readPlainBootstrap returns nil if the device gets no secrets by plain bootstrap.
-func (p *Provision) readPlainBootstrap(s State, shard ids.Shard, id ids.Endpoint) (*storedPlainBootstrap, error) {
+func (p *Provision) readPlainBootstrap(s wire.Reader, shard ids.Shard, id ids.Endpoint) (*storedPlainBootstrap, error) {
 	if !keyring.ExposesSecrets(&p.Device) {
 		return nil, nil
 	}
@@ -116,7 +116,7 @@ func (p *Provision) readPlainBootstrap(s State, shard ids.Shard, id ids.Endpoint
 
 // RestorePlainBootstrap applies keyring.PlainGate.Restored to a device configuration from a backup, and returns its
 // result.
-func RestorePlainBootstrap(s State, shard ids.Shard, key, record []byte, now time.Time, b *wire.Batch) (closes bool, err error) {
+func RestorePlainBootstrap(s wire.Reader, shard ids.Shard, key, record []byte, now time.Time, b *wire.Batch) (closes bool, err error) {
 	p, err := ParseProvision(record)
 	if err != nil || !keyring.ExposesSecrets(&p.Device) {
 		return false, err

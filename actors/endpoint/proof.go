@@ -7,6 +7,7 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/actors/keyring"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
@@ -116,7 +117,7 @@ func (e *Endpoint) prove(now time.Time, ev *SetCredentials, old *Credentials, ri
 	key := wire.EndpointKey(e.id)
 	c := Credentials{
 		Endpoint: ev.Endpoint, Identity: ev.Identity, Tenant: ev.Tenant, Changed: now,
-		Key:    e.shard.Env.Seal.Seal(nil, ev.Key, SealPlace(wire.ClassCredentials, key)),
+		Key:    e.shard.Env.Seal.Seal(nil, ev.Key, nodeenv.SealPlace(wire.ClassCredentials, key)),
 		Serial: nextSerial(now, old.Serial),
 	}
 	isFromDeletion := e.revivesDeletedServerKey(ev.Tenant, old, ev.Key)

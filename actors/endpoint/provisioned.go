@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/actors/keyring"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
@@ -70,9 +71,9 @@ func ParseProvision(b []byte) (p Provision, err error) {
 
 // Open is the device with its keys, by whoever may open them. place is the record's
 // key (wire.EndpointKey).
-func (p *Provision) Open(s Sealer, place []byte) (provision.Device, error) {
+func (p *Provision) Open(s nodeenv.Sealer, place []byte) (provision.Device, error) {
 	d := p.Device
-	plain, err := s.Open(nil, p.Keys, SealPlace(wire.ClassProvision, place))
+	plain, err := s.Open(nil, p.Keys, nodeenv.SealPlace(wire.ClassProvision, place))
 	if err == nil {
 		err = d.SetKeys(plain)
 	}
@@ -83,8 +84,8 @@ func (p *Provision) Open(s Sealer, place []byte) (provision.Device, error) {
 }
 
 // SealKeys puts the keys of a device into the record, sealed.
-func (p *Provision) SealKeys(s Sealer, place []byte, d *provision.Device) {
-	p.Keys = s.Seal(nil, d.AppendKeys(nil), SealPlace(wire.ClassProvision, place))
+func (p *Provision) SealKeys(s nodeenv.Sealer, place []byte, d *provision.Device) {
+	p.Keys = s.Seal(nil, d.AppendKeys(nil), nodeenv.SealPlace(wire.ClassProvision, place))
 }
 
 // Identities are those of its credentials and of its bootstrap account that a device

@@ -58,7 +58,7 @@ func (s *faultSearch) handle(e *Endpoint, now time.Time, ev Event, fx *Effects) 
 	if e.shard.Log.HasReaders() {
 		r.logged = ^changelog.Kinds(0)
 	}
-	spy := &failingState{State: env.State}
+	spy := &failingState{Reader: env.State}
 	env.State, env.Random = spy, func() uint32 { r.random = append(r.random, r.env.Random()); return r.random[len(r.random)-1] }
 	e.Handle(now, ev, fx)
 	env.State, env.Random = r.env.State, r.env.Random
@@ -177,7 +177,7 @@ func (p *replay) retry() outcome {
 // prepare makes env that of a recorded event. What the endpoint asks of the node goes into the result.
 func (p *replay) prepare(env *Env, r recordedEvent) {
 	copyEnv(env, r.env)
-	p.state = &failingState{State: r.store}
+	p.state = &failingState{Reader: r.store}
 	random, next := r.random, uint32(1<<20)
 	env.State, env.Audit, env.Tracer = p.state, nil, nil
 	env.Random = func() uint32 {
@@ -245,7 +245,7 @@ func (p *replay) run(r recordedEvent, now time.Time, fails func(int, wire.Class)
 
 // failingState notes the class of each read, and fails some.
 type failingState struct {
-	State
+	wire.Reader
 	fails  func(n int, c wire.Class) bool // nil: none fails
 	reads  []wire.Class
 	failed wire.Class
@@ -263,18 +263,18 @@ func (s *failingState) Get(shard ids.Shard, c wire.Class, key, dst []byte) ([]by
 	if err := s.read(c); err != nil {
 		return nil, false, err
 	}
-	return s.State.Get(shard, c, key, dst)
+	return s.Reader.Get(shard, c, key, dst)
 }
 
 func (s *failingState) Scan(shard ids.Shard, c wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
 	if err := s.read(c); err != nil {
 		return err
 	}
-	return s.State.Scan(shard, c, from, to, reverse, f)
+	return s.Reader.Scan(shard, c, from, to, reverse, f)
 }
 
 // copyShard returns the records of a shard as they are now.
-func copyShard(from State, shard ids.Shard) *storetest.Store {
+func copyShard(from wire.Reader, shard ids.Shard) *storetest.Store {
 	if store, ok := from.(*storetest.Store); ok {
 		return store.Clone()
 	}

@@ -11,7 +11,7 @@ import (
 
 // state returns the view of the store that event handlers must read through. Any read error in this view automatically
 // fails the current event.
-func (s *Shard) state() State { return eventState{s} }
+func (s *Shard) state() wire.Reader { return eventState{s} }
 
 // eventState wraps Env.State so that a read error, besides being returned, fails the event that the shard is handling.
 type eventState struct{ shard *Shard }

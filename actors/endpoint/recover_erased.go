@@ -25,7 +25,7 @@ type ErasurePlan struct {
 
 // PlanErasure compares the device with the cut-offs in its shard. An erasure spares open alarms, so an alarm from before the
 // cut-off returns if the backup was made after the last erasure, or if the alarm was still open when the device was deleted.
-func (d *Returning) PlanErasure(s State, shard ids.Shard) (p ErasurePlan, err error) {
+func (d *Returning) PlanErasure(s wire.Reader, shard ids.Shard) (p ErasurePlan, err error) {
 	p.cutoff, p.isInherited, err = d.Origin().readCutoff(s, shard)
 	if err != nil {
 		return p, err
@@ -60,7 +60,7 @@ func (d *Returning) Origin() Origin {
 // readCutoff finds up to when a tenant's data of the device is erased. An erasure in a tenant to which the device moved after
 // the backup counts too, and so does one in a tenant that has been removed since. These do not apply to a device that was
 // created only after the name had left the tenant. The result isInherited says that one of them has raised the cut-off.
-func (o Origin) readCutoff(s State, shard ids.Shard) (c history.Cutoff, isInherited bool, err error) {
+func (o Origin) readCutoff(s wire.Reader, shard ids.Shard) (c history.Cutoff, isInherited bool, err error) {
 	c, err = history.ReadCutoff(s, shard, o.Tenant, o.Device)
 	if err != nil {
 		return c, false, err

@@ -41,7 +41,7 @@ type KeyPlan struct {
 func (p *KeyPlan) WithholdsKey() bool { return p.withholdsServer || p.withholdsBootstrap }
 
 // PlanKeys compares the keys of the device with the records that deletions have left in its shard.
-func (d *Returning) PlanKeys(s State, shard ids.Shard, choice UnverifiedKeys) (p KeyPlan, err error) {
+func (d *Returning) PlanKeys(s wire.Reader, shard ids.Shard, choice UnverifiedKeys) (p KeyPlan, err error) {
 	deletions, err := readDeletions(s, shard, d.id, d.registration.Tenant)
 	if err != nil {
 		return p, err
@@ -80,7 +80,7 @@ func (d *Returning) ClosesPlainBootstrap(now time.Time, p *KeyPlan) bool {
 func (d *Returning) keyPrinter() keyPrinter { return keyPrinter{unsealed{}, wire.EndpointKey(d.id)} }
 
 // readDeletions returns the records of all tenants for an endpoint name.
-func readDeletions(s State, shard ids.Shard, id ids.Endpoint, own string) (all keyring.Deletions, err error) {
+func readDeletions(s wire.Reader, shard ids.Shard, id ids.Endpoint, own string) (all keyring.Deletions, err error) {
 	err = eachTenantsRecord(s, shard, wire.ClassDeletion, id, func(tenant string, record []byte) error {
 		d, err := keyring.ParseDeletion(record)
 		at := len(all)
@@ -95,7 +95,7 @@ func readDeletions(s State, shard ids.Shard, id ids.Endpoint, own string) (all k
 
 // eachTenantsRecord visits the records that all tenants have for an endpoint name, in a class with the keys of
 // wire.DeletionKey. It needs two lookups for each tenant that has records of the class in the shard.
-func eachTenantsRecord(s State, shard ids.Shard, class wire.Class, id ids.Endpoint, visit func(tenant string, record []byte) error) error {
+func eachTenantsRecord(s wire.Reader, shard ids.Shard, class wire.Class, id ids.Endpoint, visit func(tenant string, record []byte) error) error {
 	for from := []byte(nil); ; {
 		var tenant string
 		isLast := true

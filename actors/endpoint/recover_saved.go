@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/history"
 	"dormouse/actors/keyring"
 	"dormouse/actors/lifecycle"
+	"dormouse/actors/nodeenv"
 	"dormouse/actors/observe"
 	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
@@ -36,7 +37,7 @@ type SavedDevice struct {
 	WasBootstrapOpen bool `json:"bootstrapOpen,omitempty"` // the device could fetch its secrets by plain bootstrap
 }
 
-// unsealed is the Sealer of a SavedDevice, which leaves each text as it is.
+// unsealed is the nodeenv.Sealer of a SavedDevice, which leaves each text as it is.
 type unsealed struct{}
 
 func (unsealed) Seal(dst, text, _ []byte) []byte            { return append(dst, text...) }
@@ -45,7 +46,7 @@ func (unsealed) Current([]byte) bool                        { return true }
 
 // ReadSavedDevice reads a device from the records of a backup that was made at the given time, and decrypts its keys
 // with seal.
-func ReadSavedDevice(backup State, shard ids.Shard, id ids.Endpoint, seal Sealer, made time.Time) (s SavedDevice, err error) {
+func ReadSavedDevice(backup wire.Reader, shard ids.Shard, id ids.Endpoint, seal nodeenv.Sealer, made time.Time) (s SavedDevice, err error) {
 	key := wire.EndpointKey(id)
 	for class, record := range map[wire.Class]*[]byte{
 		wire.ClassRegistration: &s.Registration, wire.ClassContact: &s.Contact, wire.ClassProvision: &s.Configuration,
@@ -109,7 +110,7 @@ func isObservationOfUpdate(o observe.Observation) bool {
 	return slices.ContainsFunc(o.Paths, isOfUpdate)
 }
 
-func readOpenAlarms(backup State, shard ids.Shard, id ids.Endpoint, tenant string) ([]*series.Alarm, error) {
+func readOpenAlarms(backup wire.Reader, shard ids.Shard, id ids.Endpoint, tenant string) ([]*series.Alarm, error) {
 	number, found, err := history.TenantOf(backup, shard, tenant)
 	if err != nil || !found {
 		return nil, err
@@ -164,7 +165,7 @@ func (s *SavedDevice) Decode(env *Env, id ids.Endpoint, tenant string) (*Returni
 	return d, nil
 }
 
-func (s *SavedDevice) parse(id ids.Endpoint, seal Sealer) (d *Returning, err error) {
+func (s *SavedDevice) parse(id ids.Endpoint, seal nodeenv.Sealer) (d *Returning, err error) {
 	d = &Returning{id: id, ruleState: s.RuleState, lifecycle: s.Lifecycle, wasBootstrapOpen: s.WasBootstrapOpen}
 	d.registration, err = ParseRegistration(s.Registration)
 	if err == nil {
@@ -225,9 +226,9 @@ func (d *Returning) Identities() []string {
 }
 
 // sealKeys decrypts the device's credentials and ring with one sealer, and encrypts all its keys with another.
-func (d *Returning) sealKeys(from, to Sealer) error {
+func (d *Returning) sealKeys(from, to nodeenv.Sealer) error {
 	key := wire.EndpointKey(d.id)
-	place := SealPlace(wire.ClassCredentials, key)
+	place := nodeenv.SealPlace(wire.ClassCredentials, key)
 	ring := d.credentials.Ring()
 	keys := ring.SealedKeys()
 	if d.credentials.Exist() {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/keyring"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
 )
@@ -104,7 +105,7 @@ func (e *Endpoint) resealKeys(keys []*[]byte) (changed bool, err error) {
 
 // resealKey seals a key of the credentials under the key that seals now.
 func (e *Endpoint) resealKey(sealed *[]byte) (changed bool, err error) {
-	seal, place := e.shard.Env.Seal, SealPlace(wire.ClassCredentials, wire.EndpointKey(e.id))
+	seal, place := e.shard.Env.Seal, nodeenv.SealPlace(wire.ClassCredentials, wire.EndpointKey(e.id))
 	if seal.Current(*sealed) {
 		return false, nil
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/nodeenv"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
@@ -131,7 +132,7 @@ func (m *resumptionModel) storedSession(c *Contact) *session.Session {
 	if c.SecretApart {
 		sealed, _, _ = m.store.Get(m.shard.ID, wire.ClassSecret, key, nil)
 	}
-	secret, _ := m.env.Seal.Open(nil, sealed, SealPlace(wire.ClassContact, key))
+	secret, _ := m.env.Seal.Open(nil, sealed, nodeenv.SealPlace(wire.ClassContact, key))
 	s, err := session.ParseSecret(secret)
 	if err != nil || s.ParseState(c.Session) != nil {
 		m.t.Fatalf("the stored session cannot be read: %v", err)

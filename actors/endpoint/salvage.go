@@ -14,7 +14,7 @@ import (
 // device may have to register again. If it has credentials, it must still authenticate.
 //
 // The caller takes the tenant from the ownership index, wire.ClassOwned.
-func MendRecords(state State, shard ids.Shard, id ids.Endpoint, tenant string, level format.Level, b *wire.Batch) error {
+func MendRecords(state wire.Reader, shard ids.Shard, id ids.Endpoint, tenant string, level format.Level, b *wire.Batch) error {
 	key := wire.EndpointKey(id)
 	stored := map[wire.Class][]byte{}
 	for _, class := range []wire.Class{wire.ClassContact, wire.ClassRegistration, wire.ClassCredentials, wire.ClassProvision} {

@@ -5,6 +5,7 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/actors/command"
+	"dormouse/actors/nodeenv"
 	"dormouse/actors/operations"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
@@ -20,7 +21,7 @@ const unreadableCommand = "the command contains a secret that cannot be decrypte
 func (env *Env) SealsCommands() bool { return env.Seal != nil }
 
 func commandPlace(op *operations.Operation) []byte {
-	return SealPlace(wire.ClassOperation, wire.OperationKey(op.ID))
+	return nodeenv.SealPlace(wire.ClassOperation, wire.OperationKey(op.ID))
 }
 
 // setCommand gives an unfinished operation its command. The caller saves the operation.

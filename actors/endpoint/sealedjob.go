@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"dormouse/actors/firmware"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/wire"
 )
 
@@ -11,7 +12,7 @@ import (
 // Only the device's own actor sees the originals.
 
 func (h firmwareHost) jobPlace() []byte {
-	return SealPlace(wire.ClassFirmware, wire.EndpointKey(h.e.id))
+	return nodeenv.SealPlace(wire.ClassFirmware, wire.EndpointKey(h.e.id))
 }
 
 // LoadJob reads the device's job. If its URLs cannot be decrypted, they stay redacted, so that the job can still end.

@@ -6,6 +6,7 @@ import (
 
 	"dormouse/actors/campaign/campaignwork"
 	"dormouse/actors/changelog"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
 )
@@ -14,7 +15,7 @@ import (
 // has the command in redacted form, and the original in encrypted form. Only the device's own actor sees the original.
 
 func (h campaignHost) partsPlace() []byte {
-	return SealPlace(wire.ClassCampaigns, wire.EndpointKey(h.e.id))
+	return nodeenv.SealPlace(wire.ClassCampaigns, wire.EndpointKey(h.e.id))
 }
 
 // SealParts returns the value to store for the record of the device's parts.

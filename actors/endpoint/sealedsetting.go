@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"dormouse/actors/changelog"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -14,7 +15,7 @@ import (
 const firmwareURLSetting = "fwUpdateURL"
 
 func settingPlace(id ids.Endpoint) []byte {
-	return SealPlace(wire.ClassRegistration, wire.EndpointKey(id))
+	return nodeenv.SealPlace(wire.ClassRegistration, wire.EndpointKey(id))
 }
 
 // sealedRegistration returns the device's registration as it is to be stored.

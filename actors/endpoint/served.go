@@ -121,7 +121,7 @@ func ParseServed(b []byte) (s Served, err error) {
 }
 
 // ReadServed reads the record of a shard; where there is none it is empty.
-func ReadServed(state State, shard ids.Shard) (served Served, err error) {
+func ReadServed(state wire.Reader, shard ids.Shard) (served Served, err error) {
 	raw, found, err := state.Get(shard, wire.ClassMeta, ServedKey, nil)
 	if err == nil && found {
 		served, err = ParseServed(raw)

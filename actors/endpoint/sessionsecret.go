@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"dormouse/actors/conn"
+	"dormouse/actors/nodeenv"
 	"dormouse/actors/session"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -12,7 +13,7 @@ import (
 
 // LoadSecret reads the device's encrypted DTLS session secret into c.Secret, if the secret is stored separately from c.
 // Pass the database key of c. The field stays nil if the session has ended since c was read.
-func (c *Contact) LoadSecret(state State, shard ids.Shard, key []byte) (err error) {
+func (c *Contact) LoadSecret(state wire.Reader, shard ids.Shard, key []byte) (err error) {
 	if c.SecretApart {
 		c.Secret, _, err = state.Get(shard, wire.ClassSecret, key, nil)
 	}
@@ -23,15 +24,15 @@ func (c *Contact) LoadSecret(state State, shard ids.Shard, key []byte) (err erro
 // It returns nil if there is no session or the device uses a pre-shared key.
 //
 // LoadSecret must be called first. The parameter place is the database key of c.
-func (c *Contact) OpenProof(s Sealer, place []byte) ([]byte, error) {
+func (c *Contact) OpenProof(s nodeenv.Sealer, place []byte) ([]byte, error) {
 	if c.KeyPair == 0 || c.Secret == nil {
 		return nil, nil
 	}
-	return conn.OpenProof(s, c.Secret, SealPlace(wire.ClassContact, place))
+	return conn.OpenProof(s, c.Secret, nodeenv.SealPlace(wire.ClassContact, place))
 }
 
 // OpenResumption decrypts and parses the stored record that lets a device resume its DTLS session.
-func OpenResumption(s Sealer, id ids.Endpoint, record []byte) (*session.Resumption, error) {
+func OpenResumption(s nodeenv.Sealer, id ids.Endpoint, record []byte) (*session.Resumption, error) {
 	return conn.OpenResumption(s, id, record)
 }
 

@@ -97,7 +97,7 @@ func (l *loop) park(s *shard, key parkingKey, m *message, isCold bool) bool {
 
 // readAhead loads into the store's cache the records that are needed to handle a message for the given destination. It
 // ignores errors, because the event loop reads the records again and handles any error then.
-func readAhead(state endpoint.State, shard ids.Shard, to Destination) {
+func readAhead(state wire.Reader, shard ids.Shard, to Destination) {
 	key := wire.EndpointKey(ids.Endpoint(to.value))
 	switch to.kind {
 	case toSign:
@@ -133,7 +133,7 @@ func readAhead(state endpoint.State, shard ids.Shard, to Destination) {
 
 // skim loads up to n records of the key range [from, to) into the store's cache, by reading and discarding them. It
 // returns the key at which to continue, or nil at the end of the range or after an error.
-func skim(state endpoint.State, shard ids.Shard, class wire.Class, from, to []byte, n int) (next []byte) {
+func skim(state wire.Reader, shard ids.Shard, class wire.Class, from, to []byte, n int) (next []byte) {
 	_ = state.Scan(shard, class, from, to, false, func(key, _ []byte) bool {
 		if n == 0 {
 			next = slices.Clone(key)

@@ -11,6 +11,6 @@ import (
 func newRetention(group *system.Group) *retention.Service {
 	empty := telemetrytest.New(nil, nil)
 	s := retention.New(group)
-	s.Stores = retention.Stores{Env: empty.Env, State: empty.Env.State, Telemetry: func(string) *telemetry.Service { return empty.Service }}
+	s.Stores = retention.Stores{Env: &empty.Env.Base, State: empty.Env.State, Telemetry: func(string) *telemetry.Service { return empty.Service }}
 	return s
 }

@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"time"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -35,7 +35,7 @@ func (a *App) openAccess(given Options) error {
 	}
 	a.protocols.CreateDecodersWith(a.decoders.PutDecoder)
 	o := login.Options{Group: group, Log: a.logger, ClearTenantName: a.clearTenantName, Cost: given.PasswordCost}
-	o.Sealer = func() endpoint.Sealer { return a.env.Seal }
+	o.Sealer = func() nodeenv.Sealer { return a.env.Seal }
 	o.SignOn = a.signOnSettings()
 	o.SettingsForTenant = a.settingsForTenant
 	o.PublicHost = a.config.PublicHost

@@ -383,7 +383,7 @@ func (a *App) openFleet(Options) error {
 }
 
 // allShards reads each shard, wherever it is.
-func (a *App) allShards() endpoint.State {
+func (a *App) allShards() wire.Reader {
 	if a.router != nil {
 		return a.router.State()
 	}

@@ -31,7 +31,7 @@ type downloads struct {
 
 // newDownloads creates the firmware image service and the download server, and connects both to the firmware
 // update logic. The argument state must be able to read the records of all shards.
-func (a *App) newDownloads(state endpoint.State) (err error) {
+func (a *App) newDownloads(state wire.Reader) (err error) {
 	c := a.config.Downloads
 	targets, err := a.allowedTargets(c.Targets)
 	if err != nil {

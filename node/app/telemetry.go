@@ -30,7 +30,7 @@ func (a *App) newTelemetry() *telemetry.Service {
 	})
 	a.env.Ages = func(tenant string, device ids.Object) endpoint.Ages { return service.In(tenant).Ages(device) }
 	ages.Stores = retention.Stores{
-		Env: a.env, State: a.allShards(), TenantOf: a.fleet.TenantNameOf,
+		Env: &a.env.Base, State: a.allShards(), TenantOf: a.fleet.TenantNameOf,
 		Telemetry: func(tenant string) *telemetry.Service { return service.In(access.Stored(tenant)) },
 		IsGroup: func(tenant string, id ids.Object) (bool, error) {
 			_, found, err := a.fleet.In(access.Stored(tenant)).NameOfGroup(id)

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
@@ -33,7 +33,7 @@ type Lock struct {
 }
 
 // Shard implements owner.Args.
-func (Lock) Shard(*endpoint.Env) ids.Shard { return ids.System }
+func (Lock) Shard(*nodeenv.Base) ids.Shard { return ids.System }
 
 type lockResult struct {
 	Granted bool        `json:"granted,omitempty"`

@@ -5,7 +5,7 @@ import (
 	"crypto/rand"
 	"time"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
 	"dormouse/node/core/owner"
@@ -26,7 +26,7 @@ type Submission struct {
 }
 
 // Shard implements owner.Args.
-func (Submission) Shard(*endpoint.Env) ids.Shard { return ids.System }
+func (Submission) Shard(*nodeenv.Base) ids.Shard { return ids.System }
 
 // Earlier describes the first request of a submission that has been repeated.
 type Earlier struct {

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/codec/wire"
 )
 
 // A Batcher is a State whose reads may go to other nodes, and which can combine the reads of many tasks into one call
@@ -39,7 +39,7 @@ type Source[K any] func() (key K, ok bool, err error)
 // the next key runs, and the collected reads are then sent together. Only one function runs at any time, so they may
 // share variables. However, load must not hold a lock while it reads, and must not read from other goroutines. An
 // error for a key that use never reaches is ignored.
-func Each[K, T any](ctx context.Context, state endpoint.State, expected int, keys Source[K], load func(K) (T, error), use func(T) (more bool, err error)) error {
+func Each[K, T any](ctx context.Context, state wire.Reader, expected int, keys Source[K], load func(K) (T, error), use func(T) (more bool, err error)) error {
 	if batcher, ok := state.(Batcher); ok {
 		return batcher.RunTasks(expected, func() (Task, bool) {
 			key, ok, err := keys()
@@ -87,7 +87,7 @@ func Keys[K any](list []K) Source[K] {
 }
 
 // Map returns the results of load for all keys, in their order. It combines reads as [Each] does.
-func Map[K, T any](ctx context.Context, state endpoint.State, keys []K, load func(K) (T, error)) ([]T, error) {
+func Map[K, T any](ctx context.Context, state wire.Reader, keys []K, load func(K) (T, error)) ([]T, error) {
 	items := make([]T, 0, len(keys))
 	err := Each(ctx, state, All, Keys(keys), load, func(item T) (bool, error) {
 		items = append(items, item)
@@ -97,13 +97,13 @@ func Map[K, T any](ctx context.Context, state endpoint.State, keys []K, load fun
 }
 
 // ReadAll is like [Map] for a function without a result.
-func ReadAll[K any](ctx context.Context, state endpoint.State, keys []K, read func(K) error) error {
+func ReadAll[K any](ctx context.Context, state wire.Reader, keys []K, read func(K) error) error {
 	_, err := Map(ctx, state, keys, func(key K) (struct{}, error) { return struct{}{}, read(key) })
 	return err
 }
 
 // Preload reads the first chunk of all streams together, if state is a [Batcher].
-func Preload[ID ~uint64](ctx context.Context, state endpoint.State, streams []*Stream[ID]) error {
+func Preload[ID ~uint64](ctx context.Context, state wire.Reader, streams []*Stream[ID]) error {
 	if _, ok := state.(Batcher); !ok {
 		return nil
 	}
@@ -114,7 +114,7 @@ func Preload[ID ~uint64](ctx context.Context, state endpoint.State, streams []*S
 }
 
 // EachID is [Each] for the IDs of several streams, one stream after another.
-func EachID[ID ~uint64, T any](ctx context.Context, state endpoint.State, expected int, streams []*Stream[ID], load func(ID) (T, error), use func(T) (bool, error)) error {
+func EachID[ID ~uint64, T any](ctx context.Context, state wire.Reader, expected int, streams []*Stream[ID], load func(ID) (T, error), use func(T) (bool, error)) error {
 	if expected == All {
 		if err := Preload(ctx, state, streams); err != nil {
 			return err
@@ -139,13 +139,13 @@ type requestKey struct{}
 
 // Shared is a request that several calls of a service take part in. They must not run concurrently.
 type Shared struct {
-	State endpoint.State
+	State wire.Reader
 	Memo  map[any]any // results that the calls have in common; like those of a context, keys should have private types
 }
 
 // ShareRequest is like [Request], and also returns a context that carries the new State. Services that are called with
 // this context can read from that State, so that [Each] combines their reads.
-func ShareRequest(ctx context.Context, s endpoint.State) (context.Context, endpoint.State) {
+func ShareRequest(ctx context.Context, s wire.Reader) (context.Context, wire.Reader) {
 	if _, ok := s.(Batcher); !ok {
 		return ctx, s
 	}
@@ -170,7 +170,7 @@ const localGroup = 16
 // AskInOrder calls ask for each shard, and passes the results to use in the order of the shards, until use returns false
 // or an error occurs. The first shard often fills a page, so it is asked alone. If state is a [Batcher], the others are
 // asked concurrently in growing groups. No call of ask overlaps a call of use, so ask may read what use writes.
-func AskInOrder[T any](state endpoint.State, shards []ids.Shard, ask func(ids.Shard) (T, error), use func(T) (more bool, err error)) error {
+func AskInOrder[T any](state wire.Reader, shards []ids.Shard, ask func(ids.Shard) (T, error), use func(T) (more bool, err error)) error {
 	if _, isRemote := state.(Batcher); isRemote {
 		return askInGroups(maxShardsAtOnce, maxShardsAtOnce, shards, ask, use)
 	}
@@ -178,7 +178,7 @@ func AskInOrder[T any](state endpoint.State, shards []ids.Shard, ask func(ids.Sh
 }
 
 // AskAllInOrder is like AskInOrder for a list that needs all shards. It therefore asks local shards concurrently too.
-func AskAllInOrder[T any](state endpoint.State, shards []ids.Shard, ask func(ids.Shard) (T, error), use func(T) (more bool, err error)) error {
+func AskAllInOrder[T any](state wire.Reader, shards []ids.Shard, ask func(ids.Shard) (T, error), use func(T) (more bool, err error)) error {
 	if _, isRemote := state.(Batcher); isRemote {
 		return askInGroups(maxShardsAtOnce, maxShardsAtOnce, shards, ask, use)
 	}

@@ -7,7 +7,6 @@ import (
 	"bytes"
 	"encoding/binary"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -21,8 +20,8 @@ const remoteChunk = 1664
 // Request is a State for the reads of one request, one after another, which may
 // then cost less than one by one: it shows at least what was committed before the
 // call.
-func Request(s endpoint.State) endpoint.State {
-	if r, ok := s.(interface{ Request() endpoint.State }); ok {
+func Request(s wire.Reader) wire.Reader {
+	if r, ok := s.(interface{ Request() wire.Reader }); ok {
 		return r.Request()
 	}
 	return s
@@ -32,7 +31,7 @@ func Request(s endpoint.State) endpoint.State {
 // order, read a chunk ahead: what comes or goes meanwhile may be met or not.
 // The fields are set before the first use.
 type Stream[ID ~uint64] struct {
-	State   endpoint.State
+	State   wire.Reader
 	Shard   ids.Shard
 	Class   wire.Class
 	Prefix  []byte // of the keys, before the ID

@@ -35,7 +35,7 @@ type Node struct {
 
 // New returns a test node that reads records from state, usually a storetest.Store, and writes batches
 // by calling commit.
-func New(state endpoint.State, commit func(ids.Shard, *wire.Batch) error) *Node {
+func New(state wire.Reader, commit func(ids.Shard, *wire.Batch) error) *Node {
 	var next atomic.Uint32
 	return &Node{commit: commit, Now: time.Now, shards: map[ids.Shard]*endpoint.Shard{}, Env: &endpoint.Env{
 		State: state, Shards: 4, Model: model.Core(), Random: func() uint32 { return next.Add(0x9e3779b9) },

@@ -18,7 +18,7 @@ const (
 
 // NewMaintenance returns a Runner for a maintenance task. The Runner calls work for each pass over a shard, with
 // a context for [Pause] and [Checkpoint]. Work that deletes by age must take the time from
-// endpoint.Env.MaintenanceTime.
+// nodeenv.Base.MaintenanceTime.
 func (d *Door) NewMaintenance(task Task, work func(ctx context.Context, at Here) error) *Runner {
 	created := time.Now()
 	r := &Runner{Delay: task.Delay, task: task.Name, name: "the maintenance task " + task.Name + " failed, and will be repeated"}

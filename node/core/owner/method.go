@@ -9,7 +9,7 @@ import (
 	"maps"
 	"slices"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/node/api"
 )
@@ -36,7 +36,7 @@ type Service[S any] interface {
 // Args is implemented by the argument type of a Method. The arguments determine the shard on whose
 // leader the method runs.
 type Args interface {
-	Shard(env *endpoint.Env) ids.Shard
+	Shard(env *nodeenv.Base) ids.Shard
 }
 
 // InShard is the Args of a method whose caller chooses the shard. A method with further arguments embeds it.
@@ -48,7 +48,7 @@ type InShard struct {
 func In(shard ids.Shard) InShard { return InShard{shard} }
 
 // Shard implements Args.
-func (a InShard) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a InShard) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 // Tries is the retry policy of a Method. It specifies whether a call is retried when its outcome is
 // unknown.
@@ -135,7 +135,7 @@ func (m *Method[S, A, R]) Do(ctx context.Context, s S, a A) error {
 // without routing.
 func (m *Method[S, A, R]) Call(ctx context.Context, s S, a A) (result R, err error) {
 	d, tenant := s.Door()
-	shard := a.Shard(d.Env)
+	shard := a.Shard(&d.Env.Base)
 	if here, ok := ctx.Value(hereKey{}).(Here); ok && here.door == d && here.shard == shard {
 		return m.run(s, ctx, here, &a)
 	}
@@ -203,7 +203,7 @@ func (m *Method[S, A, R]) serve(ctx context.Context, d *Door, tenant string, arg
 	if err := json.Unmarshal(args, &a); err != nil {
 		return 0, nil, RequestError("the request from another node has malformed arguments for the method " + m.name) // omit the cause, which might quote a secret
 	}
-	shard := a.Shard(d.Env)
+	shard := a.Shard(&d.Env.Base)
 	if !d.isShardOrSystem(shard) {
 		return 0, nil, RequestError(m.name + " was called for a shard that does not exist")
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/netip"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
@@ -54,7 +54,7 @@ type Args[W any] struct {
 }
 
 // Shard implements owner.Args. It always returns the system group.
-func (Args[W]) Shard(*endpoint.Env) ids.Shard { return ids.System }
+func (Args[W]) Shard(*nodeenv.Base) ids.Shard { return ids.System }
 
 // Result holds the return value of a Method, together with the Mark (audit log position) that a node's
 // replica must reach before the change is visible there.

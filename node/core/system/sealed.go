@@ -9,7 +9,7 @@ import (
 	"regexp"
 	"strings"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/model"
 	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
@@ -56,7 +56,7 @@ func (k *kindRules) redacted(record json.RawMessage) (_ json.RawMessage, list []
 	return json.RawMessage(text), list
 }
 
-func definitionPlace(key []byte) []byte { return endpoint.SealPlace(wire.ClassDefinition, key) }
+func definitionPlace(key []byte) []byte { return nodeenv.SealPlace(wire.ClassDefinition, key) }
 
 func appendDefinition(dst []byte, revision uint64, record []byte) []byte {
 	return append(binary.AppendUvarint(append(dst, definitionVersion), revision), record...)

@@ -8,6 +8,7 @@ import (
 	"dormouse/actors/client"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
+	"dormouse/actors/nodeenv"
 	"dormouse/actors/session"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -268,7 +269,7 @@ func (r *restore) rememberProof(shard ids.Shard, key []byte, s *session.Session)
 
 // openSession decrypts and parses the DTLS session in a device's stored connection state.
 func (r *restore) openSession(key []byte, c *endpoint.Contact) (*session.Session, error) {
-	secret, err := r.Ring.Open(nil, c.Secret, endpoint.SealPlace(wire.ClassContact, key))
+	secret, err := r.Ring.Open(nil, c.Secret, nodeenv.SealPlace(wire.ClassContact, key))
 	if err != nil {
 		return nil, err
 	}

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
@@ -67,7 +66,7 @@ func PutRestored(b *wire.Batch, now time.Time) {
 }
 
 // WasRestored returns when the cluster's data was last restored, in Unix milliseconds, or 0.
-func WasRestored(state endpoint.State) (int64, error) {
+func WasRestored(state wire.Reader) (int64, error) {
 	value, found, err := state.Get(ids.System, wire.ClassMeta, restoredKey, nil)
 	if err != nil || !found {
 		return 0, err

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/ids"
@@ -57,7 +58,7 @@ func TestPartsAddUpToTheWhole(t *testing.T) {
 		shard, key := ids.Shard(n%2), wire.EndpointKey(ids.Endpoint(n+1))
 		s := session.Session{Secrets: dtlsrec.Secrets{Suite: 0xc0a8, KeyBlock: make([]byte, 40)}, HasLocal: true}
 		s.Local = p.store.Key().NewCID(ids.Shard(random.IntN(2)), random.Uint32())
-		secret := testRing.Seal(nil, s.AppendSecret(nil), endpoint.SealPlace(wire.ClassContact, key))
+		secret := testRing.Seal(nil, s.AppendSecret(nil), nodeenv.SealPlace(wire.ClassContact, key))
 		c := endpoint.Contact{Secured: true, Session: s.AppendState(nil), SecretApart: n%3 > 0}
 		if !c.SecretApart {
 			c.Secret = secret

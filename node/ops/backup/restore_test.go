@@ -18,6 +18,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
 	"dormouse/actors/keyring"
+	"dormouse/actors/nodeenv"
 	"dormouse/actors/observe"
 	"dormouse/actors/operations"
 	"dormouse/actors/session"
@@ -151,7 +152,7 @@ func TestDeviceBetweenTwoMoments(t *testing.T) {
 	cid, identity := p.store.Key().NewCID(1, 42), p.store.Key().Identity([]byte("identity"))
 	s := session.Session{Secrets: dtlsrec.Secrets{Suite: 0xc0a8, KeyBlock: make([]byte, 40)}, Local: cid, HasLocal: true}
 	before := endpoint.Contact{Secured: true, Session: s.AppendState(nil),
-		Secret: testRing.Seal(nil, s.AppendSecret(nil), endpoint.SealPlace(wire.ClassContact, deviceKey))}
+		Secret: testRing.Seal(nil, s.AppendSecret(nil), nodeenv.SealPlace(wire.ClassContact, deviceKey))}
 	p.put(0, wire.ClassContact, deviceKey, before.Append(nil))
 	p.put(0, wire.ClassCredentials, deviceKey, (&endpoint.Credentials{Endpoint: "name", Identity: "identity", Key: []byte("k")}).Append(nil))
 	p.put(0, wire.ClassSideSessions, deviceKey, []byte("of a download"))
@@ -201,7 +202,7 @@ func TestARestoreTrustsNoAddressOfAnUnencryptedDevice(t *testing.T) {
 func TestRestoredSessionWithASeparateSecret(t *testing.T) {
 	p := newPair(t)
 	s := session.Session{Secrets: dtlsrec.Secrets{Suite: 0xc0a8, KeyBlock: make([]byte, 40)}}
-	secret := testRing.Seal(nil, s.AppendSecret(nil), endpoint.SealPlace(wire.ClassContact, deviceKey))
+	secret := testRing.Seal(nil, s.AppendSecret(nil), nodeenv.SealPlace(wire.ClassContact, deviceKey))
 	before := endpoint.Contact{Secured: true, Session: s.AppendState(nil), SecretApart: true}
 	p.put(0, wire.ClassContact, deviceKey, before.Append(nil))
 	p.put(0, wire.ClassSecret, deviceKey, secret)
@@ -226,7 +227,7 @@ func TestADroppedSessionLeavesItsProof(t *testing.T) {
 		p.level = level
 		s := session.Session{Secrets: dtlsrec.Secrets{Suite: dtlsrec.ECDSACCM8, KeyBlock: make([]byte, 40)}, Proof: []byte("proof")}
 		before := endpoint.Contact{Secured: true, KeyPair: 1, Session: s.AppendState(nil)}
-		before.Secret = testRing.Seal(nil, s.AppendSecret(nil), endpoint.SealPlace(wire.ClassContact, deviceKey))
+		before.Secret = testRing.Seal(nil, s.AppendSecret(nil), nodeenv.SealPlace(wire.ClassContact, deviceKey))
 		p.put(0, wire.ClassContact, deviceKey, before.Append(nil))
 
 		get, _ := p.restored(t, RestoreOptions{DropSessions: true})

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/parallel"
@@ -28,7 +29,7 @@ type correctArgs struct {
 }
 
 // Shard implements owner.Args.
-func (a correctArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a correctArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 var correctDeadlines = owner.New("correctDeadlines", owner.Again, (*Service).correctStep)
 

@@ -23,11 +23,11 @@ const recordVersion = 1
 
 // Store is the node's local store.
 type Store interface {
-	endpoint.State
+	wire.Reader
 	Commit(batches []wire.ShardBatch, sync bool) error
 }
 
-// Guard keeps a node's maintenance time. It implements endpoint.Clock, and is safe for concurrent use.
+// Guard keeps a node's maintenance time. It implements nodeenv.Clock, and is safe for concurrent use.
 type Guard struct {
 	store   Store
 	started time.Time        // the running time is measured from here, with the monotonic clock
@@ -119,7 +119,7 @@ func (g *Guard) Save() error {
 	return g.store.Commit([]wire.ShardBatch{{Shard: ids.System, Batch: b}}, false)
 }
 
-// MaintenanceTime implements endpoint.Clock.
+// MaintenanceTime implements nodeenv.Clock.
 func (g *Guard) MaintenanceTime(now time.Time) time.Time {
 	s := g.current.Load()
 	return timing.Min(now, s.Limit.Add(maxSpeed*(time.Since(g.started)-s.running)))
@@ -132,7 +132,7 @@ func (g *Guard) WhenReached(t, now time.Time) time.Time {
 	return timing.Max(t, now.Add(max(0, remaining)/maxSpeed))
 }
 
-// RecordTime implements endpoint.Clock.
+// RecordTime implements nodeenv.Clock.
 func (g *Guard) RecordTime(now time.Time) time.Time {
 	s := g.current.Load()
 	if !s.isFarBehind(now) || !s.isFarBehind(g.wall()) { // now may also be the time of something long ago

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/internal/util/timing"
 )
 
@@ -15,7 +15,7 @@ const (
 	Tolerance = time.Hour
 	// Gross is the error of the wall clock from which on the dates of data are corrected. It equals both the
 	// shortest retention period and the time by which a device's timestamp may lie in the future.
-	Gross = endpoint.MaxClockLead
+	Gross = nodeenv.MaxClockLead
 
 	// maxLikelyDowntime is the largest jump that may well be real even if the wall clock comes back, because a machine
 	// can also start with the time at which it was once switched off.

@@ -11,7 +11,7 @@ import (
 
 // uniformShards has the same number of empty contact records in each shard, and counts how many are read.
 type uniformShards struct {
-	endpoint.State
+	wire.Reader
 	devices, read int
 }
 

@@ -75,7 +75,7 @@ type Report struct {
 
 	ClockDifference time.Duration            `json:"clockDifference,omitempty"` // see clock.Guard.Difference
 	FutureDate      time.Time                `json:"futureDate,omitzero"`       // see clock.Guard.FutureDate
-	HoldsSchedules  bool                     `json:"holdsSchedules,omitempty"`  // see endpoint.Env.DistrustsClock
+	HoldsSchedules  bool                     `json:"holdsSchedules,omitempty"`  // see nodeenv.Base.DistrustsClock
 	MaintenanceLags map[string]time.Duration `json:"maintenanceLags,omitempty"` // by task
 
 	Settings map[string]string `json:"settings,omitempty"` // the settings that should be equal on all nodes

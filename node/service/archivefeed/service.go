@@ -10,7 +10,6 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -25,7 +24,7 @@ import (
 // Options configures a Service.
 type Options struct {
 	Door      *owner.Door
-	State     endpoint.State // reads any shard of devices, but not the system group
+	State     wire.Reader // reads any shard of devices, but not the system group
 	Telemetry *telemetry.Service
 	// Identity returns the fields ID and Restored of api.ArchiveCluster.
 	Identity func() (cluster string, restored int64, err error)

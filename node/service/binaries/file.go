@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -59,7 +58,7 @@ func DropFile(b *wire.Batch, o ids.Object, u Upload) {
 
 // OpenFile opens the file that is attached to an event of the object o, by its upload ID. found is
 // false if there is no such file.
-func OpenFile(state endpoint.State, cache *Cache, shard ids.Shard, o ids.Object, u Upload) (b *Bytes, found bool, err error) {
+func OpenFile(state wire.Reader, cache *Cache, shard ids.Shard, o ids.Object, u Upload) (b *Bytes, found bool, err error) {
 	value, found, err := state.Get(shard, wire.ClassFile, UploadKey(o, u), nil)
 	if err != nil || !found {
 		return nil, false, err
@@ -70,13 +69,13 @@ func OpenFile(state endpoint.State, cache *Cache, shard ids.Shard, o ids.Object,
 
 // EachFile calls visit for every file that is attached to an event in the shard, until visit returns
 // false.
-func EachFile(s endpoint.State, shard ids.Shard, visit func(ids.Object, *File) bool) error {
+func EachFile(s wire.Reader, shard ids.Shard, visit func(ids.Object, *File) bool) error {
 	return EachFileOf(s, shard, nil, visit)
 }
 
 // EachFileOf calls visit for the event attachments in the shard that belong to one managed object or to one
 // upload, until visit returns false. The argument prefix is the storage key of that object or upload.
-func EachFileOf(s endpoint.State, shard ids.Shard, prefix []byte, visit func(ids.Object, *File) bool) error {
+func EachFileOf(s wire.Reader, shard ids.Shard, prefix []byte, visit func(ids.Object, *File) bool) error {
 	return wire.Walk(s, shard, wire.ClassFile, prefix, wire.PrefixEnd(prefix), false, func(key, value []byte) (bool, error) {
 		f, err := ParseFile(value)
 		if err != nil || len(key) != fileKeyLength {
@@ -90,7 +89,7 @@ const fileKeyLength = 16
 
 // Whole checks that the content of an upload is still stored. It returns api.ErrConflict if the
 // upload took so long that its parts have been deleted or may be deleted soon.
-func (h *Head) Whole(s endpoint.State, shard ids.Shard, o ids.Object, now time.Time) error {
+func (h *Head) Whole(s wire.Reader, shard ids.Shard, o ids.Object, now time.Time) error {
 	found := true
 	var err error
 	if n := h.Parts(); n > 0 {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -89,7 +88,7 @@ func (i *Image) detach(b *wire.Batch) (held bool) {
 }
 
 // FindImage reads the image record of an upload. found is false if the upload has no such record.
-func FindImage(s endpoint.State, shard ids.Shard, o ids.Object, u Upload) (i Image, found bool, err error) {
+func FindImage(s wire.Reader, shard ids.Shard, o ids.Object, u Upload) (i Image, found bool, err error) {
 	value, found, err := s.Get(shard, wire.ClassImage, UploadKey(o, u), nil)
 	if err != nil || !found {
 		return Image{}, false, err
@@ -101,7 +100,7 @@ func FindImage(s endpoint.State, shard ids.Shard, o ids.Object, u Upload) (i Ima
 // EachImage calls visit for the firmware images in the shard. The argument prefix is the storage key of the
 // managed object whose images to visit, or nil for all images. The images of one object are visited oldest
 // first.
-func EachImage(s endpoint.State, shard ids.Shard, prefix []byte, visit func(Image)) error {
+func EachImage(s wire.Reader, shard ids.Shard, prefix []byte, visit func(Image)) error {
 	return wire.EachRecord(s, shard, wire.ClassImage, prefix, func(key, value []byte) error {
 		if len(key) != fileKeyLength {
 			return fmt.Errorf("%w: the record of a firmware image has an invalid key", ErrRecord)
@@ -116,7 +115,7 @@ func EachImage(s endpoint.State, shard ids.Shard, prefix []byte, visit func(Imag
 
 // DropReplaced deletes the previous content of a file that has been replaced, by adding the deletion to the
 // write batch b. The upload u identifies that content. The content is kept if firmware updates still need it.
-func DropReplaced(s endpoint.State, shard ids.Shard, o ids.Object, u Upload, b *wire.Batch) error {
+func DropReplaced(s wire.Reader, shard ids.Shard, o ids.Object, u Upload, b *wire.Batch) error {
 	i, found, err := FindImage(s, shard, o, u)
 	if err == nil && (!found || !i.detach(b)) {
 		Drop(b, o, u)
@@ -127,7 +126,7 @@ func DropReplaced(s endpoint.State, shard ids.Shard, o ids.Object, u Upload, b *
 // DropAll deletes the file attached to the managed object o, by adding the deletions to the write batch b. It
 // deletes the file's metadata record (its Head), and all of the object's content that no firmware update
 // still needs.
-func DropAll(s endpoint.State, shard ids.Shard, o ids.Object, b *wire.Batch) error {
+func DropAll(s wire.Reader, shard ids.Shard, o ids.Object, b *wire.Batch) error {
 	key := wire.ObjectKey(o)
 	b.Delete(wire.ClassBinary, key)
 	from := key

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -19,12 +18,12 @@ type Bytes struct {
 	Head
 	object ids.Object
 	shard  ids.Shard
-	state  endpoint.State
+	state  wire.Reader
 	cache  *Cache
 }
 
 // Open finds the bytes of an object; found is false where it has none.
-func Open(state endpoint.State, cache *Cache, shard ids.Shard, o ids.Object) (b *Bytes, found bool, err error) {
+func Open(state wire.Reader, cache *Cache, shard ids.Shard, o ids.Object) (b *Bytes, found bool, err error) {
 	value, found, err := state.Get(shard, wire.ClassBinary, wire.ObjectKey(o), nil)
 	if err != nil || !found {
 		return nil, false, err

@@ -6,14 +6,13 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
 )
 
 // Stored is how many bytes a tenant has, by the name that records have for it.
-func Stored(ctx context.Context, s endpoint.State, shards ids.Shards, tenant string) (bytes int64, err error) {
+func Stored(ctx context.Context, s wire.Reader, shards ids.Shards, tenant string) (bytes int64, err error) {
 	for shard := range ids.Shard(shards) {
 		err := s.Scan(shard, wire.ClassBinary, nil, nil, false, func(_, value []byte) bool {
 			if h, err := ParseHead(value); err == nil && h.Tenant == tenant {
@@ -57,7 +56,7 @@ const maxLeft = 1000
 
 // Abandoned finds uploads of a shard that broke off: they have no head, and may not
 // get one any more. It looks at one part of each upload.
-func Abandoned(ctx context.Context, s endpoint.State, shard ids.Shard, now time.Time) (left []Left, err error) {
+func Abandoned(ctx context.Context, s wire.Reader, shard ids.Shard, now time.Time) (left []Left, err error) {
 	err = SweepAbandoned(ctx, s, shard, now, func(l Left) (bool, error) {
 		left = append(left, l)
 		return len(left) < maxLeft, nil
@@ -70,7 +69,7 @@ func Abandoned(ctx context.Context, s endpoint.State, shard ids.Shard, now time.
 
 // SweepAbandoned calls drop for each upload that Abandoned would find, without a limit, until drop returns false or
 // an error. Within a maintenance task, it pauses between uploads and resumes an interrupted pass.
-func SweepAbandoned(ctx context.Context, s endpoint.State, shard ids.Shard, now time.Time, drop func(Left) (more bool, err error)) error {
+func SweepAbandoned(ctx context.Context, s wire.Reader, shard ids.Shard, now time.Time, drop func(Left) (more bool, err error)) error {
 	for from := owner.Position(ctx); ; {
 		at, found, err := next(s, shard, from)
 		if err != nil || !found {
@@ -91,7 +90,7 @@ func SweepAbandoned(ctx context.Context, s endpoint.State, shard ids.Shard, now 
 }
 
 // Owned reports that an object, one of its events or a firmware update has the bytes of an upload.
-func Owned(s endpoint.State, shard ids.Shard, o ids.Object, u Upload) (bool, error) {
+func Owned(s wire.Reader, shard ids.Shard, o ids.Object, u Upload) (bool, error) {
 	b, found, err := Open(s, nil, shard, o)
 	if err != nil || found && b.Upload == u {
 		return found, err
@@ -104,7 +103,7 @@ func Owned(s endpoint.State, shard ids.Shard, o ids.Object, u Upload) (bool, err
 }
 
 // next is the upload to which the first part from a key on belongs.
-func next(s endpoint.State, shard ids.Shard, from []byte) (at Left, found bool, err error) {
+func next(s wire.Reader, shard ids.Shard, from []byte) (at Left, found bool, err error) {
 	err = s.Scan(shard, wire.ClassBytes, from, nil, false, func(key, _ []byte) bool {
 		if found = len(key) == keyLength; found {
 			at = Left{ids.Object(binary.BigEndian.Uint64(key)), Upload(binary.BigEndian.Uint64(key[8:]))}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"dormouse/actors/command"
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
@@ -37,7 +37,7 @@ const (
 	awaitCountFor = 250 * time.Millisecond
 )
 
-func (c Campaigns) read(from endpoint.State, id int64) (*Job, error) {
+func (c Campaigns) read(from wire.Reader, id int64) (*Job, error) {
 	j, err := c.s.ReadJob(from, id)
 	if errors.Is(err, api.ErrNotFound) || err == nil && (j.Campaign == nil || j.Campaign.Removed) {
 		return nil, api.Refuse(api.ErrNotFound, "Campaign %d does not exist.", id)
@@ -49,7 +49,7 @@ func (c Campaigns) read(from endpoint.State, id int64) (*Job, error) {
 func (c Campaigns) show(j *Job) rollout.Campaign {
 	v := j.Campaign.Show(c.s.Env.ScheduleTime(time.Now()))
 	if (v.State == rollout.Scheduled || v.State == rollout.Running) && c.s.Env.DistrustsClock(time.Now()) {
-		v.Text += " " + endpoint.WaitsForClock
+		v.Text += " " + nodeenv.WaitsForClock
 	}
 	registry := c.s.ModelOf(j)
 	v.ID = j.ID

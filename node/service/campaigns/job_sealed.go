@@ -10,6 +10,7 @@ import (
 	"dormouse/actors/changelog"
 	"dormouse/actors/command"
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
@@ -69,7 +70,7 @@ func redactPrototype(prototype json.RawMessage, registry *model.Registry) json.R
 }
 
 func sealPlace(tenant string, id int64) []byte {
-	return endpoint.SealPlace(wire.ClassBulk, wire.BulkKey(wire.BulkJob, tenant, id))
+	return nodeenv.SealPlace(wire.ClassBulk, wire.BulkKey(wire.BulkJob, tenant, id))
 }
 
 // recordOf returns the record to store for a job.
@@ -99,9 +100,9 @@ func (s *Store) recordOf(j *Job) ([]byte, error) {
 
 // unseal gives a stored job its real command. If that cannot be decrypted, the job stays redacted, so that it can still
 // be listed and cancelled.
-func (s *Store) unseal(j *Job) { unsealJob(s.Env, s.Tenant, j) }
+func (s *Store) unseal(j *Job) { unsealJob(&s.Env.Base, s.Tenant, j) }
 
-func unsealJob(env *endpoint.Env, tenant string, j *Job) {
+func unsealJob(env *nodeenv.Base, tenant string, j *Job) {
 	if j.Sealed == nil {
 		return
 	}

@@ -8,8 +8,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/codec/wire"
 	"dormouse/internal/domain/filter"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
@@ -37,7 +39,7 @@ type Fleet interface {
 // behaviour depends on whether a job is a campaign.
 type StoreOptions struct {
 	Door   *owner.Door
-	State  endpoint.State
+	State  wire.Reader
 	Fleet  func(tenant string) Fleet
 	Logger *slog.Logger
 	// Drive executes one job. It returns when the job has finished or this node has stopped leading the
@@ -59,7 +61,7 @@ type Store struct {
 type shared struct {
 	o      StoreOptions
 	Env    *endpoint.Env
-	State  endpoint.State // reads from any shard, whichever node leads it
+	State  wire.Reader // reads from any shard, whichever node leads it
 	Logger *slog.Logger
 
 	registry *selections.Registry
@@ -115,7 +117,7 @@ func AddressTo(shard ids.Shard, job int64) Address { return Address{shard, job} 
 func (j *Job) In(shard ids.Shard) Address { return Address{shard, j.ID} }
 
 // Shard implements owner.Args.
-func (a Address) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a Address) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 // lock is a mutex whose acquisition can be cancelled through a context.
 type lock chan struct{}

@@ -24,7 +24,7 @@ func (s *Store) key(id int64) []byte { return wire.BulkKey(wire.BulkJob, s.Tenan
 
 // ReadJob returns the tenant's job with the given ID. It returns api.ErrNotFound if the job does
 // not exist, or if it is a removed campaign whose cleanup has finished.
-func (s *Store) ReadJob(from endpoint.State, id int64) (*Job, error) {
+func (s *Store) ReadJob(from wire.Reader, id int64) (*Job, error) {
 	record, found, err := from.Get(s.Home(), wire.ClassBulk, s.key(id), nil)
 	if err != nil {
 		return nil, err
@@ -43,13 +43,13 @@ func (s *Store) ReadJob(from endpoint.State, id int64) (*Job, error) {
 }
 
 // ReadJobs returns all of the tenant's jobs, oldest first.
-func (s *Store) ReadJobs(from endpoint.State) ([]*Job, error) {
+func (s *Store) ReadJobs(from wire.Reader) ([]*Job, error) {
 	return s.ReadJobsWhere(from, func([]byte) bool { return true })
 }
 
 // ReadJobsWhere returns the tenant's jobs whose raw records satisfy wanted, oldest first. The other
 // records are not parsed.
-func (s *Store) ReadJobsWhere(from endpoint.State, wanted func(record []byte) bool) (list []*Job, err error) {
+func (s *Store) ReadJobsWhere(from wire.Reader, wanted func(record []byte) bool) (list []*Job, err error) {
 	err = EachJob(from, s.Home(), wire.BulkPrefix(wire.BulkJob, s.Tenant), wanted, func(_ string, j *Job) {
 		s.unseal(j)
 		list = append(list, j)
@@ -59,7 +59,7 @@ func (s *Store) ReadJobsWhere(from endpoint.State, wanted func(record []byte) bo
 
 // EachJob calls visit for every job in the shard whose key starts with prefix and whose raw record
 // satisfies wanted. It stops at the first record that cannot be parsed.
-func EachJob(from endpoint.State, shard ids.Shard, prefix []byte, wanted func(record []byte) bool, visit func(tenant string, j *Job)) (err error) {
+func EachJob(from wire.Reader, shard ids.Shard, prefix []byte, wanted func(record []byte) bool, visit func(tenant string, j *Job)) (err error) {
 	return wire.EachRecord(from, shard, wire.ClassBulk, prefix, func(key, record []byte) error {
 		tenant, _, ok := ParseKey(key)
 		if !ok || !wanted(record) {

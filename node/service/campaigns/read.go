@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"dormouse/actors/command"
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/timing"
@@ -179,7 +179,7 @@ func (s *Service) show(j *Job) platform.BulkOperation {
 	text := j.CommandText()
 	b.Prototype, b.Note = command.BlankJSON(j.Prototype, registry), command.BlankNote(j.Note, text, registry)
 	if j.Step() == Creating && !j.Begun() && j.Start.Before(time.Now()) && s.store.Env.DistrustsClock(time.Now()) {
-		b.Warnings = []string{endpoint.WaitsForClock}
+		b.Warnings = []string{nodeenv.WaitsForClock}
 	}
 	rampSeconds := j.Ramp * float64(b.Progress.All-1)
 	if at := b.ExpiresAt(); !at.IsZero() && j.Step() == Creating && rampSeconds >= at.Sub(timing.Max(j.Start, j.Created)).Seconds() {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dormouse/actors/command"
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -75,7 +75,7 @@ var allTenants = []byte{byte(wire.BulkJob)}
 
 // EachRollout calls visit for each firmware or software package that is still needed by a bulk operation
 // stored in the shard.
-func EachRollout(env *endpoint.Env, from endpoint.State, shard ids.Shard, now time.Time, visit func(Rollout)) error {
+func EachRollout(env *nodeenv.Base, from wire.Reader, shard ids.Shard, now time.Time, visit func(Rollout)) error {
 	return EachJob(from, shard, allTenants, mentionsUpdate, func(tenant string, j *Job) {
 		if !needsImages(j, now) {
 			return

@@ -4,8 +4,8 @@ import (
 	"context"
 	"log/slog"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/codec/wire"
 	"dormouse/internal/util/parallel"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
@@ -16,7 +16,7 @@ import (
 type Options struct {
 	Door *owner.Door
 	// State reads from any shard, whichever node leads it.
-	State endpoint.State
+	State wire.Reader
 	// Fleet returns the devices of a tenant, given the tenant's name as it appears in stored records.
 	Fleet  func(tenant string) Fleet
 	Logger *slog.Logger

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"dormouse/actors/connector"
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
@@ -17,8 +17,8 @@ import (
 
 // file reads the file of a job, a piece at a time.
 type file struct {
-	state  endpoint.State
-	seal   endpoint.Sealer
+	state  wire.Reader
+	seal   nodeenv.Sealer
 	id     ids.Operation
 	pieces uint32
 	next   uint32
@@ -43,7 +43,7 @@ func (f *file) Read(b []byte) (int, error) {
 		if err != nil {
 			return 0, err
 		}
-		if f.piece, err = f.seal.Open(nil, sealed, endpoint.SealPlace(wire.ClassPiece, key)); err != nil {
+		if f.piece, err = f.seal.Open(nil, sealed, nodeenv.SealPlace(wire.ClassPiece, key)); err != nil {
 			return 0, fmt.Errorf("%w (%v)", errSealed, err)
 		}
 		f.next++

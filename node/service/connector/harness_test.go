@@ -88,7 +88,7 @@ func (w *world) Do(shard ids.Shard, f func(time.Time, *endpoint.Shard, *endpoint
 	return nil
 }
 
-// Seal, Open and Current are an endpoint.Sealer that shows which key sealed.
+// Seal, Open and Current are an nodeenv.Sealer that shows which key sealed.
 func (w *world) Seal(dst, text, _ []byte) []byte { return append(append(dst, w.ring), text...) }
 func (w *world) Open(dst, sealed, _ []byte) ([]byte, error) {
 	return append(dst, sealed[1:]...), nil

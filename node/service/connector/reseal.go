@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
@@ -51,7 +52,7 @@ func (s *Service) resealPiece(at owner.Here, key []byte) error {
 		if err != nil || !found { // the job has ended meanwhile
 			return err
 		}
-		place := endpoint.SealPlace(wire.ClassPiece, key)
+		place := nodeenv.SealPlace(wire.ClassPiece, key)
 		text, err := s.o.Env.Seal.Open(nil, sealed, place)
 		if err == nil {
 			fx.Batch.Put(wire.ClassPiece, key, s.o.Env.Seal.Seal(nil, text, place))

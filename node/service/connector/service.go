@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
@@ -61,7 +62,7 @@ const (
 type Options struct {
 	Env *endpoint.Env // Env.State is the local store
 	// State reads all shards, wherever they are.
-	State endpoint.State
+	State wire.Reader
 	Door  *owner.Door
 	// Devices are those of a tenant, by the name that records have for it.
 	Devices func(tenant string) Devices

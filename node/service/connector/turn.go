@@ -70,7 +70,7 @@ type stored struct {
 
 // read reads both; found is false where there is no such job. The operation is nil while
 // the file is on its way.
-func (s *Service) read(state endpoint.State, id ids.Operation) (j stored, found bool, err error) {
+func (s *Service) read(state wire.Reader, id ids.Operation) (j stored, found bool, err error) {
 	raw, found, err := state.Get(id.Shard(), wire.ClassJob, wire.OperationKey(id), nil)
 	if err != nil || !found {
 		return j, false, err

@@ -9,6 +9,7 @@ import (
 
 	"dormouse/actors/connector"
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -50,7 +51,7 @@ func (s *Service) send(ctx context.Context, id ids.Operation, piece []byte, n in
 			if size += uint64(n); size > provision.MaxFile {
 				return 0, 0, api.Refuse(api.ErrTooLarge, "The file exceeds the limit of %d bytes. Split it into smaller files.", provision.MaxFile)
 			}
-			place := endpoint.SealPlace(wire.ClassPiece, connector.FileKey(id, pieces))
+			place := nodeenv.SealPlace(wire.ClassPiece, connector.FileKey(id, pieces))
 			if err := storePiece.Do(ctx, s, pieceArgs{ID: id, Number: pieces, Sealed: s.o.Env.Seal.Seal(nil, piece[:n], place)}); err != nil {
 				return 0, 0, err
 			}
@@ -95,7 +96,7 @@ type beginArgs struct {
 	Upload api.BulkFile `json:"upload,omitzero"`
 }
 
-func (a beginArgs) Shard(env *endpoint.Env) ids.Shard {
+func (a beginArgs) Shard(env *nodeenv.Base) ids.Shard {
 	return env.Shards.OfObject(env.Key.Connector(a.Tenant))
 }
 
@@ -109,7 +110,7 @@ type pieceArgs struct {
 	Creator string `json:"creator,omitempty"` // of the operation, when the file is whole
 }
 
-func (a pieceArgs) Shard(*endpoint.Env) ids.Shard { return a.ID.Shard() }
+func (a pieceArgs) Shard(*nodeenv.Base) ids.Shard { return a.ID.Shard() }
 
 // The steps of an upload. Of a file that is begun twice the first one is forgotten.
 var (

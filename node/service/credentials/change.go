@@ -7,6 +7,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -21,7 +22,7 @@ type addArgs struct {
 	keyring.Consent
 }
 
-func (a addArgs) Shard(env *endpoint.Env) ids.Shard {
+func (a addArgs) Shard(env *nodeenv.Base) ids.Shard {
 	return env.Shards.Of(env.Key.Endpoint(a.Credentials.Endpoint))
 }
 
@@ -34,7 +35,7 @@ type removeArgs struct {
 	Endpoint string `json:"endpoint"`
 }
 
-func (a removeArgs) Shard(env *endpoint.Env) ids.Shard {
+func (a removeArgs) Shard(env *nodeenv.Base) ids.Shard {
 	return env.Shards.Of(env.Key.Endpoint(a.Endpoint))
 }
 

@@ -7,7 +7,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -116,11 +115,11 @@ func TestSweep(t *testing.T) {
 }
 
 // slowScans makes each step of a sweep take simulated time.
-type slowScans struct{ endpoint.State }
+type slowScans struct{ wire.Reader }
 
 func (s slowScans) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
 	<-time.After(10 * time.Millisecond)
-	return s.State.Scan(shard, class, from, to, reverse, f)
+	return s.Reader.Scan(shard, class, from, to, reverse, f)
 }
 
 func TestSweepPausesBetweenClaims(t *testing.T) {

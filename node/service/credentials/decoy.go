@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 )
@@ -29,11 +30,11 @@ func (s *Store) decoy() *decoy {
 	return d
 }
 
-func newDecoy(seal endpoint.Sealer) decoy {
+func newDecoy(seal nodeenv.Sealer) decoy {
 	d := decoy{place: wire.EndpointKey(0)}
 	var key [decoyKey]byte
 	rand.Read(key[:]) // never fails (crypto/rand)
-	c := endpoint.Credentials{Endpoint: "decoy", Identity: "decoy", Key: seal.Seal(nil, key[:], endpoint.SealPlace(wire.ClassCredentials, d.place))}
+	c := endpoint.Credentials{Endpoint: "decoy", Identity: "decoy", Key: seal.Seal(nil, key[:], nodeenv.SealPlace(wire.ClassCredentials, d.place))}
 	d.credentials, d.sealed = c.Append(nil), c.Key
 	device := provision.Device{
 		Endpoint: "decoy", Mode: provision.PSK, PSKID: "decoy", PSKKey: provision.NewKey(key[:]),

@@ -51,7 +51,7 @@ func (s *Store) List(ctx context.Context, p api.Page) (list api.List[api.Describ
 
 // streams returns the endpoints that have credentials, shard by shard, which is the order of their IDs. For the
 // management tenant, they include those of other tenants.
-func (s *Store) streams(state endpoint.State, from ids.Endpoint) (all []*listing.Stream[ids.Endpoint]) {
+func (s *Store) streams(state wire.Reader, from ids.Endpoint) (all []*listing.Stream[ids.Endpoint]) {
 	for shard := s.env.Shards.Of(from); shard < ids.Shard(s.env.Shards); shard++ {
 		stream := listing.Stream[ids.Endpoint]{State: state, Shard: shard, Class: wire.ClassCredentials, From: from}
 		if s.tenant != "" {

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
@@ -21,7 +22,7 @@ func begin(*testing.T) time.Time { return time.Now() }
 
 // counting is a Sealer that counts.
 type counting struct {
-	endpoint.Sealer
+	nodeenv.Sealer
 	opened int
 }
 

@@ -16,7 +16,7 @@ import (
 type SessionFinder struct {
 	Env *endpoint.Env
 	// State reads all shards.
-	State endpoint.State
+	State wire.Reader
 	// MaxAge is how long after its full handshake a session can be resumed at most.
 	MaxAge time.Duration
 

@@ -37,7 +37,7 @@ type Store struct {
 // common is what the stores of all tenants share.
 type common struct {
 	env    *endpoint.Env
-	state  endpoint.State // of all shards; env.State is what is here
+	state  wire.Reader // of all shards; env.State is what is here
 	door   *owner.Door
 	logger *slog.Logger
 
@@ -52,7 +52,7 @@ var _ api.Credentials = (*Store)(nil)
 
 // New joins the credentials to the owners of shards. state reads all shards, wherever they
 // are. env.Seal must be set when the first method is called.
-func New(env *endpoint.Env, state endpoint.State, door *owner.Door, logger *slog.Logger) *Store {
+func New(env *endpoint.Env, state wire.Reader, door *owner.Door, logger *slog.Logger) *Store {
 	return &Store{common: &common{
 		env: env, state: state, door: door, logger: logger, tables: make([]keyring.ClaimTable, env.Shards), busy: map[ids.Endpoint]struct{}{},
 	}}
@@ -94,7 +94,7 @@ func (s *Store) record(name string) (c endpoint.Credentials, found bool, err err
 	return c, found, err
 }
 
-func (s *Store) recordOf(state endpoint.State, e ids.Endpoint) (c endpoint.Credentials, found bool, err error) {
+func (s *Store) recordOf(state wire.Reader, e ids.Endpoint) (c endpoint.Credentials, found bool, err error) {
 	value, found, err := state.Get(s.env.Shards.Of(e), wire.ClassCredentials, wire.EndpointKey(e), nil)
 	if err == nil && found {
 		c, err = endpoint.ParseCredentials(value)
@@ -106,7 +106,7 @@ func (s *Store) recordOf(state endpoint.State, e ids.Endpoint) (c endpoint.Crede
 }
 
 // provisionOf is what is committed of an endpoint's registration by its operator.
-func (s *Store) provisionOf(state endpoint.State, e ids.Endpoint) (p endpoint.Provision, found bool, err error) {
+func (s *Store) provisionOf(state wire.Reader, e ids.Endpoint) (p endpoint.Provision, found bool, err error) {
 	value, found, err := state.Get(s.env.Shards.Of(e), wire.ClassProvision, wire.EndpointKey(e), nil)
 	if err == nil && found {
 		p, err = endpoint.ParseProvision(value)
@@ -120,7 +120,7 @@ func (s *Store) provisionOf(state endpoint.State, e ids.Endpoint) (p endpoint.Pr
 // claim is what is committed of the claim at an identity's hash, zero for none.
 func (s *Store) claim(i ids.Identity) (keyring.Claim, error) { return s.claimIn(s.state, i) }
 
-func (s *Store) claimIn(state endpoint.State, i ids.Identity) (c keyring.Claim, err error) {
+func (s *Store) claimIn(state wire.Reader, i ids.Identity) (c keyring.Claim, err error) {
 	value, found, err := state.Get(s.env.Shards.OfIdentity(i), wire.ClassClaim, wire.ClaimKey(i), nil)
 	if err == nil && found {
 		c, err = keyring.ParseClaim(value)

@@ -7,6 +7,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
@@ -117,7 +118,7 @@ type claimArgs struct {
 	Until    time.Time `json:"until,omitzero"`
 }
 
-func (a claimArgs) Shard(env *endpoint.Env) ids.Shard {
+func (a claimArgs) Shard(env *nodeenv.Base) ids.Shard {
 	return env.Shards.OfIdentity(env.Key.Identity(a.Identity))
 }
 

@@ -4,10 +4,11 @@ import (
 	"testing"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 )
 
 // plainSealer stores secrets as they are.
-type plainSealer struct{ endpoint.Sealer }
+type plainSealer struct{ nodeenv.Sealer }
 
 func (plainSealer) Seal(dst, secret, _ []byte) []byte { return append(dst, secret...) }
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/decoder"
@@ -133,7 +133,7 @@ type keptArgs struct {
 }
 
 // Shard implements owner.Args.
-func (a keptArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a keptArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 // keptCount describes the payloads that keptArgs selects.
 type keptCount struct {

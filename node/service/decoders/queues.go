@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/decoding"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
@@ -28,7 +29,7 @@ type queueArgs struct {
 }
 
 // Shard implements owner.Args.
-func (a queueArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a queueArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 // queueState describes a decoder's queue in one shard: the number of waiting values and dead letters,
 // the recent calls, and the progress of re-decoding.
@@ -196,7 +197,7 @@ type retryArgs struct {
 }
 
 // Shard implements owner.Args.
-func (a retryArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a retryArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 // maxRetryBatch and maxRetryBatchBytes limit the number and the total size of the dead letters (undecodable values)
 // that [Service.retryDead] requeues in one batch.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/wire"
@@ -37,7 +38,7 @@ type reachArgs struct {
 }
 
 // Shard implements owner.Args.
-func (a reachArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a reachArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 var countDecoderReach = owner.New("countDecoderReach", owner.Again, (*Service).countReach)
 

@@ -19,7 +19,7 @@ var dropDecoding = owner.NewVoid("dropDecoding", owner.Again, (*Service).dropDec
 // DropAll deletes the queued values, dead letters and stored payloads of a tenant that is being removed. The
 // argument state must be able to read all shards. DropAll uses it to find the shards that contain such
 // records, and calls only their leaders.
-func (s *Service) DropAll(ctx context.Context, state endpoint.State) error {
+func (s *Service) DropAll(ctx context.Context, state wire.Reader) error {
 	prefix := decoding.TenantPrefix(s.tenant)
 	_, err := owner.AskShards(s.o.Env.Shards, func(shard ids.Shard) (none owner.Nothing, err error) {
 		hasValues := false

@@ -48,7 +48,7 @@ type Origins func(tenant string, bulkOperation int64) (string, error)
 
 type shared struct {
 	door       *owner.Door
-	state      endpoint.State
+	state      wire.Reader
 	retention  Retention
 	rejections *Rejections
 	origins    Origins
@@ -58,7 +58,7 @@ type shared struct {
 }
 
 // New returns the service of the management tenant. state must be able to read all shards.
-func New(door *owner.Door, state endpoint.State, retention Retention, rejections *Rejections, origins Origins) *Service {
+func New(door *owner.Door, state wire.Reader, retention Retention, rejections *Rejections, origins Origins) *Service {
 	s := &Service{shared: &shared{door: door, state: state, retention: retention, rejections: rejections, origins: origins}}
 	s.started = door.Env.RecordTime(time.Now()).Truncate(time.Millisecond)
 	s.locks = make([]sync.Mutex, door.Env.Shards)

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/reading"
@@ -35,7 +36,7 @@ type deviceArgs struct {
 }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
-func (a deviceArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Device) }
+func (a deviceArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.Device) }
 
 // entry returns what the audit log says about an erasure in a tenant, which is given by its stored name.
 func (a deviceArgs) entry(tenant string, n api.ErasureCounts) api.ErasureEntry {

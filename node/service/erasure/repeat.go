@@ -56,7 +56,7 @@ func (s *Service) Repeat(
 
 // beginAll counts what the repetitions erase, and begins them once all their audit entries are committed.
 func (s *Service) beginAll(ctx context.Context, all []*repetition, audit api.ErasureAuditor) error {
-	shardOf := func(r *repetition) ids.Shard { return r.Shard(s.door.Env) }
+	shardOf := func(r *repetition) ids.Shard { return r.Shard(&s.door.Env.Base) }
 	err := owner.ChangeAll(ctx, s.door, all, shardOf, func(r *repetition) (err error) {
 		r.counts, err = countErasure.Call(ctx, s.In(r.tenant), r.deviceArgs)
 		return err

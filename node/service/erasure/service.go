@@ -11,8 +11,8 @@ import (
 	"context"
 	"sync"
 
-	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
+	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/services"
 	"dormouse/node/service/dataout/feed"
@@ -27,7 +27,7 @@ type Service struct {
 
 type shared struct {
 	door      *owner.Door
-	state     endpoint.State
+	state     wire.Reader
 	telemetry *telemetry.Service
 	changes   *feed.Log
 	runner    *owner.Runner
@@ -35,7 +35,7 @@ type shared struct {
 }
 
 // New returns the service of the management tenant. state must be able to read all shards.
-func New(door *owner.Door, state endpoint.State, data *telemetry.Service, changes *feed.Log) *Service {
+func New(door *owner.Door, state wire.Reader, data *telemetry.Service, changes *feed.Log) *Service {
 	s := &Service{shared: &shared{door: door, state: state, telemetry: data, changes: changes}}
 	s.runner = door.NewRunner("cannot finish erasing the data of a device yet", s.finishAll)
 	return s

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -167,7 +168,7 @@ type partArgs struct {
 	Bytes  []byte          `json:"bytes,omitempty"`
 }
 
-func (a partArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Object) }
+func (a partArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.Object) }
 
 type uploadArgs struct {
 	Object ids.Object            `json:"object"`
@@ -177,7 +178,7 @@ type uploadArgs struct {
 	SHA256 []byte                `json:"sha256,omitempty"`
 }
 
-func (a uploadArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Object) }
+func (a uploadArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.Object) }
 
 // The steps of an upload.
 var (

@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
+	"dormouse/actors/nodeenv"
 	"dormouse/actors/operations"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -69,7 +70,7 @@ type createOperationArgs struct {
 	OpensPlainBootstrap bool `json:"opensPlainBootstrap,omitempty"`
 }
 
-func (a createOperationArgs) Shard(env *endpoint.Env) ids.Shard {
+func (a createOperationArgs) Shard(env *nodeenv.Base) ids.Shard {
 	return env.Shards.OfObject(a.Operation.Device)
 }
 func (a createOperationArgs) HasKey() bool { return !a.Key.IsZero() }
@@ -213,7 +214,7 @@ type operationArgs struct {
 	Change platform.OperationChange `json:"change,omitzero"`
 }
 
-func (a operationArgs) Shard(*endpoint.Env) ids.Shard { return a.ID.Shard() }
+func (a operationArgs) Shard(*nodeenv.Base) ids.Shard { return a.ID.Shard() }
 
 // The status that an operation has already is no change.
 var (
@@ -300,7 +301,7 @@ type deletedChunk struct {
 	Behind ids.Operation `json:"behind,omitempty"` // where to continue; 0 at the end
 }
 
-func (a deleteOperationsArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a deleteOperationsArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 var deleteOperations = owner.New("deleteOperations", owner.Again, (*Fleet).deleteOperations)
 

@@ -3,7 +3,7 @@ package fleet
 import (
 	"context"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
@@ -14,7 +14,7 @@ type dropDeletionsArgs struct {
 }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
-func (a dropDeletionsArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a dropDeletionsArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 var dropDeletions = owner.NewVoid("dropDeletions", owner.Again, (*Fleet).dropDeletions)
 

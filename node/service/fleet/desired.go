@@ -7,6 +7,7 @@ import (
 
 	"dormouse/actors/desired"
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/platform"
@@ -22,7 +23,7 @@ type keepArgs struct {
 	ReportOnly bool             `json:"reportOnly,omitempty"`
 }
 
-func (a keepArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
+func (a keepArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.ID) }
 
 // keepProfile is the call to a shard's leader that sets a device's desired settings. The call is not retried
 // if its outcome is unknown, because repeating it could cause an extra write to the device.

@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"strings"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/attributes"
@@ -67,7 +67,7 @@ type mergeDetailsArgs struct {
 	Details provision.Details `json:"details"`
 }
 
-func (a mergeDetailsArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
+func (a mergeDetailsArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.ID) }
 
 var mergeDetails = owner.NewVoid("mergeDetails", owner.Again, (*Fleet).mergeDetails)
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
@@ -34,7 +35,7 @@ type usedDetailsArgs struct {
 	In ids.Shard `json:"shard"`
 }
 
-func (a usedDetailsArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a usedDetailsArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 var usedDetails = owner.New("usedDetails", owner.Again, (*Fleet).usedDetails)
 

@@ -9,6 +9,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
@@ -113,7 +114,7 @@ type reportDownloadArgs struct {
 	Bytes  int64      `json:"bytes"`
 }
 
-func (a reportDownloadArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Device) }
+func (a reportDownloadArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.Device) }
 
 var reportDownload = owner.NewVoid("reportDownload", owner.Again, (*Fleet).reportDownload)
 

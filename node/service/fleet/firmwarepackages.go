@@ -241,7 +241,7 @@ func (v view) countUpdates(ctx context.Context, versions []api.FirmwareVersion) 
 			}
 			return ctx.Err() == nil
 		})
-		rolloutsErr := campaigns.EachRollout(v.env, v.state, shard, time.Now(), func(r campaigns.Rollout) {
+		rolloutsErr := campaigns.EachRollout(&v.env.Base, v.state, shard, time.Now(), func(r campaigns.Rollout) {
 			source := canonicalURL(r.Package.URL)
 			if _, wanted := counts[source]; wanted && v.whose.has(r.Tenant) {
 				counts[source] += r.Planned

@@ -103,7 +103,7 @@ type Options struct {
 
 // New joins the API to the owners of shards and to the credentials of endpoints, as
 // management sees it. state reads all shards, wherever they are.
-func New(env *endpoint.Env, state endpoint.State, door *owner.Door, c *credentials.Store, logger *slog.Logger, o Options) *Fleet {
+func New(env *endpoint.Env, state wire.Reader, door *owner.Door, c *credentials.Store, logger *slog.Logger, o Options) *Fleet {
 	f := &Fleet{view{env: env, state: state, whole: state, outages: newOutages()}, &common{
 		door: door, credentials: c, logger: logger, ownerHook: dropHistory,
 		sorting:   admission.New(admission.Limits{Noun: "requests for sorted lists", Share: maxOrdered}),

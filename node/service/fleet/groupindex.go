@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
@@ -29,7 +29,7 @@ type atCoordinator struct {
 	Home ids.Shard `json:"shard"`
 }
 
-func (a atCoordinator) Shard(*endpoint.Env) ids.Shard { return a.Home }
+func (a atCoordinator) Shard(*nodeenv.Base) ids.Shard { return a.Home }
 
 func (f *Fleet) coordinator() atCoordinator {
 	return atCoordinator{f.env.Shards.OfObject(f.env.Key.Connector(f.whose.tenant))}

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -20,7 +19,7 @@ import (
 
 // objectReadCounter is a store that counts the reads of objects that are not devices.
 type objectReadCounter struct {
-	endpoint.State
+	wire.Reader
 	reads atomic.Int64
 }
 
@@ -28,13 +27,13 @@ func (c *objectReadCounter) Get(shard ids.Shard, class wire.Class, key, dst []by
 	if class == wire.ClassObject {
 		c.reads.Add(1)
 	}
-	return c.State.Get(shard, class, key, dst)
+	return c.Reader.Get(shard, class, key, dst)
 }
 
 func TestGroupTreeIsReadAgainOnlyAfterAChange(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		ctx := t.Context()
-		counter := &objectReadCounter{State: n}
+		counter := &objectReadCounter{Reader: n}
 		n.state = counter
 		n.env.State = counter
 		n.useTables()

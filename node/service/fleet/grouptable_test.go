@@ -135,7 +135,7 @@ func TestInvalidPathCreatesNoGroup(t *testing.T) {
 
 // deviceReadCounter is a store that counts the reads of device registrations.
 type deviceReadCounter struct {
-	endpoint.State
+	wire.Reader
 	reads int
 }
 
@@ -143,7 +143,7 @@ func (c *deviceReadCounter) Get(shard ids.Shard, class wire.Class, key, dst []by
 	if class == wire.ClassRegistration {
 		c.reads++
 	}
-	return c.State.Get(shard, class, key, dst)
+	return c.Reader.Get(shard, class, key, dst)
 }
 
 func (c *deviceReadCounter) Scan(
@@ -152,7 +152,7 @@ func (c *deviceReadCounter) Scan(
 	if class == wire.ClassRegistration {
 		c.reads++
 	}
-	return c.State.Scan(shard, class, from, to, reverse, visit)
+	return c.Reader.Scan(shard, class, from, to, reverse, visit)
 }
 
 func TestLoadingGroupsReadsNoDevices(t *testing.T) {
@@ -170,7 +170,7 @@ func TestLoadingGroupsReadsNoDevices(t *testing.T) {
 			}
 		}
 		for tenant, streets := range sizes {
-			f, counter := n.In(tenant), &deviceReadCounter{State: n}
+			f, counter := n.In(tenant), &deviceReadCounter{Reader: n}
 			f.state = counter
 			tree, err := f.loadGroupTree(t.Context())
 			rows := tree.arranged().Table(groups.TableQuery{Depth: 1, Size: 100}, nil).Groups

@@ -59,7 +59,7 @@ func newNode() *node {
 }
 
 // newFleet is one of a node that is alone, with a gate of its own.
-func newFleet(env *endpoint.Env, state endpoint.State, gate owner.Gate, logger *slog.Logger) *Fleet {
+func newFleet(env *endpoint.Env, state wire.Reader, gate owner.Gate, logger *slog.Logger) *Fleet {
 	door := owner.NewDoor(owner.Options{Env: env, Logger: logger})
 	f := New(env, state, door, credentials.New(env, state, door, logger), logger, Options{})
 	door.Open(gate, f, f.credentials)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -81,7 +82,7 @@ type createObjectArgs struct {
 	Key    api.IdempotencyKey    `json:"key,omitzero"`
 }
 
-func (a createObjectArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a createObjectArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 func (a createObjectArgs) HasKey() bool                  { return !a.Key.IsZero() }
 
 var createObject = owner.New("createObject", owner.Keyed, (*Fleet).createObject)
@@ -183,7 +184,7 @@ type objectArgs struct {
 	FromArchive bool `json:"fromArchive,omitempty"`
 }
 
-func (a objectArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
+func (a objectArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.ID) }
 
 // Merged twice is merged.
 var updateObject = owner.New("updateObject", owner.Again, (*Fleet).updateObject)

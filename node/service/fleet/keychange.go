@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
@@ -33,7 +34,7 @@ type keyChangeArgs struct {
 	ChecksPlainBootstrap bool                    `json:"checksPlainBootstrap,omitempty"` // nothing changes, and the closed devices are rejected
 }
 
-func (a keyChangeArgs) Shard(env *endpoint.Env) ids.Shard {
+func (a keyChangeArgs) Shard(env *nodeenv.Base) ids.Shard {
 	if len(a.Endpoints) == 0 {
 		return 0
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/traffic"
 	"dormouse/node/core/owner"
@@ -23,7 +24,7 @@ type lateTrafficArgs struct {
 	Counts   traffic.Counts `json:"counts"`
 }
 
-func (a lateTrafficArgs) Shard(env *endpoint.Env) ids.Shard {
+func (a lateTrafficArgs) Shard(env *nodeenv.Base) ids.Shard {
 	return env.Shards.Of(env.Key.Endpoint(a.Endpoint))
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/trace"
 	"dormouse/node/api"
@@ -20,7 +21,7 @@ type messagesArgs struct {
 	Most   int        `json:"most"`
 }
 
-func (a messagesArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
+func (a messagesArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.ID) }
 
 // messagesResult holds the recorded exchanges of a device, as its shard's leader returns them.
 type messagesResult struct {
@@ -74,7 +75,7 @@ type recordArgs struct {
 	On bool       `json:"on"`
 }
 
-func (a recordArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
+func (a recordArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.ID) }
 
 var recordMessages = owner.New("recordMessages", owner.Again, (*Fleet).recordMessages)
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/sealedrecord"
@@ -46,7 +47,7 @@ type MigratedObject struct {
 }
 
 // Shard implements owner.Args.
-func (m Migration) Shard(env *endpoint.Env) ids.Shard {
+func (m Migration) Shard(env *nodeenv.Base) ids.Shard {
 	if m.One {
 		return env.Shards.OfObject(m.Object)
 	}

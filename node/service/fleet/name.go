@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
@@ -14,14 +15,14 @@ import (
 // nameArgs are a name that is claimed, at the shard of its hash.
 type nameArgs struct{ Name }
 
-func (a nameArgs) Shard(env *endpoint.Env) ids.Shard {
+func (a nameArgs) Shard(env *nodeenv.Base) ids.Shard {
 	return env.Shards.OfIdentity(a.Identity(env.Key))
 }
 
 // namedArgs are a name at the shard of its object.
 type namedArgs struct{ Name }
 
-func (a namedArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Object) }
+func (a namedArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.Object) }
 
 // The steps of an external ID.
 var (

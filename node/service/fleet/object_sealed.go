@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/sealedrecord"
@@ -19,7 +20,7 @@ import (
 // form, together with its encrypted original record.
 
 func objectPlace(id ids.Object) []byte {
-	return endpoint.SealPlace(wire.ClassObject, wire.ObjectKey(id))
+	return nodeenv.SealPlace(wire.ClassObject, wire.ObjectKey(id))
 }
 
 // sealObject returns the value to store for an object, given its plain record.

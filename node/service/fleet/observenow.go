@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/wire"
@@ -87,7 +88,7 @@ type startArgs struct {
 }
 
 // Shard returns the shard whose leader must serve the call. It implements owner.Args.
-func (a startArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a startArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 var startMethod = owner.NewVoid("startObserving", owner.Again, (*ObserveNow).enqueue)
 

@@ -71,7 +71,7 @@ func (v view) updatesInShard(shard ids.Shard, isWanted func(version, url string)
 		}
 		return true
 	})
-	jobsErr := campaigns.EachRollout(v.env, v.state, shard, time.Now(), func(r campaigns.Rollout) {
+	jobsErr := campaigns.EachRollout(&v.env.Base, v.state, shard, time.Now(), func(r campaigns.Rollout) {
 		if r.IsActive && v.whose.has(r.Tenant) && isWanted(r.Package.Version, r.Package.URL) {
 			open.Jobs = append(open.Jobs, r.Job)
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -175,7 +176,7 @@ type findOperationsArgs struct {
 }
 
 // Shard returns the shard whose leader must handle the request. It implements owner.Args.
-func (a findOperationsArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a findOperationsArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 var findOperations = owner.New("findOperations", owner.Again, (*Fleet).findOperations)
 

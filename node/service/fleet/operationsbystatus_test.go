@@ -71,7 +71,7 @@ func TestAPageByStatusReadsInProportionToItsSize(t *testing.T) {
 			n.operation(id, e, operations.Failed)
 			want = append(want, id)
 		}
-		tally := &readTally{State: n.Store}
+		tally := &readTally{Reader: n.Store}
 		n.env.State = tally
 		for _, revert := range []bool{false, true} {
 			filter := api.OperationFilter{Status: platform.Failed, Revert: revert}

@@ -66,7 +66,7 @@ func onlyActive(filter api.OperationFilter) bool {
 func (v view) streamOf(shard ids.Shard, filter api.OperationFilter, behind ids.Operation) *operationStream {
 	s := stream[ids.Operation](v, shard, wire.ClassOperation, 0)
 	if group, isIndexed := v.indexedGroupOf(filter); isIndexed {
-		s.State = statusindex.Candidates{State: s.State, Group: group, Prefix: s.Prefix}
+		s.State = statusindex.Candidates{Reader: s.State, Group: group, Prefix: s.Prefix}
 	}
 	return bound(s, filter, behind)
 }

@@ -7,6 +7,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
@@ -68,7 +69,7 @@ type moveArgs struct {
 	Tenant string     `json:"tenant"`
 }
 
-func (a moveArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
+func (a moveArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.ID) }
 
 var moveDevice = owner.NewVoid("moveDevice", owner.Again, (*Fleet).moveDevice)
 
@@ -195,7 +196,7 @@ func (f *Fleet) removeReferences(ctx context.Context, refs references) {
 	for i, link := range refs.Links {
 		ends[i] = linkArgs{link.Reverse(), refs.Stamps[i]}
 	}
-	_ = owner.ChangeAll(ctx, f.door, ends, func(end linkArgs) ids.Shard { return end.Shard(f.env) }, func(end linkArgs) error {
+	_ = owner.ChangeAll(ctx, f.door, ends, func(end linkArgs) ids.Shard { return end.Shard(&f.env.Base) }, func(end linkArgs) error {
 		former.tidy(ctx, end.Link, end.Stamp)
 		return nil
 	})
@@ -208,7 +209,7 @@ type releaseArgs struct {
 	Endpoint string `json:"endpoint"`
 }
 
-func (a releaseArgs) Shard(env *endpoint.Env) ids.Shard {
+func (a releaseArgs) Shard(env *nodeenv.Base) ids.Shard {
 	return env.Shards.Of(env.Key.Endpoint(a.Endpoint))
 }
 
@@ -263,7 +264,7 @@ func (f *Fleet) ReleaseAll(ctx context.Context, tenant string) error {
 		for i := range list.Items {
 			names[i].Endpoint = list.Items[i].Endpoint
 		}
-		err = owner.ChangeAll(ctx, f.door, names, func(a releaseArgs) ids.Shard { return a.Shard(f.env) }, func(a releaseArgs) error {
+		err = owner.ChangeAll(ctx, f.door, names, func(a releaseArgs) ids.Shard { return a.Shard(&f.env.Base) }, func(a releaseArgs) error {
 			return unlessGone(releaseEndpoint.Do(ctx, in, a))
 		})
 		if err != nil {

@@ -19,17 +19,17 @@ import (
 
 // countedState counts the records that are read.
 type countedState struct {
-	endpoint.State
+	wire.Reader
 	records atomic.Int64
 }
 
 func (s *countedState) Get(shard ids.Shard, class wire.Class, key, dst []byte) ([]byte, bool, error) {
 	s.records.Add(1)
-	return s.State.Get(shard, class, key, dst)
+	return s.Reader.Get(shard, class, key, dst)
 }
 
 func (s *countedState) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
-	return s.State.Scan(shard, class, from, to, reverse, func(key, value []byte) bool {
+	return s.Reader.Scan(shard, class, from, to, reverse, func(key, value []byte) bool {
 		s.records.Add(1)
 		return f(key, value)
 	})
@@ -49,7 +49,7 @@ const countedDevices, countedGroups, countedMembers = 4000, 300, 10
 
 func inCountedFleet(t *testing.T, test func(t *testing.T, f *countedFleet)) {
 	inTime(t, func(t *testing.T, n *node) {
-		f := &countedFleet{node: n, t: t, counted: &countedState{State: n}}
+		f := &countedFleet{node: n, t: t, counted: &countedState{Reader: n}}
 		n.env.State = f.counted
 		n.state = f.counted
 		n.whole = f.counted

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
@@ -306,7 +307,7 @@ type recoverArgs struct {
 	Unverified endpoint.UnverifiedKeys `json:"unverified,omitempty"`
 }
 
-func (a recoverArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
+func (a recoverArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.ID) }
 
 var recoverDevice = owner.NewVoid("recoverDevice", owner.Again, (*Fleet).recoverDevice)
 

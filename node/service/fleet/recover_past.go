@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
 	"dormouse/node/core/owner"
@@ -39,7 +40,7 @@ type pastArgs struct {
 	Left   time.Time       `json:"left,omitzero"`
 }
 
-func (a pastArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Origin.Device) }
+func (a pastArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.Origin.Device) }
 
 var inheritPast = owner.NewVoid("inheritPast", owner.Again, (*Fleet).inheritPast)
 

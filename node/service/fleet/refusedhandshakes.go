@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/triage"
@@ -19,7 +19,7 @@ type refusalArgs struct {
 
 // Shard returns the shard of the rejected device, whose leader must handle the request. It implements
 // owner.Args.
-func (a refusalArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.Of(a.ID) }
+func (a refusalArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.Of(a.ID) }
 
 var noteRefusal = owner.NewVoid("noteRefusal", owner.Again, (*Fleet).noteRefusal)
 

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -79,7 +80,7 @@ type registerResult struct {
 	HasDetails bool `json:"hasDetails,omitempty"`
 }
 
-func (a registerArgs) Shard(env *endpoint.Env) ids.Shard {
+func (a registerArgs) Shard(env *nodeenv.Base) ids.Shard {
 	return env.Shards.Of(env.Key.Endpoint(a.Endpoint))
 }
 
@@ -277,7 +278,7 @@ type changeRegistrationArgs struct {
 	keyring.Consent
 }
 
-func (a changeRegistrationArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
+func (a changeRegistrationArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.ID) }
 
 var changeRegistration = owner.NewVoid("changeRegistration", owner.Again, (*Fleet).changeRegistration)
 
@@ -335,7 +336,7 @@ type suspendArgs struct {
 	IsForDeletion bool `json:"forDeletion,omitempty"`
 }
 
-func (a suspendArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
+func (a suspendArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.ID) }
 
 var suspendDevice = owner.NewVoid("suspendDevice", owner.Again, (*Fleet).suspend)
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"dormouse/actors/changelog"
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -170,7 +170,7 @@ type linkArgs struct {
 	Stamp groups.Stamp `json:"stamp,omitempty"`
 }
 
-func (a linkArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Link.Object) }
+func (a linkArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.Link.Object) }
 
 // stampResult is the stamp that an end has, or had.
 type stampResult struct {

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/desired"
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -39,7 +40,7 @@ type replacementStepArgs struct {
 	replacement.Step
 }
 
-func (a replacementStepArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
+func (a replacementStepArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.ID) }
 
 func (f *Fleet) replacementStep(ctx context.Context, at owner.Here, a *replacementStepArgs) error {
 	ctx, unlock, err := f.objects.Lock(ctx, objectLock(a.ID)) // an import reads the attributes before it writes them

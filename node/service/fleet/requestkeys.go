@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"time"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
@@ -25,7 +25,7 @@ type requestArgs struct {
 	Completed bool               `json:"completed,omitempty"`
 }
 
-func (a requestArgs) Shard(env *endpoint.Env) ids.Shard {
+func (a requestArgs) Shard(env *nodeenv.Base) ids.Shard {
 	return env.Shards.Of(ids.Endpoint(binary.BigEndian.Uint64(a.Key.Name[:])))
 }
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -75,7 +74,7 @@ const (
 )
 
 // SelectFrom is a turn through a state that has the shard.
-func (f *Fleet) SelectFrom(ctx context.Context, state endpoint.State, q Select) (Selected, error) {
+func (f *Fleet) SelectFrom(ctx context.Context, state wire.Reader, q Select) (Selected, error) {
 	v := f.view
 	v.state, v.whose, v.scope = state, whose{tenant: q.Tenant}, scopeOfRequest(q.Scope)
 	return v.turn(ctx, q)

@@ -19,20 +19,20 @@ import (
 	"dormouse/node/service/fleet/statusindex"
 )
 
-// readTally counts the lookups, seeks and scanned records of a State.
+// readTally counts the lookups, seeks and scanned records of a Reader.
 type readTally struct {
-	endpoint.State
+	wire.Reader
 	reads atomic.Int64
 }
 
 func (r *readTally) Get(s ids.Shard, c wire.Class, key, dst []byte) ([]byte, bool, error) {
 	r.reads.Add(1)
-	return r.State.Get(s, c, key, dst)
+	return r.Reader.Get(s, c, key, dst)
 }
 
 func (r *readTally) Scan(s ids.Shard, c wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
 	r.reads.Add(1)
-	return r.State.Scan(s, c, from, to, reverse, func(key, value []byte) bool { r.reads.Add(1); return f(key, value) })
+	return r.Reader.Scan(s, c, from, to, reverse, func(key, value []byte) bool { r.reads.Add(1); return f(key, value) })
 }
 
 // operationHistory stores operations of one device, with the status that statusAt returns for each position.
@@ -60,7 +60,7 @@ func TestListOfARareStatusReadsLittleOfTheHistory(t *testing.T) {
 			rare := map[int]operations.Status{1000: operations.Failed, 5000: operations.Pending, 9000: operations.Failed}
 			n.operationHistory(tenant, 10_000, func(i int) operations.Status { return cmp.Or(rare[i], operations.Successful) })
 			n.maintainStatusIndex(t)
-			tally := &readTally{State: n.Store}
+			tally := &readTally{Reader: n.Store}
 			n.state, n.env.State = tally, tally
 			for status, want := range map[platform.Status]int{platform.Failed: 2, platform.Pending: 1, platform.Executing: 0} {
 				for i := range 4 {

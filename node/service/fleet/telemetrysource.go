@@ -110,7 +110,7 @@ func deviceName(endpointName string, fragments []byte) string {
 
 // SourcesIn returns the same sources, read from the given state of all shards. The telemetry service uses it to look up
 // the sources of a list together.
-func (f *Fleet) SourcesIn(state endpoint.State) telemetry.Sources {
+func (f *Fleet) SourcesIn(state wire.Reader) telemetry.Sources {
 	in := *f
 	in.state = state
 	return &in

@@ -17,9 +17,9 @@ import (
 // view shows what is committed of what a tenant has.
 type view struct {
 	env   *endpoint.Env
-	state endpoint.State // of all shards; env.State is what is here
+	state wire.Reader // of all shards; env.State is what is here
 
-	whole endpoint.State // of all shards, also where state has one
+	whole wire.Reader // of all shards, also where state has one
 
 	outages *outages            // shared by all views
 	roster  *searchindex.Roster // of what is here, shared too; nil: there is none

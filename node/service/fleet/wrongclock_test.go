@@ -10,7 +10,7 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// trueTime is an endpoint.Clock that knows the true time, whatever the wall clock says.
+// trueTime is an nodeenv.Clock that knows the true time, whatever the wall clock says.
 type trueTime struct{ time.Time }
 
 func (c trueTime) MaintenanceTime(now time.Time) time.Time { return timing.Min(c.Time, now) }

@@ -3,7 +3,6 @@ package groups
 import (
 	"fmt"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -21,7 +20,7 @@ const (
 
 // Graph reads the relations of all shards.
 type Graph struct {
-	State  endpoint.State
+	State  wire.Reader
 	Shards ids.Shards
 }
 

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
@@ -35,7 +35,7 @@ type copyArgs struct {
 	URL    string     `json:"url"`
 }
 
-func (a copyArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Object) }
+func (a copyArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.Object) }
 
 var holdCopy = owner.New("holdCopy", owner.Again, (*Service).holdCopy)
 

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
-	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -26,7 +26,7 @@ import (
 // Options configures a Service. All fields except Targets are required.
 type Options struct {
 	Door   *owner.Door
-	State  endpoint.State // reads any shard, whichever node leads it
+	State  wire.Reader // reads any shard, whichever node leads it
 	Fleet  *fleet.Fleet
 	Logger *slog.Logger
 	// Targets lists the networks from which packages may be fetched, in addition to the public
@@ -48,7 +48,7 @@ type shared struct {
 	runner *owner.Runner
 	*Cache
 	o       Options
-	env     *endpoint.Env
+	env     *nodeenv.Base
 	client  *http.Client
 	fetches *fetches
 
@@ -59,7 +59,7 @@ type shared struct {
 // New creates the firmware image service. The caller must call Run, which performs the service's
 // background work.
 func New(o Options) *Service {
-	s := &Service{shared: &shared{o: o, env: o.Door.Env, client: newClient(o.Targets), fetches: newFetches(), probeSlots: make(chan struct{}, maxProbes)}}
+	s := &Service{shared: &shared{o: o, env: &o.Door.Env.Base, client: newClient(o.Targets), fetches: newFetches(), probeSlots: make(chan struct{}, maxProbes)}}
 	s.Cache = newCache(newDisk(o.CacheDir, o.CacheSize, s.env.Full, o.Logger), s.readPart)
 	s.runner = o.Door.NewMaintenance(owner.Task{Name: "firmware-image-sweep", Every: sweepEvery, Delay: sweepEvery}, s.sweepNow)
 	return s

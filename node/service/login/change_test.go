@@ -304,7 +304,7 @@ func TestAudit(t *testing.T) {
 	}
 }
 
-// hourAhead is the endpoint.Clock of a node whose wall clock has jumped forward by an hour.
+// hourAhead is the nodeenv.Clock of a node whose wall clock has jumped forward by an hour.
 type hourAhead struct{}
 
 func (hourAhead) MaintenanceTime(now time.Time) time.Time { return now.Add(-time.Hour) }

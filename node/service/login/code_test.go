@@ -13,7 +13,7 @@ import (
 
 	"github.com/pquerna/otp/totp"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/jsonobject"
 	"dormouse/node/api"
@@ -30,7 +30,7 @@ func (noSeal) Open(dst, sealed, _ []byte) ([]byte, error) { return append(dst, s
 func (noSeal) Current([]byte) bool                        { return true }
 
 func withFactors(o *options) {
-	o.Sealer = func() endpoint.Sealer { return noSeal{} }
+	o.Sealer = func() nodeenv.Sealer { return noSeal{} }
 }
 
 func (w *world) wantError(err, want error) {
@@ -114,7 +114,7 @@ func TestFactorWhoseSealKeyIsLostMustBeReset(t *testing.T) {
 	var isLost atomic.Bool
 	w := newWorld(t, 1, func(o *options) {
 		withFactors(o)
-		o.Sealer = func() endpoint.Sealer {
+		o.Sealer = func() nodeenv.Sealer {
 			if isLost.Load() {
 				return lostSeal{}
 			}

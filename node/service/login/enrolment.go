@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -19,11 +19,11 @@ func (s *Service) factor(tenant, user string) (f Factor, err error) {
 }
 
 func (s *Service) sealSecret(key []byte, secret string) []byte {
-	return s.o.Sealer().Seal(nil, []byte(secret), endpoint.SealPlace(wire.ClassDefinition, key))
+	return s.o.Sealer().Seal(nil, []byte(secret), nodeenv.SealPlace(wire.ClassDefinition, key))
 }
 
 func (s *Service) openSecret(key []byte, f *Factor) (string, error) {
-	secret, err := s.o.Sealer().Open(nil, f.Secret, endpoint.SealPlace(wire.ClassDefinition, key))
+	secret, err := s.o.Sealer().Open(nil, f.Secret, nodeenv.SealPlace(wire.ClassDefinition, key))
 	if errors.Is(err, seal.ErrKey) {
 		return "", api.Refuse(api.ErrConflict, "The second factor cannot be checked, because its seal key is lost. "+
 			"An administrator must reset the factor.")

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api/access"
@@ -41,7 +41,7 @@ func WithoutRecoveryCodes(key, value []byte) ([]byte, error) {
 
 // Damage is a salvaged system group that may have lost second factors or login policies.
 type Damage struct {
-	State  endpoint.State
+	State  wire.Reader
 	Sealer *seal.Ring
 	Now    time.Time
 	// Touches reports whether a part that is known to be lost overlaps the keys from first to last inclusive.
@@ -92,7 +92,7 @@ func (d Damage) mendTenant(tenant string, users []string, b *wire.Batch, m *Mend
 		hadFactor, isAudited := history.factors[user]
 		isInDoubt := d.Touches(wire.ClassDefinition, key, key) && !history.isCertain(isAudited)
 		if !stored.IsEnrolled() && (hadFactor || isInDoubt) {
-			unknownSecret := d.Sealer.Seal(nil, []byte(rand.Text()), endpoint.SealPlace(wire.ClassDefinition, key))
+			unknownSecret := d.Sealer.Seal(nil, []byte(rand.Text()), nodeenv.SealPlace(wire.ClassDefinition, key))
 			b.Put(wire.ClassDefinition, key, encodeRecord(Factor{Secret: unknownSecret, Enrolled: d.Now}))
 			m.LockedUsers = append(m.LockedUsers, tenant+"/"+user)
 		}

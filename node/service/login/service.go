@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
@@ -35,7 +35,7 @@ type Options struct {
 	// leader of the system group before a tenant gets that ID; it may be nil.
 	ClearTenantName func(ctx context.Context, id string) error
 	// Sealer returns what encrypts the secrets of second factors; without it, nobody can enrol.
-	Sealer func() endpoint.Sealer
+	Sealer func() nodeenv.Sealer
 	// StoredIndex returns the position of this node's replica in the log of the system group. It is nil for a node
 	// without a cluster, whose records are always current.
 	StoredIndex func(context.Context) (uint64, error)

@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api/access"
@@ -23,7 +22,7 @@ type TenantCache struct {
 
 // TenantSources are the dependencies of [TenantCache.Refresh].
 type TenantSources struct {
-	Store endpoint.State // this node's replica of the system group
+	Store wire.Reader // this node's replica of the system group
 	// PostOperations returns the commands that a tenant's devices run after each Register.
 	PostOperations func(tenant string) (string, error)
 	// Forget is called with the stored name of each tenant that has been removed since the previous refresh.

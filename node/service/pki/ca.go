@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -44,7 +45,7 @@ type Authority struct {
 
 	use  AuthorityUse
 	pair KeyPair
-	seal endpoint.Sealer
+	seal nodeenv.Sealer
 }
 
 // AuthorityStore reads and creates the certificate authorities in the system group. Its methods take tenant

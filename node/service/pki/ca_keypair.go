@@ -11,7 +11,7 @@ import (
 	"errors"
 	"fmt"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/internal/util/pemfile"
 	"dormouse/node/api"
 	"dormouse/persistence/seal"
@@ -29,7 +29,7 @@ func NewKey() (crypto.Signer, error) { return ecdsa.GenerateKey(elliptic.P256(),
 
 // SealKeyPair encrypts key, the private key of the first certificate in chain, and returns it with the
 // chain as a KeyPair for storage.
-func SealKeyPair(s endpoint.Sealer, chain []*x509.Certificate, key crypto.Signer) (p KeyPair, err error) {
+func SealKeyPair(s nodeenv.Sealer, chain []*x509.Certificate, key crypto.Signer) (p KeyPair, err error) {
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
 		return p, fmt.Errorf("ca: cannot store a key: %w", err)
@@ -68,7 +68,7 @@ var errOtherSealKey = api.Refuse(api.ErrConflict, "The certificate's private key
 
 // OpenKey decrypts and returns the private key. It returns api.ErrConflict if none of this node's keys
 // for stored secrets (seal keys) can decrypt it.
-func (p *KeyPair) OpenKey(s endpoint.Sealer) (crypto.Signer, error) {
+func (p *KeyPair) OpenKey(s nodeenv.Sealer) (crypto.Signer, error) {
 	der, err := s.Open(nil, p.Key, p.associatedData())
 	if err != nil {
 		return nil, errOtherSealKey
@@ -79,7 +79,7 @@ func (p *KeyPair) OpenKey(s endpoint.Sealer) (crypto.Signer, error) {
 // Reseal re-encrypts the private key with the current seal key, the key that protects stored secrets. The
 // result changed is false if the private key was already encrypted with that seal key. It is also false if the
 // private key's own seal key is lost, so that an unusable key does not hold up a rotation of the seal keys.
-func (p *KeyPair) Reseal(s endpoint.Sealer) (changed bool, err error) {
+func (p *KeyPair) Reseal(s nodeenv.Sealer) (changed bool, err error) {
 	if s.Current(p.Key) {
 		return false, nil
 	}

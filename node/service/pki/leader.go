@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
@@ -29,7 +29,7 @@ type leaderArgs struct {
 }
 
 // Shard implements owner.Args.
-func (leaderArgs) Shard(*endpoint.Env) ids.Shard { return ids.System }
+func (leaderArgs) Shard(*nodeenv.Base) ids.Shard { return ids.System }
 
 var readDefinitionsMark = owner.New("readDefinitionsMark", owner.Again, func(s *Service, ctx context.Context, at owner.Here, _ *leaderArgs) (mark []byte, err error) {
 	err = s.o.Group.Turn(ctx, at, nil, func(c *system.Change) error { // a transaction sees everything that was committed

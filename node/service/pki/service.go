@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 	"dormouse/internal/util/pemfile"
 	"dormouse/node/api"
@@ -62,7 +63,7 @@ var certificateKind = system.NewKind("trustedCertificate", access.TenantAdmin, m
 type Options struct {
 	Group *system.Group
 	Env   *endpoint.Env
-	State endpoint.State // reads records from all shards
+	State wire.Reader // reads records from all shards
 	// Register creates a device in the tenant with the given stored name. It returns
 	// api.ErrConflict if any tenant already has a device of that name, and api.ErrLimit if the
 	// tenant's quota is reached.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
@@ -39,7 +40,7 @@ func (s *Service) EndOf(p *Proof, now time.Time) time.Time {
 // ReadProof extracts and decrypts the Proof of a device's DTLS session from the device's contact record (the
 // stored record that is rewritten for every message). The result found is false if the device has no session,
 // or if the session uses a pre-shared key.
-func ReadProof(state endpoint.State, shard ids.Shard, seal endpoint.Sealer, key, record []byte) (p Proof, found bool, err error) {
+func ReadProof(state wire.Reader, shard ids.Shard, seal nodeenv.Sealer, key, record []byte) (p Proof, found bool, err error) {
 	var contact endpoint.Contact
 	if err := contact.Parse(record); err != nil || contact.KeyPair == 0 {
 		return p, false, err
@@ -49,7 +50,7 @@ func ReadProof(state endpoint.State, shard ids.Shard, seal endpoint.Sealer, key,
 
 // sessionProof is ReadProof for a contact record that has been parsed.
 func sessionProof(
-	state endpoint.State, shard ids.Shard, seal endpoint.Sealer, key []byte, contact *endpoint.Contact,
+	state wire.Reader, shard ids.Shard, seal nodeenv.Sealer, key []byte, contact *endpoint.Contact,
 ) (p Proof, found bool, err error) {
 	if err := contact.LoadSecret(state, shard, key); err != nil {
 		return p, false, err
@@ -65,7 +66,7 @@ func sessionProof(
 // ReadLastProof is like ReadProof, but falls back to the device's last handshake if the device has no session. That
 // is the case whenever a device on TLS is disconnected. It finds nothing while the device is suspended, or while its
 // security mode uses no certificate.
-func ReadLastProof(state endpoint.State, shard ids.Shard, seal endpoint.Sealer, key, record []byte) (p Proof, found bool, err error) {
+func ReadLastProof(state wire.Reader, shard ids.Shard, seal nodeenv.Sealer, key, record []byte) (p Proof, found bool, err error) {
 	var contact endpoint.Contact
 	if err := contact.Parse(record); err != nil || contact.KeyPair == 0 {
 		return p, false, err

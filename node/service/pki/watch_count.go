@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
@@ -81,7 +81,7 @@ type countArgs struct {
 }
 
 // Shard returns the shard whose leader must serve the call. It implements owner.Args.
-func (a countArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a countArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 var countCertificates = owner.New("countCertificates", owner.Again, (*Watch).countShard)
 

@@ -6,8 +6,8 @@ import (
 	"runtime"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/platform"
+	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
 )
 
@@ -22,8 +22,8 @@ func SessionPath(id string) string { return platform.ObjectsPath + "/" + id + "/
 // WatchOptions configure a Watch. All fields are required.
 type WatchOptions struct {
 	Door        *owner.Door
-	Local       endpoint.State // this node's store
-	State       endpoint.State // reads records from all shards
+	Local       wire.Reader // this node's store
+	State       wire.Reader // reads records from all shards
 	Trust       *Service
 	Servers     func() (ServerSet, error) // returns the server certificates; must not create any
 	ESTValidity time.Duration

@@ -54,7 +54,7 @@ func newWatched(t *testing.T, estValidity time.Duration) *watched {
 }
 
 type countedState struct {
-	endpoint.State
+	wire.Reader
 	w *watched
 }
 
@@ -64,7 +64,7 @@ func (s countedState) Scan(shard ids.Shard, class wire.Class, from, to []byte, r
 	if s.w.scans++; s.w.lost && shard == 0 {
 		return errDisk
 	}
-	return s.State.Scan(shard, class, from, to, reverse, f)
+	return s.Reader.Scan(shard, class, from, to, reverse, f)
 }
 
 func (w *watched) Alarms(_ context.Context, f api.AlarmFilter, _ api.Page) (list api.List[platform.Alarm], _ error) {

@@ -67,7 +67,7 @@ func (w *world) read() error {
 }
 
 type failingState struct {
-	endpoint.State
+	wire.Reader
 	w *world
 }
 
@@ -75,7 +75,7 @@ func (s failingState) Get(shard ids.Shard, class wire.Class, key, dst []byte) ([
 	if err := s.w.read(); err != nil {
 		return nil, false, err
 	}
-	return s.State.Get(shard, class, key, dst)
+	return s.Reader.Get(shard, class, key, dst)
 }
 
 type failingGroup struct {

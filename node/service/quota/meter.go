@@ -12,7 +12,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
@@ -37,7 +36,7 @@ const (
 // A Meter counts the bytes that tenants store in this node's replicas. It caches each count until a
 // write may have changed it. Its methods may be called concurrently.
 type Meter struct {
-	state    endpoint.State
+	state    wire.Reader
 	changes  [][len(parts)]changeCounter // indexed by shard; the last entry is the system group
 	watching atomic.Bool                 // true if counts are cached, so that writes must be tracked
 	wake     chan struct{}
@@ -81,7 +80,7 @@ type shardCount struct {
 }
 
 // NewMeter returns a Meter that counts the records in this node's local store.
-func NewMeter(state endpoint.State, shards ids.Shards) *Meter {
+func NewMeter(state wire.Reader, shards ids.Shards) *Meter {
 	return &Meter{
 		state: state, changes: make([][len(parts)]changeCounter, shards+1),
 		wake: make(chan struct{}, 1), tenants: map[place]*tenantCounts{},

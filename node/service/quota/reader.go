@@ -8,7 +8,6 @@ import (
 	"errors"
 	"slices"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
@@ -26,11 +25,11 @@ const (
 var errLarge = errors.New("quota: too many records to count now")
 
 // A reader adds up the sizes of records in one shard, and tracks the work that this takes. It
-// implements endpoint.State, but always reads its own shard regardless of the shard argument. After the
+// implements wire.Reader, but always reads its own shard regardless of the shard argument. After the
 // first error, it scans no further records.
 type reader struct {
 	ctx     context.Context
-	state   endpoint.State
+	state   wire.Reader
 	shard   ids.Shard
 	maxWork int64
 
@@ -43,13 +42,13 @@ type reader struct {
 
 func (r *reader) fail(err error) { r.err = cmp.Or(r.err, err) }
 
-// Get implements endpoint.State.
+// Get implements wire.Reader.
 func (r *reader) Get(_ ids.Shard, class wire.Class, key, dst []byte) ([]byte, bool, error) {
 	r.work += recordsPerSeek
 	return r.state.Get(r.shard, class, key, dst)
 }
 
-// Scan implements endpoint.State. It stores any error in the reader and always returns nil.
+// Scan implements wire.Reader. It stores any error in the reader and always returns nil.
 func (r *reader) Scan(_ ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
 	r.scan(class, from, to, reverse, f)
 	return nil

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -99,7 +99,7 @@ type countArgs struct {
 }
 
 // Shard returns the shard whose leader must serve the call. It implements owner.Args.
-func (a countArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a countArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 var countStoredBytes = owner.New("countStoredBytes", owner.Again,
 	func(s *Service, ctx context.Context, _ owner.Here, a *countArgs) (shardCount, error) {

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/sealedrecord"
@@ -20,7 +21,7 @@ import (
 // Source reads one tenant's devices from a backup. It is safe for concurrent use if Records is.
 type Source struct {
 	Records wire.Reader
-	Seal    endpoint.Sealer
+	Seal    nodeenv.Sealer
 	Key     ids.Key
 	Shards  ids.Shards
 	Time    time.Time // of the backup
@@ -71,7 +72,7 @@ func (s *Source) object(id ids.Object) (m platform.ManagedObject, record []byte,
 	}
 	sealed, _ := sealedrecord.Cut(record)
 	if sealed != nil {
-		record, err = s.Seal.Open(nil, sealed, endpoint.SealPlace(wire.ClassObject, wire.ObjectKey(id)))
+		record, err = s.Seal.Open(nil, sealed, nodeenv.SealPlace(wire.ClassObject, wire.ObjectKey(id)))
 		if err != nil {
 			return m, nil, err
 		}

@@ -19,7 +19,7 @@ func (a alone) Read(_ ids.Shard, done func(error))                         { a <
 func (alone) Call(context.Context, ids.Node, byte, []byte) ([]byte, error) { panic("a call") }
 
 // empty is a store.
-type empty struct{ endpoint.State }
+type empty struct{ wire.Reader }
 
 func (empty) Get(_ ids.Shard, _ wire.Class, _, dst []byte) ([]byte, bool, error) {
 	return dst, false, nil
@@ -35,7 +35,7 @@ func BenchmarkGet(b *testing.B) {
 		}
 	}()
 	state := New(owner.NewDoor(owner.Options{Cluster: a, Env: &endpoint.Env{State: empty{}, Shards: 1}, Logger: slog.New(slog.DiscardHandler)})).State()
-	for name, s := range map[string]endpoint.State{"alone": state, "of a request": state.Request()} {
+	for name, s := range map[string]wire.Reader{"alone": state, "of a request": state.Request()} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {

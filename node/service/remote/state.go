@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
@@ -46,8 +45,8 @@ type request struct {
 const here ids.Node = 0
 
 var (
-	_ endpoint.State = State{}
-	_ fleet.Finder   = State{}
+	_ wire.Reader  = State{}
+	_ fleet.Finder = State{}
 )
 
 // State is the records of the whole cluster.
@@ -55,7 +54,7 @@ func (r *Router) State() State { return State{r: r} }
 
 // Request is a State for reads one after another that show at least what was
 // committed before the call: one barrier for each shard, not for each read.
-func (s State) Request() endpoint.State {
+func (s State) Request() wire.Reader {
 	return State{s.r, &request{passed: map[ids.Shard]ids.Node{}}}
 }
 
@@ -84,7 +83,7 @@ func (r *Router) bounded() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(r.life, owner.Patience)
 }
 
-// Get implements endpoint.State.
+// Get implements wire.Reader.
 func (s State) Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error) {
 	if s.runningTask() == nil {
 		return s.getAlone(shard, class, key, dst)
@@ -171,7 +170,7 @@ func (r *Router) serveGet(ctx context.Context, request, dst []byte) (ids.Shard, 
 	return q.shard, append(append(dst, 1), value...), nil
 }
 
-// Scan implements endpoint.State. What is led elsewhere comes in chunks: what
+// Scan implements wire.Reader. What is led elsewhere comes in chunks: what
 // comes or goes meanwhile may be met or not.
 func (s State) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
 	q := scanRequest{shard: shard, class: class, reverse: reverse, limit: firstRecords, from: from, to: to}

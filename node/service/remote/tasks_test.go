@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -31,7 +30,7 @@ func (w *world) putNumbers(n, padding int) (numbers []int) {
 }
 
 // readNumber reads a record with a get, and then again with a scan that depends on the result.
-func readNumber(state endpoint.State, i int) (number int, err error) {
+func readNumber(state wire.Reader, i int) (number int, err error) {
 	value, found, err := state.Get(ids.Shard(i%shards), wire.ClassValue, numberKey(i), nil)
 	if number = -1; found {
 		err = state.Scan(ids.Shard(i%shards), wire.ClassValue, value[:8], wire.PrefixEnd(value[:8]), false, func(key, _ []byte) bool {

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -37,8 +37,8 @@ var kind = system.NewKind("retention rule", access.TenantAdmin, maxRules, func(r
 // Stores gives access to the data that a change of retention can affect. Its functions take and return the names of
 // tenants, rather than their stored form.
 type Stores struct {
-	Env       *endpoint.Env
-	State     endpoint.State // reads any shard
+	Env       *nodeenv.Base
+	State     wire.Reader // reads any shard
 	Telemetry func(tenant string) *telemetry.Service
 	IsGroup   func(tenant string, id ids.Object) (bool, error)
 	TenantOf  func(ids.Object) (string, error) // returns "" if the object does not exist

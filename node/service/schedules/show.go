@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/command"
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -88,7 +88,7 @@ func (s *Service) addState(one *Schedule, d *definition, names *selections.Binde
 		return nil
 	}
 	if s.door.Env.DistrustsClock(time.Now()) {
-		one.Warnings = append(one.Warnings, endpoint.WaitsForClock)
+		one.Warnings = append(one.Warnings, nodeenv.WaitsForClock)
 	}
 	one.State = Active
 	one.Reason, err = s.obstacleOf(d, names)

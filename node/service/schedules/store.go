@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/campaigns"
@@ -20,7 +19,7 @@ const (
 // history reads and writes the progress and the runs of one schedule in its tenant's home shard.
 type history struct {
 	jobs  *campaigns.Store
-	state endpoint.State
+	state wire.Reader
 	id    int64
 }
 

@@ -6,14 +6,14 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/actors/command"
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
 	"dormouse/node/core/system"
 )
 
 func postOperationsPlace(tenant string) []byte {
-	return endpoint.SealPlace(wire.ClassDefinition, []byte(tenant+"\x00postOperations"))
+	return nodeenv.SealPlace(wire.ClassDefinition, []byte(tenant+"\x00postOperations"))
 }
 
 // recordOf returns the record that stores a tenant's post-registration commands. If they write a secret, the record has

@@ -7,8 +7,8 @@ import (
 	"errors"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -220,7 +220,7 @@ type deviceArgs struct {
 }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
-func (a deviceArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Device) }
+func (a deviceArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.Device) }
 
 var activeAlarms = owner.New("activeAlarms", owner.Again, (*Service).activeAlarms)
 

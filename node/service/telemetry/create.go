@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -34,7 +34,7 @@ type newArgs struct {
 func (a newArgs) HasKey() bool { return a.Resumes || !a.Key.IsZero() }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
-func (a newArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Device) }
+func (a newArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.Device) }
 
 var createMeasurements = owner.New("createMeasurements", owner.Keyed, (*Service).createMeasurements)
 
@@ -175,7 +175,7 @@ func (a keyArgs) key() series.Key {
 }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
-func (a keyArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.key().Device) }
+func (a keyArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.key().Device) }
 
 // deleteArgs are the arguments of a call that deletes one measurement.
 type deleteArgs struct {
@@ -225,7 +225,7 @@ type removeArgs struct {
 }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
-func (a removeArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Device) }
+func (a removeArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.Device) }
 
 var (
 	removeMeasurements = owner.New("removeMeasurements", owner.Again, (*Service).removeMeasurements)
@@ -269,7 +269,7 @@ type spanArgs struct {
 }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
-func (a spanArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a spanArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 var measuringDevices = owner.New("measuringDevices", owner.Again, (*Service).measuringDevices)
 

@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -109,7 +109,7 @@ type expiringArgs struct {
 }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
-func (a expiringArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a expiringArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 var countExpiring = owner.New("countExpiring", owner.Again, (*Service).countExpiring)
 

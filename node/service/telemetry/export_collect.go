@@ -7,7 +7,6 @@ import (
 	"slices"
 	"sync"
 
-	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
@@ -67,7 +66,7 @@ func (s *Service) readBlock(ctx context.Context, _ owner.Here, a *blockArgs) (bl
 }
 
 // addNames adds the names of a block's devices, and returns their total length.
-func (s *Service) addNames(b *block, state endpoint.State) (bytes int, err error) {
+func (s *Service) addNames(b *block, state wire.Reader) (bytes int, err error) {
 	sources := s.sourcesIn(state)
 	b.Names = make([]string, len(b.Devices))
 	b.Endpoints = make([]string, len(b.Devices))

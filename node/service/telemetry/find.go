@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -39,7 +39,7 @@ type findArgs struct {
 func (a *findArgs) usesIndex() bool { return a.Device == 0 && a.Devices == nil && !a.Count }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
-func (a findArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a findArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 // part is one shard's contribution to a list of measurements.
 type part struct {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -23,7 +22,7 @@ const maxMemberLookups = 512
 // it is one of the groups, or if one of the groups is among its asset parents. A nil *groupMembers contains every
 // source.
 type groupMembers struct {
-	state  endpoint.State
+	state  wire.Reader
 	shard  ids.Shard
 	groups []ids.Object // sorted
 
@@ -33,7 +32,7 @@ type groupMembers struct {
 }
 
 // newGroupMembers returns the members of the groups in a shard, or nil if the list of groups is empty.
-func newGroupMembers(state endpoint.State, shard ids.Shard, groups []ids.Object) *groupMembers {
+func newGroupMembers(state wire.Reader, shard ids.Shard, groups []ids.Object) *groupMembers {
 	if len(groups) == 0 {
 		return nil
 	}

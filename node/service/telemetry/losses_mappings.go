@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/wire"
@@ -78,7 +79,7 @@ type objectArgs struct {
 }
 
 // Shard returns the shard whose leader must serve the call. It implements owner.Args.
-func (a objectArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a objectArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 var tenantsWithObject = owner.New("tenantsWithObject", owner.Again, (*Losses).scanForObject)
 

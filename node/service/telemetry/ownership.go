@@ -7,6 +7,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
@@ -70,7 +71,7 @@ type shardArgs struct {
 }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
-func (a shardArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a shardArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 var dropTenantData = owner.NewVoid("dropTenantData", owner.Again, (*Service).dropTenantData)
 

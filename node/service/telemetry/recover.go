@@ -6,8 +6,8 @@ import (
 	"io"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -38,7 +38,7 @@ type recoverArgs struct {
 }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
-func (a recoverArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Device) }
+func (a recoverArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.Device) }
 
 var recoverReports = owner.New("recoverReports", owner.Again, (*Service).recoverReports)
 

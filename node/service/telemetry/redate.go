@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -44,7 +44,7 @@ var redateMeasurements = owner.New("redateMeasurements", owner.Again, (*Service)
 // more than a day in the future, and can be repeated.
 func (s *Service) Redate(ctx context.Context, from, to time.Time, ahead time.Duration) (failed error) {
 	began := unix(from, 0)
-	from = timing.Max(from.Add(-maxRelativeAge), s.Env.RecordTime(time.Now()).Add(endpoint.MaxClockLead))
+	from = timing.Max(from.Add(-maxRelativeAge), s.Env.RecordTime(time.Now()).Add(nodeenv.MaxClockLead))
 	if !from.Before(to) {
 		return nil
 	}

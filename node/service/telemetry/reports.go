@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -60,7 +60,7 @@ func (a *reportArgs) withManyDevicesAsFilter() *reportArgs {
 }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
-func (a reportArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a reportArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 // reports is one shard's contribution to a list of events or alarms.
 type reports struct {

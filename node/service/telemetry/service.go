@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
+	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/core/listing"
 	"dormouse/node/core/owner"
@@ -52,7 +53,7 @@ type Staged interface {
 type Options struct {
 	Door  *owner.Door
 	Env   *endpoint.Env
-	State endpoint.State // reads any shard; nil means Env.State
+	State wire.Reader // reads any shard; nil means Env.State
 	// Snapshot returns a consistent snapshot of Env.State for a reader. If Snapshot is nil, readers use
 	// Env.State directly.
 	Snapshot func() (Snapshot, error)
@@ -150,7 +151,7 @@ func (s *Service) place(id ids.Object) (p history.Place, found bool, err error) 
 	return s.placeIn(s.local(), id)
 }
 
-func (s *Service) placeIn(state endpoint.State, id ids.Object) (p history.Place, found bool, err error) {
+func (s *Service) placeIn(state wire.Reader, id ids.Object) (p history.Place, found bool, err error) {
 	shard := s.Env.Shards.OfObject(id)
 	t, found, err := history.TenantOf(state, shard, s.tenant)
 	return history.Place{State: state, Shard: shard, Tenant: t, Device: id}, found, err

@@ -5,13 +5,13 @@ import (
 	"context"
 	"io"
 
-	"dormouse/actors/endpoint"
+	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
 )
 
 // Snapshot is a read-only view of this node's store at one point in time. It must be closed after use.
 type Snapshot interface {
-	endpoint.State
+	wire.Reader
 	io.Closer
 }
 
@@ -36,7 +36,7 @@ func onSnapshot[A, R any](read func(*Service, context.Context, owner.Here, *A) (
 
 // local returns the state from which to read the shards that this node leads: the current call's
 // snapshot if there is one, and otherwise the live store.
-func (s *Service) local() endpoint.State {
+func (s *Service) local() wire.Reader {
 	if s.frozen != nil {
 		return s.frozen
 	}

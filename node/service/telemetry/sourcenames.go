@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/core/listing"
 )
@@ -25,8 +25,8 @@ func (s *Service) request() *Service {
 }
 
 // sourcesIn returns the service's sources, read from the given state if they support that.
-func (s *Service) sourcesIn(state endpoint.State) Sources {
-	if sources, canShare := s.Sources.(interface{ SourcesIn(endpoint.State) Sources }); canShare {
+func (s *Service) sourcesIn(state wire.Reader) Sources {
+	if sources, canShare := s.Sources.(interface{ SourcesIn(wire.Reader) Sources }); canShare {
 		return sources.SourcesIn(state)
 	}
 	return s.Sources

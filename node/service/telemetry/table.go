@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -67,7 +67,7 @@ type tableArgs struct {
 }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
-func (a tableArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Device) }
+func (a tableArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.Device) }
 
 var seriesTable = owner.New("seriesTable", owner.Again, onSnapshot((*Service).seriesTable))
 

@@ -186,7 +186,7 @@ func TestDeviceLeavesItsCampaigns(t *testing.T) {
 
 // countedReads counts the reads of the records of campaigns.
 type countedReads struct {
-	endpoint.State
+	wire.Reader
 	n int
 }
 
@@ -194,19 +194,19 @@ func (s *countedReads) Get(shard ids.Shard, class wire.Class, key, dst []byte) (
 	if class == wire.ClassCampaigns || class == wire.ClassBulk {
 		s.n++
 	}
-	return s.State.Get(shard, class, key, dst)
+	return s.Reader.Get(shard, class, key, dst)
 }
 
 func (s *countedReads) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
 	if class == wire.ClassCampaigns || class == wire.ClassBulk {
 		s.n++
 	}
-	return s.State.Scan(shard, class, from, to, reverse, f)
+	return s.Reader.Scan(shard, class, from, to, reverse, f)
 }
 
 func TestDeviceOutsideCampaignsReadsNothingOfThem(t *testing.T) {
 	play(t, "before and after", sleeper, func(w *campaignWorld) {
-		reads := &countedReads{State: w.disk}
+		reads := &countedReads{Reader: w.disk}
 		w.env.State = reads
 		live := func(version string) {
 			reads.n = 0

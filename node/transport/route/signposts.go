@@ -9,6 +9,7 @@ import (
 
 	"dormouse/actors/client"
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	coreowner "dormouse/node/core/owner"
@@ -116,7 +117,7 @@ type findArgs struct {
 }
 
 // Shard implements owner.Args.
-func (a findArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+func (a findArgs) Shard(*nodeenv.Base) ids.Shard { return a.In }
 
 var findUnusedMethod = coreowner.New("findUnusedSignposts", coreowner.Again, (*Sweeper).findUnusedHere)
 

@@ -33,7 +33,7 @@ const (
 // endpoint IDs at once, from the local store. It does not track changes, because an outdated result only puts
 // a request into the wrong tenant's queue.
 type TenantCache struct {
-	State  endpoint.State
+	State  wire.Reader
 	Shards ids.Shards
 
 	ranges sync.Map // maps idRange to *owners

@@ -20,7 +20,7 @@ const oddShards ids.Shards = 3
 
 // registrations is a store that counts its scans.
 type registrations struct {
-	endpoint.State // Get is not to be called
+	wire.Reader // Get is not to be called
 
 	tenants map[ids.Endpoint]string
 	failure error

@@ -32,7 +32,7 @@ func (w *world) rewrite(class wire.Class, change func(key, record []byte) []byte
 
 func (w *world) neededPackages() (n int) {
 	for shard := range ids.Shard(w.Env.Shards) {
-		w.ok(campaigns.EachRollout(w.Env, w.Env.State, shard, time.Now(), func(campaigns.Rollout) { n++ }))
+		w.ok(campaigns.EachRollout(&w.Env.Base, w.Env.State, shard, time.Now(), func(campaigns.Rollout) { n++ }))
 	}
 	return n
 }

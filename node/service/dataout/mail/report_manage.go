@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -212,7 +212,7 @@ func (s *Reports) present(names *selections.Binder, d *definition) (Report, erro
 		} else if p.Waits > 0 && p.Period == next.period.label && p.Period != p.LastPeriod {
 			r.State = ReportWaiting
 		} else if s.door.Env.DistrustsClock(wall) {
-			r.LastError = newProblem(wall.UTC(), endpoint.WaitsForClock)
+			r.LastError = newProblem(wall.UTC(), nodeenv.WaitsForClock)
 		}
 	}
 	return r, nil

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
@@ -37,7 +37,7 @@ type claim struct {
 }
 
 // Shard implements owner.Args.
-func (c claim) Shard(env *endpoint.Env) ids.Shard {
+func (c claim) Shard(env *nodeenv.Base) ids.Shard {
 	return ids.Shard(crc32.ChecksumIEEE([]byte(c.Subscriber)) % uint32(env.Shards))
 }
 

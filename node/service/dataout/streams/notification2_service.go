@@ -8,8 +8,8 @@ import (
 	"strings"
 	"sync"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/codec/wire"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -41,7 +41,7 @@ type NotificationOptions struct {
 	Group *system.Group
 	Log   *feed.Log
 	// State reads any shard, regardless of which node is its leader.
-	State endpoint.State
+	State wire.Reader
 	Hub   *Hub
 	Seal  *seal.Ring
 }

@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"dormouse/actors/changelog"
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
+	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
@@ -30,7 +31,7 @@ const requestTimeout = 20 * time.Second
 type RealtimeOptions struct {
 	Door *owner.Door
 	// State reads any shard, regardless of which node is its leader.
-	State endpoint.State
+	State wire.Reader
 	Hub   *Hub
 }
 
@@ -42,7 +43,7 @@ type Realtime struct {
 
 type shared struct {
 	o         RealtimeOptions
-	env       *endpoint.Env
+	env       *nodeenv.Base
 	sweeper   *owner.Runner
 	locks     []chan struct{} // one lock per shard; see write
 	edits     editSignals
@@ -51,7 +52,7 @@ type shared struct {
 
 // NewRealtime returns a realtime notification service with the given dependencies.
 func NewRealtime(o RealtimeOptions) *Realtime {
-	s := &Realtime{shared: &shared{o: o, env: o.Door.Env}}
+	s := &Realtime{shared: &shared{o: o, env: &o.Door.Env.Base}}
 	for range s.env.Shards {
 		s.locks = append(s.locks, make(chan struct{}, 1))
 	}

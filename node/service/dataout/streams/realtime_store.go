@@ -8,7 +8,6 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api/access"
@@ -36,7 +35,7 @@ func (s *Realtime) load(id clientID) (*session, error) {
 	return readSession(s.o.State, id.shard(s.env.Shards), id.key())
 }
 
-func readSession(state endpoint.State, shard ids.Shard, key []byte) (*session, error) {
+func readSession(state wire.Reader, shard ids.Shard, key []byte) (*session, error) {
 	value, found, err := state.Get(shard, wire.ClassRealtime, key, nil)
 	if err != nil || !found {
 		return nil, cmp.Or(err, errUnknownClient)

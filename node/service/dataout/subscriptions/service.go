@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
 	"dormouse/node/core/outbound"
 	"dormouse/node/core/owner"
@@ -24,7 +25,7 @@ type Options struct {
 	Door  *owner.Door // routes calls to shard leaders; its Env has the local store and encrypts secrets
 	Group *system.Group
 	Log   *feed.Log
-	State endpoint.State // reads any shard, on whichever node holds it
+	State wire.Reader // reads any shard, on whichever node holds it
 	Guard *outbound.Guard
 	Node  string       // this node's name, unique in the cluster
 	Mail  *mail.Server // nil if the operator has not configured a mail server

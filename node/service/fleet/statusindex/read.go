@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"math"
 
-	"dormouse/actors/endpoint"
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -13,20 +12,20 @@ import (
 // maxPassed is how many other operations a scan steps over before it seeks the next candidate instead.
 const maxPassed = 8
 
-// Candidates is a view of State whose scans visit only the candidates of a group. It is for ranges whose keys consist of
+// Candidates is a view of Reader whose scans visit only the candidates of a group. It is for ranges whose keys consist of
 // Prefix and an operation ID, such as the operations themselves or a tenant's index of them. A scan must specify its
 // lower bound.
 type Candidates struct {
-	endpoint.State
+	wire.Reader
 	Group  Group
 	Prefix []byte
 }
 
 func (c Candidates) key(id ids.Operation) []byte { return id.Append(bytes.Clone(c.Prefix)) }
 
-// Scan implements endpoint.State.
+// Scan implements wire.Reader.
 func (c Candidates) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, visit func(key, value []byte) bool) error {
-	last, err := operations.LastIndexed(c.State, shard)
+	last, err := operations.LastIndexed(c.Reader, shard)
 	low, high := idOf(from), ids.Operation(math.MaxUint64)
 	if len(to) == len(from) {
 		high = idOf(to)
@@ -40,7 +39,7 @@ func (c Candidates) Scan(shard ids.Shard, class wire.Class, from, to []byte, rev
 		case isIndexed:
 			err = c.scanIndexed(shard, class, span{low, split, reverse}, visitAndNote)
 		case split < high:
-			err = c.State.Scan(shard, class, c.key(split), c.key(high), reverse, visitAndNote)
+			err = c.Reader.Scan(shard, class, c.key(split), c.key(high), reverse, visitAndNote)
 		}
 	}
 	return err
@@ -81,7 +80,7 @@ func (c Candidates) scanIndexed(shard ids.Shard, class wire.Class, rest span, vi
 	var ahead []ids.Operation
 	for mustSeek := true; mustSeek && rest.low < rest.high; {
 		if len(ahead) == 0 {
-			err = c.State.Scan(shard, wire.ClassOperationIndex, c.Group.key(rest.low), c.Group.key(rest.high), rest.reverse, func(key, _ []byte) bool {
+			err = c.Reader.Scan(shard, wire.ClassOperationIndex, c.Group.key(rest.low), c.Group.key(rest.high), rest.reverse, func(key, _ []byte) bool {
 				ahead = append(ahead, idOf(key))
 				return len(ahead) < readAhead
 			})
@@ -92,7 +91,7 @@ func (c Candidates) scanIndexed(shard ids.Shard, class wire.Class, rest span, vi
 		rest.skipTo(ahead[0])
 		mustSeek = false
 		passed := 0
-		err = c.State.Scan(shard, class, c.key(rest.low), c.key(rest.high), rest.reverse, func(key, value []byte) bool {
+		err = c.Reader.Scan(shard, class, c.key(rest.low), c.key(rest.high), rest.reverse, func(key, value []byte) bool {
 			id := idOf(key)
 			for rest.skipTo(id); len(ahead) > 0 && !rest.contains(ahead[0]); {
 				ahead = ahead[1:]

@@ -6,7 +6,7 @@ import (
 	"encoding/binary"
 	"time"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -64,14 +64,14 @@ func Tasks(door *owner.Door) []*owner.Runner {
 	}
 	task := owner.Task{Name: "operation-index", Every: time.Minute, Delay: time.Minute}
 	return []*owner.Runner{
-		door.NewMaintenance(task, func(ctx context.Context, at owner.Here) error { return extend(ctx, door.Env, at) }),
+		door.NewMaintenance(task, func(ctx context.Context, at owner.Here) error { return extend(ctx, &door.Env.Base, at) }),
 		pruner("unfinished-index-sweep", time.Hour, Unfinished), pruner("failed-index-sweep", 24*time.Hour, NotSuccessful),
 	}
 }
 
 // extend examines the operations that are newer than the index. It leaves out a remainder of less than one step, which
 // is cheap to scan, so a quiet shard writes nothing.
-func extend(ctx context.Context, env *endpoint.Env, at owner.Here) error {
+func extend(ctx context.Context, env *nodeenv.Base, at owner.Here) error {
 	last, err := operations.LastIndexed(env.State, at.Shard())
 	if err != nil {
 		return err
@@ -105,7 +105,7 @@ func extend(ctx context.Context, env *endpoint.Env, at owner.Here) error {
 }
 
 // prune deletes the entries of a group's candidates that have left the group or have been deleted.
-func prune(ctx context.Context, state endpoint.State, at owner.Here, g Group) error {
+func prune(ctx context.Context, state wire.Reader, at owner.Here, g Group) error {
 	return owner.SweepPrefix(ctx, state, at.Shard(), wire.ClassOperationIndex, []byte{byte(g)}, func(entries []owner.ScannedRecord) error {
 		var b wire.Batch
 		for _, entry := range entries {
@@ -125,7 +125,7 @@ func prune(ctx context.Context, state endpoint.State, at owner.Here, g Group) er
 }
 
 // readStatus returns the status of an operation. An import that has no operation yet counts as pending.
-func readStatus(state endpoint.State, id ids.Operation) (status operations.Status, exists bool, err error) {
+func readStatus(state wire.Reader, id ids.Operation) (status operations.Status, exists bool, err error) {
 	record, exists, err := state.Get(id.Shard(), wire.ClassOperation, wire.OperationKey(id), nil)
 	if err != nil || exists {
 		return statusOf(record), exists, err

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/node/api"
@@ -24,7 +24,7 @@ type Devices struct {
 }
 
 // Shard implements owner.Args.
-func (d Devices) Shard(*endpoint.Env) ids.Shard { return d.In }
+func (d Devices) Shard(*nodeenv.Base) ids.Shard { return d.In }
 
 // Request asks the leader of a shard to aggregate a series over some of its devices and to return the
 // result as a Part (docs/formats/calls.md).

@@ -19,7 +19,7 @@ import (
 	"dormouse/node/service/telemetry"
 )
 
-// Node is an in-memory test node that implements endpoint.State and owner.Gate. It commits every write
+// Node is an in-memory test node that implements wire.Reader and owner.Gate. It commits every write
 // immediately.
 type Node struct {
 	*telemetry.Service
@@ -41,7 +41,7 @@ type Node struct {
 
 // Disk is the part of a persistence/store that a Node needs to keep its records on disk.
 type Disk interface {
-	endpoint.State
+	wire.Reader
 	Commit(batches []wire.ShardBatch, sync bool) error
 }
 
@@ -103,7 +103,7 @@ func (f files) File(_ string, source ids.Object, u binaries.Upload) (*binaries.B
 	return binaries.OpenFile(f.n, &binaries.Cache{}, f.n.Env.Shards.OfObject(source), source, u)
 }
 
-// Get reads one record from n.Disk, or from memory if n.Disk is nil. It implements endpoint.State.
+// Get reads one record from n.Disk, or from memory if n.Disk is nil. It implements wire.Reader.
 func (n *Node) Get(s ids.Shard, c wire.Class, key, dst []byte) ([]byte, bool, error) {
 	if n.Disk != nil {
 		return n.Disk.Get(s, c, key, dst)
@@ -112,7 +112,7 @@ func (n *Node) Get(s ids.Shard, c wire.Class, key, dst []byte) ([]byte, bool, er
 }
 
 // Scan visits a range of records in n.Disk, or in memory if n.Disk is nil. It implements
-// endpoint.State.
+// wire.Reader.
 func (n *Node) Scan(s ids.Shard, c wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
 	if n.Disk != nil {
 		return n.Disk.Scan(s, c, from, to, reverse, f)

@@ -1,4 +1,4 @@
-package endpoint
+package nodeenv
 
 import (
 	"time"
@@ -21,21 +21,21 @@ type Clock interface {
 // MaintenanceTime returns the time to use when deciding whether a record is old enough to be deleted. This is normally
 // the given wall clock time. After the clock has jumped forward, it is an earlier time, so that nothing is deleted too
 // soon.
-func (e *Env) MaintenanceTime(now time.Time) time.Time {
-	if e.Clock == nil {
+func (b *Base) MaintenanceTime(now time.Time) time.Time {
+	if b.Clock == nil {
 		return now
 	}
-	return e.Clock.MaintenanceTime(now)
+	return b.Clock.MaintenanceTime(now)
 }
 
 // RecordTime returns the timestamp to give to a new record. This is normally the given wall clock time. After the clock
 // has jumped far back, it is an estimate of the true time, so that the record does not expire when the clock is
 // corrected.
-func (e *Env) RecordTime(now time.Time) time.Time {
-	if e.Clock == nil {
+func (b *Base) RecordTime(now time.Time) time.Time {
+	if b.Clock == nil {
 		return now
 	}
-	return e.Clock.RecordTime(now)
+	return b.Clock.RecordTime(now)
 }
 
 // maxIDJump is the largest forward jump of the wall clock that is accepted for time-based IDs and scheduled work
@@ -44,27 +44,27 @@ const maxIDJump = 35 * 24 * time.Hour
 
 // IDTime returns the time to embed in a new time-based ID. It ignores a large forward jump of the wall clock unless an
 // operator has confirmed it. IDs never decrease, so one wrong date would otherwise carry over to all later IDs.
-func (e *Env) IDTime(now time.Time) time.Time {
-	if trusted := e.MaintenanceTime(now); now.Sub(trusted) > maxIDJump {
+func (b *Base) IDTime(now time.Time) time.Time {
+	if trusted := b.MaintenanceTime(now); now.Sub(trusted) > maxIDJump {
 		return trusted
 	}
-	return e.RecordTime(now)
+	return b.RecordTime(now)
 }
 
 // MaxClockLead is how far in the future a stored time may lie. A later time is assumed to come from a wall clock that
 // was wrong.
 const MaxClockLead = 24 * time.Hour
 
-func (e *Env) estimatedTime(now time.Time) time.Time {
-	if e.Clock == nil {
+func (b *Base) estimatedTime(now time.Time) time.Time {
+	if b.Clock == nil {
 		return now
 	}
-	return e.Clock.EstimatedTime()
+	return b.Clock.EstimatedTime()
 }
 
 // DistrustsClock reports whether the wall clock has jumped ahead by more than 35 days and no operator has confirmed the
 // new time. Shorter jumps are trusted, because the node may simply have been switched off.
-func (e *Env) DistrustsClock(now time.Time) bool { return now.Sub(e.estimatedTime(now)) > maxIDJump }
+func (b *Base) DistrustsClock(now time.Time) bool { return now.Sub(b.estimatedTime(now)) > maxIDJump }
 
 // WaitsForClock is the message that users see when scheduled work is on hold because the node's clock has jumped far
 // ahead.
@@ -74,15 +74,15 @@ const WaitsForClock = "The node's clock has jumped ahead by more than 35 days, s
 // ScheduleTime returns the time to use when deciding whether irreversible scheduled work is due. This is normally the
 // given wall clock time. After the clock has jumped far ahead, it is an estimate of the true time, so that no work
 // starts early.
-func (e *Env) ScheduleTime(now time.Time) time.Time {
-	if e.DistrustsClock(now) {
-		return e.estimatedTime(now)
+func (b *Base) ScheduleTime(now time.Time) time.Time {
+	if b.DistrustsClock(now) {
+		return b.estimatedTime(now)
 	}
 	return now
 }
 
 // LatestPast returns the latest timestamp that a past event can plausibly have. It allows one minute for clock skew
 // between nodes. Any later timestamp must come from a clock that was ahead.
-func (e *Env) LatestPast(now time.Time) time.Time {
-	return timing.Max(now, e.estimatedTime(now)).Add(time.Minute)
+func (b *Base) LatestPast(now time.Time) time.Time {
+	return timing.Max(now, b.estimatedTime(now)).Add(time.Minute)
 }
