@@ -15,6 +15,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/service/inventory"
 	"dormouse/node/service/searchindex"
 )
 
@@ -90,7 +91,7 @@ func (r *factsReader) read(id ids.Object) (facts rollout.Facts, found bool, err 
 	if err != nil || !found {
 		return facts, false, err
 	}
-	records, err := parseRecords(id.Endpoint(), registration, contact)
+	records, err := inventory.ParseDevice(id.Endpoint(), registration, contact)
 	if err != nil || !r.whose.has(records.Record.Tenant) {
 		return facts, false, err
 	}

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/groups"
+	"dormouse/node/service/inventory"
 )
 
 // This file writes the change log entries that feed data forwarding. Its functions run on a shard's
@@ -69,7 +70,7 @@ func (f *Fleet) logObject(b *wire.Batch, s *changelog.Subject, m platform.Manage
 	v := f.localView()
 	action := changelog.Created
 	if stored, found, err := v.get(f.env.Shards.OfObject(m.ID), wire.ClassObject, wire.ObjectKey(m.ID)); found || err != nil {
-		if old, tenant, err := parseObject(m.ID, v.openObject(m.ID, stored)); err == nil && bytes.Equal(appendObject(nil, &old, tenant), record) {
+		if old, tenant, err := parseObject(m.ID, inventory.OpenObject(v.env.Seal, m.ID, stored)); err == nil && bytes.Equal(appendObject(nil, &old, tenant), record) {
 			return
 		}
 		action = changelog.Updated

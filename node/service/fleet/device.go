@@ -2,14 +2,11 @@ package fleet
 
 import (
 	"encoding/json"
-	"fmt"
 	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/codec/wire"
-	"dormouse/node/api"
 	"dormouse/node/core/present"
 )
 
@@ -21,41 +18,12 @@ type records = present.Device
 // records reads an endpoint; found is false where it was deleted meanwhile, or is
 // not the view's.
 func (v view) records(id ids.Endpoint) (r records, found bool, err error) {
-	shard, key := v.env.Shards.Of(id), wire.EndpointKey(id)
-	registration, found, err := v.get(shard, wire.ClassRegistration, key)
-	if err != nil || !found {
-		return r, false, err
-	}
-	contact, found, err := v.get(shard, wire.ClassContact, key)
-	if err != nil || !found {
-		return r, false, err
-	}
-	r, err = parseRecords(id, registration, contact)
-	if err != nil {
-		return r, false, err
-	}
-	v.env.OpenSettings(id, r.Record)
-	return r, v.whose.has(r.Record.Tenant), nil
+	return v.reader().Device(id)
 }
 
 // requireDevice is records for a device that must be there.
 func (v view) requireDevice(id ids.Object) (records, error) {
-	r, found, err := v.records(id.Endpoint())
-	if err == nil && !found {
-		err = api.Refuse(api.ErrNotFound, "There is no device with ID %s.", id)
-	}
-	return r, err
-}
-
-func parseRecords(id ids.Endpoint, registration, contact []byte) (r records, err error) {
-	r.ID = id
-	if r.Record, err = endpoint.ParseRegistration(registration); err != nil {
-		return r, fmt.Errorf("fleet: cannot read the registration of endpoint %016x: %w", uint64(id), err)
-	}
-	if err := r.Contact.Parse(contact); err != nil {
-		return r, fmt.Errorf("fleet: cannot read the contact record of endpoint %016x: %w", uint64(id), err)
-	}
-	return r, nil
+	return v.reader().RequireDevice(id)
 }
 
 // managedObject shows a device as the platform does.

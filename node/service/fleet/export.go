@@ -134,7 +134,7 @@ func (v view) exported(id ids.Endpoint, r records, known bool, class wire.Class,
 			return asObject(d, &r), err == nil, err
 		}
 	}
-	c, secured, err := v.credentialsOf(id)
+	c, secured, err := v.reader().Credentials(id)
 	if err != nil || !known && !secured || known && r.Record.Released && !secured {
 		return d, false, err
 	}

@@ -47,18 +47,11 @@ func (v view) object(id ids.Object, now time.Time) (m platform.ManagedObject, fo
 
 // other is an object of the view that is no device.
 func (v view) other(id ids.Object) (m platform.ManagedObject, found bool, err error) {
-	value, found, err := v.get(v.env.Shards.OfObject(id), wire.ClassObject, wire.ObjectKey(id))
-	if err != nil || !found {
-		return m, false, err
-	}
-	m, tenant, err := parseObject(id, v.openObject(id, value))
-	if !v.whose.has(tenant) {
-		return platform.ManagedObject{}, false, err
-	}
+	m, tenant, found, err := v.reader().ObjectWithTenant(id)
 	if m.Has("c8y_IsDevice") {
 		v.addAlarmCounts(&m, tenant, nil, false)
 	}
-	return m, err == nil, err
+	return m, found, err
 }
 
 // CreateObject makes an object that is no device: devices come by registering.

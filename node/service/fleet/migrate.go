@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
+	"dormouse/node/service/inventory"
 )
 
 // Bounds of one Migrate of a shard: it is a part of a long work.
@@ -141,7 +142,7 @@ func (f *Fleet) migrateObject(ctx context.Context, at owner.Here, id ids.Object,
 		return o, err
 	}
 	if !found {
-		c, there, err := f.credentialsOf(id.Endpoint())
+		c, there, err := f.reader().Credentials(id.Endpoint())
 		if err != nil || !there {
 			return f.migrateOther(ctx, at, o, err)
 		}
@@ -155,16 +156,6 @@ func (f *Fleet) migrateObject(ctx context.Context, at owner.Here, id ids.Object,
 		})
 	})
 	return o, err
-}
-
-// credentialsOf are those of an endpoint of the view that may have nothing else.
-func (v view) credentialsOf(e ids.Endpoint) (c endpoint.Credentials, found bool, err error) {
-	value, found, err := v.get(v.env.Shards.Of(e), wire.ClassCredentials, wire.EndpointKey(e))
-	if err != nil || !found {
-		return c, false, err
-	}
-	c, err = endpoint.ParseCredentials(value)
-	return c, v.whose.has(c.Tenant), err
 }
 
 // migrateOther writes the record of an object that is no device.
@@ -181,7 +172,7 @@ func (f *Fleet) migrateOther(ctx context.Context, at owner.Here, o MigratedObjec
 	if err != nil {
 		return o, err
 	}
-	value = f.openObject(o.ID, value)
+	value = inventory.OpenObject(f.env.Seal, o.ID, value)
 	m, tenant, err := parseObject(o.ID, value)
 	if !found || err == nil && !f.whose.has(tenant) {
 		return o, noObject(o.ID)

@@ -8,20 +8,16 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/actors/endpoint"
-	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
+	"dormouse/node/service/inventory"
 )
 
 // An object whose fragments have a URL with credentials, such as a version of a firmware package, is stored in redacted
 // form, together with its encrypted original record.
-
-func objectPlace(id ids.Object) []byte {
-	return nodeenv.SealPlace(wire.ClassObject, wire.ObjectKey(id))
-}
 
 // sealObject returns the value to store for an object, given its plain record.
 func (f *Fleet) sealObject(m platform.ManagedObject, record []byte) ([]byte, error) {
@@ -35,22 +31,8 @@ func (f *Fleet) sealObject(m platform.ManagedObject, record []byte) ([]byte, err
 	if err != nil {
 		return nil, err
 	}
-	head := sealedrecord.AppendHead(nil, f.env.Seal.Seal(nil, record, objectPlace(m.ID)))
+	head := sealedrecord.AppendHead(nil, f.env.Seal.Seal(nil, record, inventory.ObjectPlace(m.ID)))
 	return appendObject(head, &m, f.whose.tenant), nil
-}
-
-// openObject returns the plain record of a stored object. If that cannot be decrypted, it returns the redacted record, so
-// that the object can still be listed, corrected and deleted.
-func (v view) openObject(id ids.Object, value []byte) []byte {
-	sealed, redacted := sealedrecord.Cut(value)
-	if sealed == nil {
-		return value
-	}
-	record, err := v.env.Seal.Open(nil, sealed, objectPlace(id))
-	if err != nil {
-		return redacted
-	}
-	return record
 }
 
 // resolveRedactedURL is resolveVersionURL for an update that was copied from an operation or from a device's c8y_Firmware,
@@ -102,11 +84,11 @@ func (f *Fleet) resealObject(ctx context.Context, shard ids.Shard, id ids.Object
 	if err != nil || sealed == nil { // the object has been changed or deleted meanwhile
 		return err
 	}
-	record, err := f.env.Seal.Open(nil, sealed, objectPlace(id))
+	record, err := f.env.Seal.Open(nil, sealed, inventory.ObjectPlace(id))
 	if err != nil {
 		return err
 	}
-	value = append(sealedrecord.AppendHead(nil, f.env.Seal.Seal(nil, record, objectPlace(id))), redacted...)
+	value = append(sealedrecord.AppendHead(nil, f.env.Seal.Seal(nil, record, inventory.ObjectPlace(id))), redacted...)
 	return at.Write(ctx, func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
 		fx.Batch.Put(wire.ClassObject, wire.ObjectKey(id), value)
 		return nil

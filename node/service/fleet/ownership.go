@@ -183,7 +183,7 @@ func (f *Fleet) OwnedSince(id ids.Object) (since time.Time, found bool, err erro
 	if err == nil && found {
 		return r.Record.Created, true, nil
 	}
-	_, found, credentialsErr := f.credentialsOf(id.Endpoint())
+	_, found, credentialsErr := f.reader().Credentials(id.Endpoint())
 	return time.Time{}, found, cmp.Or(err, credentialsErr)
 }
 

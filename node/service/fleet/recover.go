@@ -198,7 +198,7 @@ func (r *recoverer) planDevice(v view, d *returningDevice, choice endpoint.Unver
 	if err != nil || d.Status == recovery.Unfinished {
 		return err
 	}
-	c, hasCredentials, err := v.everybodys().credentialsOf(d.id.Endpoint())
+	c, hasCredentials, err := v.everybodys().reader().Credentials(d.id.Endpoint())
 	switch {
 	case err != nil:
 	case hasCredentials && !v.whose.has(c.Tenant):

@@ -142,18 +142,7 @@ func (f *Fleet) ForeseesRejection(d *provision.Device) (bool, error) {
 
 // provisioned is what an operator said of a device, as it is stored, and the device.
 func (v view) provisioned(id ids.Object) (p endpoint.Provision, r records, found bool, err error) {
-	r, found, err = v.records(id.Endpoint())
-	if err != nil || !found {
-		return p, records{}, false, err
-	}
-	value, found, err := v.get(v.env.Shards.OfObject(id), wire.ClassProvision, wire.EndpointKey(r.ID))
-	if err != nil || !found {
-		return p, r, false, err
-	}
-	if p, err = endpoint.ParseProvision(value); err != nil {
-		return p, r, false, fmt.Errorf("fleet: cannot read the device configuration of endpoint %016x: %w", uint64(r.ID), err)
-	}
-	return p, r, true, nil
+	return v.reader().Configuration(id)
 }
 
 // registration is what is shown: what the managed object has too is as that says.
@@ -173,16 +162,7 @@ func asObject(d provision.Device, r *records) provision.Device {
 
 // requireProvisioned is provisioned for a device that an operator must have registered.
 func (v view) requireProvisioned(id ids.Object) (endpoint.Provision, records, error) {
-	p, r, found, err := v.provisioned(id)
-	switch {
-	case err != nil || found:
-	case r.Record != nil && r.Contact.Gateway == 0:
-		err = api.Refuse(api.ErrNotFound, "There is no device configuration for %q, because it has registered without being added. "+
-			"Add it under that name first, for example with dormouse devices add. It keeps its ID and its data.", r.Record.Name)
-	default:
-		err = api.Refuse(api.ErrNotFound, "There is no device configuration for a device with ID %s.", id)
-	}
-	return p, r, err
+	return v.reader().RequireConfiguration(id)
 }
 
 // Registration implements api.Devices.

@@ -206,8 +206,7 @@ func (f *Fleet) lockEnd(ctx context.Context, l groups.Link) (locked context.Cont
 
 // exists reports whether the view has a managed object, without building the object's API form.
 func (v view) exists(id ids.Object) (bool, error) {
-	tenant, found, err := v.tenantOf(id)
-	return found && v.whose.has(tenant), err
+	return v.reader().Exists(id)
 }
 
 // relate writes one end of a relation: at the parent's end the stamp, at the child's,

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
@@ -62,18 +61,5 @@ func (f *Fleet) mend(ctx context.Context, at owner.Here, l groups.Link, s groups
 
 // tenantOf is whose an object is.
 func (v view) tenantOf(id ids.Object) (tenant string, found bool, err error) {
-	shard := v.env.Shards.OfObject(id)
-	value, found, err := v.get(shard, wire.ClassRegistration, wire.EndpointKey(id.Endpoint()))
-	var device endpoint.Glimpse
-	if found {
-		err = device.Parse(value)
-	}
-	if err != nil || found && v.whose.has(string(device.Tenant)) {
-		return string(device.Tenant), err == nil, err
-	}
-	value, found, err = v.get(shard, wire.ClassObject, wire.ObjectKey(id))
-	if err == nil && found {
-		_, tenant, err = parseObject(id, value)
-	}
-	return tenant, found, err
+	return v.reader().TenantOf(id)
 }

@@ -8,6 +8,7 @@ import (
 	"dormouse/internal/domain/filter"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/credentials"
+	"dormouse/node/service/inventory"
 	"dormouse/node/service/searchindex"
 )
 
@@ -54,7 +55,7 @@ func (t *turn) loadTableIfUseful(ctx context.Context) (err error) {
 
 // objectName returns the name in the record of a managed object that is not an LwM2M device.
 func (v view) objectName(id ids.Object, record []byte) (string, error) {
-	m, _, err := parseObject(id, v.openObject(id, record))
+	m, _, err := parseObject(id, inventory.OpenObject(v.env.Seal, id, record))
 	return m.Name, err
 }
 

@@ -2,7 +2,6 @@ package fleet
 
 import (
 	"context"
-	"fmt"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
@@ -11,6 +10,7 @@ import (
 	"dormouse/node/core/scope"
 	"dormouse/node/service/credentials"
 	"dormouse/node/service/groups"
+	"dormouse/node/service/inventory"
 	"dormouse/node/service/searchindex"
 )
 
@@ -60,13 +60,14 @@ func (v view) requestIn(ctx context.Context) view {
 	return v
 }
 
+// reader reads single devices and objects of the view.
+func (v view) reader() inventory.Reader {
+	return inventory.Reader{Env: v.env, State: v.state, Tenant: v.whose.tenant, SeesAllTenants: v.whose.all}
+}
+
 func (v view) get(shard ids.Shard, class wire.Class, key []byte) (value []byte, found bool, err error) {
-	value, found, err = v.state.Get(shard, class, key, nil)
-	if err != nil {
-		return nil, false, fmt.Errorf("fleet: cannot read a record of class %c in shard %d: %w", class, shard, err)
-	}
-	return value, found, nil
+	return v.reader().Get(shard, class, key)
 }
 
 // graph is the relations between objects.
-func (v view) graph() groups.Graph { return groups.Graph{State: v.state, Shards: v.env.Shards} }
+func (v view) graph() groups.Graph { return v.reader().Graph() }
