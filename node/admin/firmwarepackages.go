@@ -39,15 +39,15 @@ var (
 )
 
 func (s *site) listPackages(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	return listRepository(r, s.in(r).FirmwarePackages)
+	return listRepository(r, s.in(r).Packages().FirmwarePackages)
 }
 
 func (s *site) listSoftware(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	return listRepository(r, s.in(r).SoftwarePackages)
+	return listRepository(r, s.in(r).Packages().SoftwarePackages)
 }
 
 func (s *site) getSoftware(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
-	p, err := s.in(r).SoftwarePackage(r.Context(), id)
+	p, err := s.in(r).Packages().SoftwarePackage(r.Context(), id)
 	return jsonAnswer("", p, err)
 }
 
@@ -62,7 +62,7 @@ func listRepository(r *http.Request, read func(context.Context, string) (api.Fir
 }
 
 func (s *site) getPackage(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
-	p, err := s.in(r).FirmwarePackage(r.Context(), id)
+	p, err := s.in(r).Packages().FirmwarePackage(r.Context(), id)
 	return jsonAnswer("", p, err)
 }
 
@@ -70,7 +70,7 @@ func (s *site) getPackage(_ http.ResponseWriter, r *http.Request, id ids.Object)
 // requires a confirmation if there are any.
 func (s *site) stopUpdatesUsing(r *http.Request, id ids.Object) error {
 	ctx := r.Context()
-	open, err := s.in(r).UpdatesUsing(ctx, id)
+	open, err := s.in(r).Packages().UpdatesUsing(ctx, id)
 	if err != nil || len(open.Jobs)+len(open.Operations) == 0 {
 		return err
 	}

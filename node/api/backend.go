@@ -29,7 +29,6 @@ type Backend interface {
 	Relations
 	RequestKeys
 	Binaries
-	Packages
 	Identity
 	Control
 	Devices
@@ -38,6 +37,8 @@ type Backend interface {
 	// Values lists the last values of a device in order of path; ErrNotFound
 	// where there is no such device.
 	Values(ctx context.Context, device ids.Object, below lwm2m.Path, p Page) (List[platform.LastValue], error)
+	// Packages returns the firmware and software repositories.
+	Packages() Packages
 	// Credentials are always the same ones.
 	Credentials() Credentials
 }

@@ -16,6 +16,7 @@ import (
 	"dormouse/node/ops/certs"
 	"dormouse/node/ops/doctor"
 	"dormouse/node/service/images"
+	"dormouse/node/service/updates"
 	"dormouse/node/transport/download"
 )
 
@@ -38,11 +39,11 @@ func (a *App) newDownloads(state wire.Reader) (err error) {
 		return fmt.Errorf("app: the setting \"firmware-targets\" or \"outbound-targets\" is not valid: %w", err)
 	}
 	a.downloads.Service = images.New(images.Options{
-		Door: a.door, State: state, Fleet: a.fleet, Logger: a.logger, Targets: targets,
+		Door: a.door, State: state, Holds: a.fleet.Updates(), Logger: a.logger, Targets: targets,
 		CacheDir: filepath.Join(a.config.Data, "firmware-cache"), CacheSize: int64(c.Cache),
 	})
 	a.downloads.Server = download.New(download.Options{
-		Images: a.downloads.Service, Report: a.fleet.ReportDownload, Send: a.egress.SendBlocks, Logger: a.logger,
+		Images: a.downloads.Service, Report: a.fleet.Updates().ReportDownload, Send: a.egress.SendBlocks, Logger: a.logger,
 		Find: func(t firmware.Token) (firmware.Download, bool, error) {
 			return firmware.FindDownload(state, a.env.Shards, t)
 		},
@@ -51,7 +52,7 @@ func (a *App) newDownloads(state wire.Reader) (err error) {
 	a.env.Download = a.downloads.CoAP
 	hasProxy := slices.ContainsFunc(c.URLs, func(base string) bool { return strings.HasPrefix(base, "https://") })
 	a.env.HasDownloadCertificate = c.Cert != "" || a.config.HTTPCert != "" || hasProxy
-	a.fleet.SetFirmwareImages(&a.downloads)
+	a.env.Firmware = updates.NewHost(a.door, &a.downloads)
 	a.measureDownloads()
 	return nil
 }

@@ -65,23 +65,27 @@ func (Backend) Binary(context.Context, ids.Object) (none api.Binary, err error) 
 	return none, ErrDenied
 }
 
-func (Backend) FirmwarePackages(context.Context, string) (none api.FirmwarePackages, err error) {
+func (Backend) Packages() api.Packages { return noPackages{} }
+
+type noPackages struct{}
+
+func (noPackages) FirmwarePackages(context.Context, string) (none api.FirmwarePackages, err error) {
 	return none, ErrDenied
 }
 
-func (Backend) FirmwarePackage(context.Context, ids.Object) (none api.FirmwarePackage, err error) {
+func (noPackages) FirmwarePackage(context.Context, ids.Object) (none api.FirmwarePackage, err error) {
 	return none, ErrDenied
 }
 
-func (Backend) SoftwarePackages(context.Context, string) (none api.FirmwarePackages, err error) {
+func (noPackages) SoftwarePackages(context.Context, string) (none api.FirmwarePackages, err error) {
 	return none, ErrDenied
 }
 
-func (Backend) SoftwarePackage(context.Context, ids.Object) (none api.FirmwarePackage, err error) {
+func (noPackages) SoftwarePackage(context.Context, ids.Object) (none api.FirmwarePackage, err error) {
 	return none, ErrDenied
 }
 
-func (Backend) UpdatesUsing(context.Context, ids.Object) (none api.OpenUpdates, err error) {
+func (noPackages) UpdatesUsing(context.Context, ids.Object) (none api.OpenUpdates, err error) {
 	return none, ErrDenied
 }
 

@@ -41,7 +41,7 @@ func TestNarrowDeniesAServiceThatKnowsNoScopes(t *testing.T) {
 // A neutral route has the zero Backend. No method of it may succeed or panic.
 func TestZeroBackendDeniesEverything(t *testing.T) {
 	var b Backend
-	for _, wrapper := range []any{b, b.Credentials()} {
+	for _, wrapper := range []any{b, b.Credentials(), b.Packages()} {
 		for method, call := range reflect.ValueOf(wrapper).Methods() {
 			var arguments []reflect.Value
 			for in := range call.Type().Ins() {

@@ -45,6 +45,26 @@ func (f *Fleet) ReplaceBinary(ctx context.Context, o ids.Object) (api.Upload, er
 	return f.upload(ctx, o, false)
 }
 
+// StageContent stores the content of a file under an ID that no managed object has. The size limit and the quota for
+// uploaded files apply. The sweep of abandoned uploads removes the content, unless the caller commits the returned image.
+func (f *Fleet) StageContent(ctx context.Context, id ids.Object, from io.Reader) (image binaries.Image, err error) {
+	u, err := f.upload(ctx, id, true)
+	if err != nil {
+		return image, err
+	}
+	defer u.Drop()
+	_, err = io.Copy(u, from)
+	if err != nil {
+		return image, err
+	}
+	u.head.Length, err = u.Close()
+	if err != nil {
+		return image, u.refusal(err)
+	}
+	u.taken = true
+	return binaries.Image{Object: id, Head: u.head, SHA256: u.digest.Sum(nil)}, nil
+}
+
 // upload is an api.Upload at work.
 type upload struct {
 	fleet  *Fleet
@@ -266,6 +286,12 @@ func (f *Fleet) takeUpload(ctx context.Context, at owner.Here, a *uploadArgs) (m
 		}
 	}
 	return m, f.writeObject(ctx, at, &m, func(fx *endpoint.Effects) { fx.Batch.Append(&file) })
+}
+
+// LockObject keeps all other changes of a managed object and its file waiting until unlock is called. This node must
+// lead the object's shard.
+func (f *Fleet) LockObject(ctx context.Context, id ids.Object) (locked context.Context, unlock func(), err error) {
+	return f.objects.Lock(ctx, objectLock(id))
 }
 
 func objectLock(o ids.Object) (name [16]byte) {

@@ -44,9 +44,9 @@ func (f *Fleet) CheckOperation(ctx context.Context, n platform.NewOperation) (pl
 	if err != nil {
 		return n, api.Refuse(api.ErrUnprocessable, "%v", err)
 	}
-	complete, err := f.completeFirmware(ctx, asText, true)
+	complete, err := f.Updates().Complete(ctx, asText, true)
 	if err == nil {
-		err = f.confirmDeletedFiles(ctx, lines)
+		err = f.Updates().ConfirmDeletedFiles(ctx, lines)
 	}
 	if err != nil {
 		return n, err

@@ -90,8 +90,7 @@ func TestArgumentsAreGolden(t *testing.T) {
 		`{"shard":3,"filter":{"device":0},"stepwise":true,"behind":7}`: deleteOperationsArgs{In: 3, Stepwise: true, Behind: 7},
 		`{"behind":7}`: deletedChunk{7},
 		`{"key":{"name":"AAAAAAAAAAAAAAAAAAAAAA==","body":"AAAAAAAAAAAAAAAAAAAAAA=="},"completed":true}`: requestArgs{Completed: true},
-		`{"device":7,"token":"t","bytes":512}`:              reportDownloadArgs{7, "t", 512},
-		`{"endpoint":"e"}`:                                  releaseArgs{"e"},
+		`{"endpoint":"e"}`: releaseArgs{"e"},
 		`{"object":7,"upload":8,"number":1,"bytes":"AP8="}`: partArgs{7, 8, 1, []byte{0, 255}},
 		`{"object":7,"fresh":true,"head":{"upload":8,"part":131072,"length":5,"tenant":"t"},"change":{"name":"n"}}`: uploadArgs{
 			7, true, binaries.Head{Upload: 8, Part: 131072, Length: 5, Tenant: "t"}, platform.ObjectChange{Name: pointerTo("n")}, nil},

@@ -175,7 +175,7 @@ func (f *Fleet) prepareForLwM2M(ctx context.Context, n platform.NewOperation) (p
 	if err != nil {
 		return n, err
 	}
-	return f.completeFirmware(ctx, n, false)
+	return f.Updates().Complete(ctx, n, false)
 }
 
 func (f *Fleet) checkTenantQueue() error {

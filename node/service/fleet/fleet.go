@@ -17,6 +17,7 @@ import (
 	"dormouse/node/service/credentials"
 	"dormouse/node/service/groups"
 	"dormouse/node/service/selections"
+	"dormouse/node/service/updates"
 )
 
 // Finder is a State that looks for a key in many shards at once.
@@ -41,6 +42,7 @@ type common struct {
 
 	credentials *credentials.Store
 	connector   Connector
+	updates     *updates.Service
 
 	// objects orders the changes of managed objects that are no devices: a
 	// change holds the lock of its object from reading to commit.
@@ -78,8 +80,6 @@ type common struct {
 	parts  binaries.Cache
 	files  fileCache
 
-	updates firmwareHost
-
 	operationSweep *owner.Runner
 	recordSweeps   []*owner.Runner
 }
@@ -87,7 +87,7 @@ type common struct {
 var _ api.Backend = (*Fleet)(nil)
 
 // Options are the optional dependencies of a Fleet. The services that are themselves built on the Fleet cannot be
-// passed here. They are connected afterwards, by OnOwnerChange, ProtectData and SetFirmwareImages.
+// passed here. They are connected afterwards, by OnOwnerChange and ProtectData.
 type Options struct {
 	Tenants Tenants
 	// Limits are the size limits of binaries. If it is nil, there are none.
@@ -114,6 +114,7 @@ func New(env *endpoint.Env, state wire.Reader, door *owner.Door, c *credentials.
 		f.limits = *o.Limits
 	}
 	f.operationSweep, f.recordSweeps = door.NewRunner("sweep", daily(f.sweepOperations)), f.newRecordSweeps()
+	f.updates = updates.New(door, state, func(tenant string) updates.Inventory { return f.In(tenant) })
 	f.setTenants(o.Tenants)
 	return f
 }
@@ -131,3 +132,12 @@ func (f *Fleet) Door() (*owner.Door, string) { return f.door, f.whose.tenant }
 
 // Credentials implements api.Backend.
 func (f *Fleet) Credentials() api.Credentials { return f.credentials.In(f.whose.tenant) }
+
+// Updates returns the tenant's service for firmware and software.
+func (f *Fleet) Updates() *updates.Service { return f.updates.In(f.whose.tenant) }
+
+// Packages implements api.Backend.
+func (f *Fleet) Packages() api.Packages { return f.Updates() }
+
+// Parts returns the services that New has created, so that the Door serves their calls too.
+func (f *Fleet) Parts() []any { return []any{f.updates} }

@@ -12,7 +12,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
-	"dormouse/node/api"
 	"dormouse/node/service/inventory"
 )
 
@@ -33,18 +32,6 @@ func (f *Fleet) sealObject(m platform.ManagedObject, record []byte) ([]byte, err
 	}
 	head := sealedrecord.AppendHead(nil, f.env.Seal.Seal(nil, record, inventory.ObjectPlace(m.ID)))
 	return appendObject(head, &m, f.whose.tenant), nil
-}
-
-// resolveRedactedURL is resolveVersionURL for an update that was copied from an operation or from a device's c8y_Firmware,
-// which have only the redacted URL. It returns an error unless the version in the repository has that URL.
-func (f *Fleet) resolveRedactedURL(ctx context.Context, r repository, u *platform.FirmwareUpdate) ([]api.FirmwarePackage, error) {
-	redacted := u.URL
-	u.URL = ""
-	packages, err := f.resolveVersionURL(ctx, r, u)
-	if err == nil && (changelog.BlankURLs(u.URL) != redacted || u.URL == redacted) {
-		err = api.Refuse(api.ErrUnprocessable, "The credentials in the URL of version %q of %q are redacted. Specify the real URL.", u.Version, u.Name)
-	}
-	return packages, err
 }
 
 // Reseal encrypts the objects of all tenants in a shard with the current seal key, and returns how many of them had an

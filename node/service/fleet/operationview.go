@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/platform"
 	"dormouse/node/core/present"
+	"dormouse/node/service/updates"
 )
 
 // presentOperation converts a stored operation to its API form. It adds the device's name, the reason
@@ -29,7 +30,10 @@ func (v view) presentOperation(op *operations.Operation) (platform.Operation, er
 			err = v.addWakeStatus(&p, &r, now)
 		}
 		if err == nil {
-			err = v.addFirmwareStatus(&p, op, &r, now)
+			err = updates.AddStatus(v.reader(), &p, op, &r, now, func() (*platform.Waiting, error) {
+				w := v.findWaitReason(0, op, &r, now)
+				return w, v.explainHold(w, op, &r)
+			})
 		}
 		return p, err
 	}

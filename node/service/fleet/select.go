@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"context"
+	"net/url"
 	"slices"
 	"time"
 
@@ -44,6 +45,17 @@ func (f *Fleet) Objects(ctx context.Context, s filter.Selection, p api.Page) (ap
 		return f.ordered(ctx, w)
 	}
 	err = w.inOrderOfIDs(ctx, cursor)
+	return w.list, err
+}
+
+// ObjectsOfType returns the first managed objects of a type, in the order of their IDs. It leaves out the LwM2M devices.
+func (f *Fleet) ObjectsOfType(ctx context.Context, objectType string, limit int) (list api.List[platform.ManagedObject], err error) {
+	s, err := filter.Language{}.Selection(url.Values{"type": {objectType}})
+	if err != nil {
+		return list, err
+	}
+	w := walk{view: f.request(), what: s, page: api.Page{Size: limit}, things: true}
+	err = w.inOrderOfIDs(ctx, 0)
 	return w.list, err
 }
 

@@ -75,7 +75,7 @@ func (s *Service) copyID(tenant, name, version, address string) ids.Object {
 // running after pollTime. It runs at the leader of the copy's shard, so the cluster fetches each package only
 // once.
 func (s *Service) holdCopy(ctx context.Context, at owner.Here, a *copyArgs) (*binaries.Image, error) {
-	store := s.o.Fleet.In(s.tenant)
+	store := s.o.Holds.In(s.tenant)
 	f, err := s.fetches.join(a.Object, func(ctx context.Context) (binaries.Image, error) {
 		if image, found, err := store.HoldCopy(ctx, at, a.Object); err != nil || found {
 			return image, err

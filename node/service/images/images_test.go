@@ -30,16 +30,17 @@ type rig struct {
 	*Service
 	t      *testing.T
 	shards *telemetrytest.Node
+	fleet  *fleet.Fleet
 }
 
 func newRig(t *testing.T, targets decoder.Targets) *rig {
 	n, logger := telemetrytest.New(nil, nil), slog.New(slog.DiscardHandler)
 	door := owner.NewDoor(owner.Options{Env: n.Env, Logger: logger})
 	f := fleet.New(n.Env, n, door, nil, logger, fleet.Options{Limits: &fleet.BinaryLimits{File: 1 << 20}})
-	s := New(Options{Door: door, State: n, Fleet: f, Logger: logger, Targets: targets, CacheDir: t.TempDir()})
+	s := New(Options{Door: door, State: n, Holds: f.Updates(), Logger: logger, Targets: targets, CacheDir: t.TempDir()})
 	door.Open(n, f, s)
 	t.Cleanup(s.fetches.stop)
-	return &rig{s, t, n}
+	return &rig{s, t, n, f}
 }
 
 func (r *rig) check(err error) {
@@ -57,9 +58,9 @@ func random(seed byte, length int) []byte {
 
 // upload stores a file, a new one for 0.
 func (r *rig) upload(o ids.Object, content []byte) ids.Object {
-	u, err := r.o.Fleet.NewBinary(r.t.Context())
+	u, err := r.fleet.NewBinary(r.t.Context())
 	if o != 0 {
-		u, err = r.o.Fleet.ReplaceBinary(r.t.Context(), o)
+		u, err = r.fleet.ReplaceBinary(r.t.Context(), o)
 	}
 	r.check(err)
 	_, err = u.Write(content)
@@ -126,7 +127,7 @@ func TestUpdateKeepsItsBytes(t *testing.T) {
 	r.upload(file, second)
 	fresh, err := r.resolve(url)
 	r.check(err)
-	r.check(r.o.Fleet.DeleteObject(r.t.Context(), file, api.Cascade{}))
+	r.check(r.fleet.DeleteObject(r.t.Context(), file, api.Cascade{}))
 	r.sweepAll(time.Now())
 	r.has(fresh, second) // no job names it yet
 
@@ -159,7 +160,7 @@ func TestListKeepsTheFilesThatItHasPinned(t *testing.T) {
 	job.SetList(&platform.SoftwareUpdate{Items: []platform.SoftwareItem{{Name: "agent", Version: "2.0", URL: url}}})
 	r.job(7, job)
 
-	r.check(r.o.Fleet.DeleteObject(r.t.Context(), file, api.Cascade{}))
+	r.check(r.fleet.DeleteObject(r.t.Context(), file, api.Cascade{}))
 	r.sweepLater()
 	image, err := r.resolve(url)
 	r.check(err)
@@ -181,7 +182,7 @@ func TestFileOutlivesItsHold(t *testing.T) {
 	r.check(err)
 	r.sweepLater()
 	r.has(image, content)
-	if r.check(r.o.Fleet.DeleteObject(t.Context(), file, api.Cascade{})); r.records() != 0 {
+	if r.check(r.fleet.DeleteObject(t.Context(), file, api.Cascade{})); r.records() != 0 {
 		t.Errorf("%d records are left", r.records())
 	}
 }
@@ -242,7 +243,7 @@ func TestRolloutKeepsItsBytes(t *testing.T) {
 	r := newRig(t, nil)
 	first := random(1, 1000)
 	file := r.upload(0, first)
-	held, err := r.o.Fleet.HoldFile(t.Context(), file)
+	held, err := r.o.Holds.HoldFile(t.Context(), file)
 	r.check(err)
 	url := platform.PinURL(platform.BinaryAddress(file), platform.Pin{SHA256: held.SHA256})
 	key := wire.BulkKey(wire.BulkJob, "", 1)

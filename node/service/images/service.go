@@ -20,14 +20,14 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/binaries"
-	"dormouse/node/service/fleet"
+	"dormouse/node/service/updates"
 )
 
 // Options configures a Service. All fields except Targets are required.
 type Options struct {
 	Door   *owner.Door
 	State  wire.Reader // reads any shard, whichever node leads it
-	Fleet  *fleet.Fleet
+	Holds  *updates.Service
 	Logger *slog.Logger
 	// Targets lists the networks from which packages may be fetched, in addition to the public
 	// Internet.
@@ -81,9 +81,9 @@ func (s *Service) Resolve(ctx context.Context, r firmware.ImageRequest) (firmwar
 	_, pin, pinned := platform.CutPin(r.URL)
 	switch file, isFile := platform.BinaryOfURL(r.URL); {
 	case pinned:
-		held, err = s.o.Fleet.In(r.Tenant).HoldPinned(ctx, file, pin.SHA256)
+		held, err = s.o.Holds.In(r.Tenant).HoldPinned(ctx, file, pin.SHA256)
 	case isFile:
-		held, err = s.o.Fleet.In(r.Tenant).HoldFile(ctx, file)
+		held, err = s.o.Holds.In(r.Tenant).HoldFile(ctx, file)
 	case r.Fetch:
 		held, err = s.In(r.Tenant).holdExternal(ctx, r)
 	case r.Probe:

@@ -58,7 +58,7 @@ func (s *Service) sweep(ctx context.Context, at owner.Here, now time.Time) error
 		return err
 	}
 	for _, image := range unused {
-		err = errors.Join(err, s.o.Fleet.EndHold(ctx, at, image))
+		err = errors.Join(err, s.o.Holds.EndHold(ctx, at, image))
 	}
 	return err
 }

@@ -1,4 +1,4 @@
-package fleet
+package updates
 
 import (
 	"cmp"
@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -15,15 +14,15 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/filter"
 	"dormouse/node/api"
 	"dormouse/node/core/listing"
 	"dormouse/node/service/binaries"
 	"dormouse/node/service/campaigns"
 	"dormouse/node/service/groups"
+	"dormouse/node/service/inventory"
 )
 
-var _ api.Packages = (*Fleet)(nil)
+var _ api.Packages = (*Service)(nil)
 
 // Limits on the size of one response. A larger result is marked as truncated; the remaining items can
 // be listed through the inventory API.
@@ -34,26 +33,22 @@ const (
 
 // FirmwarePackages implements api.Packages. It returns the tenant's firmware packages, sorted by
 // name. If deviceType is not empty, packages for other device types are omitted.
-func (f *Fleet) FirmwarePackages(ctx context.Context, deviceType string) (all api.FirmwarePackages, err error) {
-	return f.readRepository(ctx, firmwareRepository, deviceType)
+func (s *Service) FirmwarePackages(ctx context.Context, deviceType string) (all api.FirmwarePackages, err error) {
+	return s.readRepository(ctx, firmwareRepository, deviceType)
 }
 
 // readRepository returns up to maxPackages of the tenant's packages in the repository r, sorted by
 // name. If deviceType is not empty, packages for other device types are omitted.
-func (f *Fleet) readRepository(ctx context.Context, r repository, deviceType string) (all api.FirmwarePackages, err error) {
-	s, err := filter.Language{}.Selection(url.Values{"type": {r.packageType}})
+func (s *Service) readRepository(ctx context.Context, r repository, deviceType string) (all api.FirmwarePackages, err error) {
+	list, err := s.inventory().ObjectsOfType(ctx, r.packageType, maxPackages)
 	if err != nil {
 		return all, err
 	}
-	w := walk{view: f.request(), what: s, page: api.Page{Size: maxPackages}, things: true}
-	if err := w.inOrderOfIDs(ctx, 0); err != nil {
-		return all, err
-	}
-	all = api.FirmwarePackages{Packages: []api.FirmwarePackage{}, Truncated: w.list.Cursor != ""}
-	packages := slices.DeleteFunc(w.list.Items, func(m platform.ManagedObject) bool {
+	all = api.FirmwarePackages{Packages: []api.FirmwarePackage{}, Truncated: list.Cursor != ""}
+	packages := slices.DeleteFunc(list.Items, func(m platform.ManagedObject) bool {
 		return deviceType != "" && !fitsType(memberText(&m, "c8y_Filter", "type"), deviceType)
 	})
-	versions, err := w.referencedVersions(ctx, packages, r.packageType)
+	versions, err := referencedVersions(ctx, s.read(), packages, r.packageType)
 	if err != nil {
 		return all, err
 	}
@@ -63,7 +58,7 @@ func (f *Fleet) readRepository(ctx context.Context, r repository, deviceType str
 			all.Packages = append(all.Packages, newPackage(m, versions[m.ID]))
 			continue
 		}
-		p, err := f.readPackage(ctx, m)
+		p, err := s.readPackage(ctx, m)
 		if errors.Is(err, api.ErrNotFound) {
 			continue // deleted meanwhile
 		}
@@ -79,18 +74,18 @@ func (f *Fleet) readRepository(ctx context.Context, r repository, deviceType str
 }
 
 // referencedVersions reads the versions that the references of packages name, and returns them by package.
-func (v view) referencedVersions(ctx context.Context, packages []platform.ManagedObject, packageType string) (map[ids.Object][]api.FirmwareVersion, error) {
+func referencedVersions(ctx context.Context, v inventory.Reader, packages []platform.ManagedObject, packageType string) (map[ids.Object][]api.FirmwareVersion, error) {
 	var links []groups.Link
 	for i := range packages {
 		for _, child := range packages[i].References[platform.ChildAdditions] {
 			links = append(links, groups.Link{Object: child.ID, Relation: platform.AdditionParents, Other: packages[i].ID})
 		}
 	}
-	found, err := listing.Map(ctx, v.state, links, func(l groups.Link) ([]api.FirmwareVersion, error) {
-		if stamp, err := v.graph().Stamp(l); err != nil || stamp == 0 { // the child's side of a relation is authoritative
+	found, err := listing.Map(ctx, v.State, links, func(l groups.Link) ([]api.FirmwareVersion, error) {
+		if stamp, err := v.Graph().Stamp(l); err != nil || stamp == 0 { // the child's side of a relation is authoritative
 			return nil, err
 		}
-		child, _, err := v.object(l.Object, time.Now())
+		child, _, err := v.Object(l.Object)
 		return versionsAmong(packageType, child), err
 	})
 	versions := map[ids.Object][]api.FirmwareVersion{}
@@ -102,32 +97,32 @@ func (v view) referencedVersions(ctx context.Context, packages []platform.Manage
 
 // FirmwarePackage implements api.Packages. It returns one firmware package, including each
 // version's file details and the number of updates that use the version.
-func (f *Fleet) FirmwarePackage(ctx context.Context, id ids.Object) (p api.FirmwarePackage, err error) {
-	return f.describePackage(ctx, firmwareRepository, id)
+func (s *Service) FirmwarePackage(ctx context.Context, id ids.Object) (p api.FirmwarePackage, err error) {
+	return s.describePackage(ctx, firmwareRepository, id)
 }
 
 // describePackage returns one package of the repository r, including each version's file details and
 // the number of updates that use the version. It returns api.ErrNotFound if there is no such
 // package.
-func (f *Fleet) describePackage(ctx context.Context, r repository, id ids.Object) (p api.FirmwarePackage, err error) {
-	v := f.request()
-	m, found, err := v.other(id)
+func (s *Service) describePackage(ctx context.Context, r repository, id ids.Object) (p api.FirmwarePackage, err error) {
+	v := s.read()
+	m, found, err := v.Object(id)
 	if err == nil && (!found || m.Type != r.packageType) {
 		err = api.Refuse(api.ErrNotFound, "There is no %s package with ID %s.", r.noun, id)
 	}
 	if err != nil {
 		return p, err
 	}
-	if p, err = f.readPackage(ctx, &m); err != nil {
+	if p, err = s.readPackage(ctx, &m); err != nil {
 		return p, err
 	}
-	updates, err := v.countUpdates(ctx, p.Versions)
+	updates, err := countUpdates(ctx, v, p.Versions)
 	if err != nil {
 		return p, err
 	}
-	p.Versions, err = listing.Map(ctx, v.state, p.Versions, func(version api.FirmwareVersion) (_ api.FirmwareVersion, err error) {
+	p.Versions, err = listing.Map(ctx, v.State, p.Versions, func(version api.FirmwareVersion) (_ api.FirmwareVersion, err error) {
 		version.Updates = updates[canonicalURL(version.URL)]
-		version.File, err = v.describeFile(version.URL)
+		version.File, err = describeFile(v, version.URL)
 		return version, err
 	})
 	return p, err
@@ -135,8 +130,8 @@ func (f *Fleet) describePackage(ctx context.Context, r repository, id ids.Object
 
 // readPackage returns the package m with its versions, newest first. Versions are normally child
 // objects, but older API clients store a version in the package's own object.
-func (f *Fleet) readPackage(ctx context.Context, m *platform.ManagedObject) (api.FirmwarePackage, error) {
-	children, err := f.Related(ctx, m.ID, platform.ChildAdditions, api.Page{Size: maxVersions})
+func (s *Service) readPackage(ctx context.Context, m *platform.ManagedObject) (api.FirmwarePackage, error) {
+	children, err := s.inventory().Related(ctx, m.ID, platform.ChildAdditions, api.Page{Size: maxVersions})
 	p := newPackage(m, versionsAmong(m.Type, children.Items...))
 	p.Truncated = children.Cursor != ""
 	return p, err
@@ -195,18 +190,18 @@ func memberText(m *platform.ManagedObject, fragment string, members ...string) s
 
 // describeFile returns the size and digest of the uploaded file at a URL, or marks it as missing.
 // It returns nil for an external URL.
-func (v view) describeFile(address string) (*api.FirmwareFile, error) {
+func describeFile(v inventory.Reader, address string) (*api.FirmwareFile, error) {
 	o, isFile := platform.BinaryOfURL(address)
 	if !isFile {
 		return nil, nil
 	}
-	shard := v.env.Shards.OfObject(o)
-	b, found, err := binaries.Open(v.state, nil, shard, o)
-	if err != nil || !found || !v.whose.has(b.Tenant) {
+	shard := v.Env.Shards.OfObject(o)
+	b, found, err := binaries.Open(v.State, nil, shard, o)
+	if err != nil || !found || !v.Sees(b.Tenant) {
 		return &api.FirmwareFile{ID: o.String(), Missing: true}, err
 	}
 	file := &api.FirmwareFile{ID: o.String(), Size: b.Length}
-	image, _, err := binaries.FindImage(v.state, shard, o, b.Upload)
+	image, _, err := binaries.FindImage(v.State, shard, o, b.Upload)
 	file.SHA256 = hex.EncodeToString(image.SHA256)
 	return file, err
 }
@@ -223,7 +218,7 @@ func canonicalURL(address string) string {
 // countUpdates counts how many of the tenant's firmware updates use each of the given package versions. It
 // includes running updates and those that a bulk operation has planned. The result is keyed by each version's
 // URL, normalized with [canonicalURL].
-func (v view) countUpdates(ctx context.Context, versions []api.FirmwareVersion) (map[string]int64, error) {
+func countUpdates(ctx context.Context, v inventory.Reader, versions []api.FirmwareVersion) (map[string]int64, error) {
 	if len(versions) == 0 {
 		return nil, nil
 	}
@@ -231,19 +226,19 @@ func (v view) countUpdates(ctx context.Context, versions []api.FirmwareVersion) 
 	for _, version := range versions {
 		counts[canonicalURL(version.URL)] = 0
 	}
-	return counts, listing.ReadAll(ctx, v.state, listing.ShardRange(0, ids.Shard(v.env.Shards)), func(shard ids.Shard) error {
-		err := firmware.Each(v.state, shard, func(_ ids.Endpoint, job *firmware.Job) bool {
+	return counts, listing.ReadAll(ctx, v.State, listing.ShardRange(0, ids.Shard(v.Env.Shards)), func(shard ids.Shard) error {
+		err := firmware.Each(v.State, shard, func(_ ids.Endpoint, job *firmware.Job) bool {
 			for _, p := range job.Packages() {
 				source := canonicalURL(p.URL)
-				if _, wanted := counts[source]; wanted && v.whose.has(job.Tenant) {
+				if _, wanted := counts[source]; wanted && v.Sees(job.Tenant) {
 					counts[source]++
 				}
 			}
 			return ctx.Err() == nil
 		})
-		rolloutsErr := campaigns.EachRollout(&v.env.Base, v.state, shard, time.Now(), func(r campaigns.Rollout) {
+		rolloutsErr := campaigns.EachRollout(&v.Env.Base, v.State, shard, time.Now(), func(r campaigns.Rollout) {
 			source := canonicalURL(r.Package.URL)
-			if _, wanted := counts[source]; wanted && v.whose.has(r.Tenant) {
+			if _, wanted := counts[source]; wanted && v.Sees(r.Tenant) {
 				counts[source] += r.Planned
 			}
 		})

@@ -1,26 +1,24 @@
-package fleet
+package updates
 
 import (
 	"context"
 	"errors"
 	"slices"
 	"strings"
-	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/command"
-	"dormouse/actors/firmware"
-	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 )
 
-// completeFirmware validates each firmware update in a new operation, and fills in missing URLs from the
+// Complete validates each firmware update in a new operation, and fills in missing URLs from the
 // firmware repository. If the operation consists of a single update, it also sets the JSON field c8y_Firmware
 // or dormouse_Software. If pin is true, the URL of an uploaded file gets the digest of the file's current
 // content, so that replacing the file does not affect the update.
-func (f *Fleet) completeFirmware(ctx context.Context, n platform.NewOperation, pin bool) (platform.NewOperation, error) {
+func (s *Service) Complete(ctx context.Context, n platform.NewOperation, pin bool) (platform.NewOperation, error) {
 	if !command.MentionsUpdate(n.Text) {
 		return n, nil
 	}
@@ -35,7 +33,7 @@ func (f *Fleet) completeFirmware(ctx context.Context, n platform.NewOperation, p
 		}
 		n.Fragments = n.Fragments.Without(platform.FirmwareStatusFragment) // a copied operation still has its old status
 		if line.Software != nil {
-			if err := f.completeSoftware(ctx, n.Device, line.Software, pin); err != nil {
+			if err := s.completeSoftware(ctx, n.Device, line.Software, pin); err != nil {
 				return n, err
 			}
 			texts[line.Number-1] = line.Software.Command()
@@ -44,7 +42,7 @@ func (f *Fleet) completeFirmware(ctx context.Context, n platform.NewOperation, p
 		if len(lines) == 1 {
 			line.Firmware.VersionResource = platform.VersionResourceOf(n.Fragments)
 		}
-		if err := f.checkPackage(ctx, firmwareRepository, n.Device, line.Firmware, pin); err != nil {
+		if err := s.checkPackage(ctx, firmwareRepository, n.Device, line.Firmware, pin); err != nil {
 			return n, err
 		}
 		texts[line.Number-1] = line.Firmware.Command()
@@ -64,29 +62,29 @@ func (f *Fleet) completeFirmware(ctx context.Context, n platform.NewOperation, p
 // type. It also completes u with the package's URL and with the LwM2M resource that reports the installed
 // version. If mustPin is true, it adds the digest of the file's current content to the URL, so that replacing
 // the file does not affect the update.
-func (f *Fleet) checkPackage(ctx context.Context, r repository, id ids.Object, u *platform.FirmwareUpdate, mustPin bool) (err error) {
+func (s *Service) checkPackage(ctx context.Context, r repository, id ids.Object, u *platform.FirmwareUpdate, mustPin bool) (err error) {
 	_, pin, pinned := platform.CutPin(u.URL)
 	var device platform.ManagedObject
 	if fitsAll := pinned && len(pin.DeviceTypes) == 0; !fitsAll { // a campaign calls this for every device, so avoid the read
-		if device, err = f.Object(ctx, id); err != nil {
+		if device, err = s.inventory().Object(ctx, id); err != nil {
 			return err
 		}
 	}
 	var packages []api.FirmwarePackage
 	switch file, isFile := platform.BinaryOfURL(u.URL); {
 	case pinned:
-		_, err = f.findPinned(file, pin.SHA256)
+		_, err = s.findPinned(file, pin.SHA256)
 		for _, deviceType := range pin.DeviceTypes {
 			packages = append(packages, api.FirmwarePackage{Name: u.Name, DeviceType: deviceType})
 		}
 	case isFile:
-		packages, err = f.packagesOfFile(ctx, file)
+		packages, err = s.packagesOfFile(ctx, file)
 	case u.URL == "":
-		packages, err = f.resolveVersionURL(ctx, r, u)
+		packages, err = s.resolveVersionURL(ctx, r, u)
 	case command.IsRedactedURL(u.URL):
-		packages, err = f.resolveRedactedURL(ctx, r, u)
+		packages, err = s.resolveRedactedURL(ctx, r, u)
 	default:
-		packages, err = f.packagesOfURL(ctx, r, u.URL)
+		packages, err = s.packagesOfURL(ctx, r, u.URL)
 	}
 	if err != nil {
 		return err
@@ -94,19 +92,19 @@ func (f *Fleet) checkPackage(ctx context.Context, r repository, id ids.Object, u
 	if u.URL == "" && !r.needsNoURL(&device, u) {
 		return api.Refuse(api.ErrUnprocessable, "The repository has no version %q of the %s %q.", u.Version, r.noun, u.Name)
 	}
-	if err := f.completeVersionResource(u, packages); err != nil {
+	if err := s.completeVersionResource(u, packages); err != nil {
 		return err
 	}
 	if err := checkDeviceType(packages, device.Type); err != nil || !mustPin {
 		return err
 	}
-	return f.pinFile(ctx, u, packages)
+	return s.pinFile(ctx, u, packages)
 }
 
 // completeVersionResource fills in and validates u.VersionResource, the LwM2M resource from which the server
 // reads the installed version after a firmware update. If the field is empty, it is taken from the package
 // version that has the update's URL.
-func (f *Fleet) completeVersionResource(u *platform.FirmwareUpdate, packages []api.FirmwarePackage) error {
+func (s *Service) completeVersionResource(u *platform.FirmwareUpdate, packages []api.FirmwarePackage) error {
 	for _, p := range packages {
 		for _, v := range p.Versions {
 			if u.VersionResource == "" && canonicalURL(v.URL) == canonicalURL(u.URL) {
@@ -120,7 +118,7 @@ func (f *Fleet) completeVersionResource(u *platform.FirmwareUpdate, packages []a
 	if err := u.Check(); err != nil {
 		return api.Refuse(api.ErrUnprocessable, "Version %q of %q cannot be used: %v.", u.Version, u.Name, err)
 	}
-	if path, _ := lwm2m.ParsePath(u.VersionResource); f.env.ModelOf(f.whose.tenant).Secret(path) {
+	if path, _ := lwm2m.ParsePath(u.VersionResource); s.env.ModelOf(s.tenant).Secret(path) {
 		return api.Refuse(api.ErrUnprocessable, "The versionResource %s cannot be used, because that resource holds a secret.", path)
 	}
 	return nil
@@ -129,12 +127,12 @@ func (f *Fleet) completeVersionResource(u *platform.FirmwareUpdate, packages []a
 // pinFile protects the current content of an update's file from deletion, and adds its digest to the
 // update's URL. It also adds the packages' device types to the URL, because the packages may be deleted
 // before the update runs.
-func (f *Fleet) pinFile(ctx context.Context, u *platform.FirmwareUpdate, packages []api.FirmwarePackage) error {
+func (s *Service) pinFile(ctx context.Context, u *platform.FirmwareUpdate, packages []api.FirmwarePackage) error {
 	file, isFile := platform.BinaryOfURL(u.URL)
 	if _, _, pinned := platform.CutPin(u.URL); pinned || !isFile {
 		return nil
 	}
-	image, err := f.HoldFile(ctx, file)
+	image, err := s.HoldFile(ctx, file)
 	if errors.Is(err, api.ErrNotFound) {
 		return api.Refuse(api.ErrUnprocessable, "There is no file with ID %s.", file)
 	}
@@ -167,14 +165,14 @@ func checkDeviceType(packages []api.FirmwarePackage, deviceType string) (err err
 }
 
 // packagesOfFile returns the firmware packages that have a version with this uploaded file.
-func (f *Fleet) packagesOfFile(ctx context.Context, file ids.Object) (packages []api.FirmwarePackage, err error) {
+func (s *Service) packagesOfFile(ctx context.Context, file ids.Object) (packages []api.FirmwarePackage, err error) {
 	all := api.Page{Size: platform.MaxPageSize}
-	versions, err := f.Related(ctx, file, platform.AdditionParents, all)
+	versions, err := s.inventory().Related(ctx, file, platform.AdditionParents, all)
 	if errors.Is(err, api.ErrNotFound) {
 		return nil, api.Refuse(api.ErrUnprocessable, "There is no file with ID %s.", file)
 	}
 	for _, version := range versions.Items {
-		parents, err := f.Related(ctx, version.ID, platform.AdditionParents, all)
+		parents, err := s.inventory().Related(ctx, version.ID, platform.AdditionParents, all)
 		if err != nil {
 			return nil, err
 		}
@@ -190,9 +188,9 @@ func (f *Fleet) packagesOfFile(ctx context.Context, file ids.Object) (packages [
 // packagesOfURL returns the firmware packages that have a version at this external URL. A bulk
 // operation checks a hundred devices at a time, so concurrent calls share one read of the
 // repository.
-func (f *Fleet) packagesOfURL(ctx context.Context, r repository, address string) (packages []api.FirmwarePackage, err error) {
-	all, err, _ := f.updates.repositoryReads.Do(r.noun+" "+f.whose.tenant, func() (any, error) {
-		return f.readRepository(context.WithoutCancel(ctx), r, "")
+func (s *Service) packagesOfURL(ctx context.Context, r repository, address string) (packages []api.FirmwarePackage, err error) {
+	all, err, _ := s.repositoryReads.Do(r.noun+" "+s.tenant, func() (any, error) {
+		return s.readRepository(context.WithoutCancel(ctx), r, "")
 	})
 	for _, p := range all.(api.FirmwarePackages).Packages {
 		if slices.ContainsFunc(p.Versions, func(v api.FirmwareVersion) bool { return v.URL == address }) {
@@ -205,8 +203,8 @@ func (f *Fleet) packagesOfURL(ctx context.Context, r repository, address string)
 // resolveVersionURL looks up the update's name and version in the repository, sets u.URL to that
 // version's URL, and returns the packages that contain the version. It returns an error if those
 // packages have different URLs for it.
-func (f *Fleet) resolveVersionURL(ctx context.Context, r repository, u *platform.FirmwareUpdate) (packages []api.FirmwarePackage, err error) {
-	all, err := f.readRepository(ctx, r, "")
+func (s *Service) resolveVersionURL(ctx context.Context, r repository, u *platform.FirmwareUpdate) (packages []api.FirmwarePackage, err error) {
+	all, err := s.readRepository(ctx, r, "")
 	for _, p := range all.Packages {
 		for _, v := range p.Versions {
 			if p.Name != u.Name || v.Version != u.Version {
@@ -225,34 +223,14 @@ func (f *Fleet) resolveVersionURL(ctx context.Context, r repository, u *platform
 	return packages, err
 }
 
-// addFirmwareStatus adds the progress of an unfinished firmware update op to p, the operation's API
-// representation. It does nothing for other operations. If the device is still installing an older update, it
-// gives that as the reason why p is waiting.
-func (v view) addFirmwareStatus(p *platform.Operation, op *operations.Operation, r *records, now time.Time) error {
-	if !r.Contact.Updating || op.Status.Ended() || !command.UpdatesFirmware(op.Text) {
-		return nil
+// resolveRedactedURL is resolveVersionURL for an update that was copied from an operation or from a device's c8y_Firmware,
+// which have only the redacted URL. It returns an error unless the version in the repository has that URL.
+func (s *Service) resolveRedactedURL(ctx context.Context, r repository, u *platform.FirmwareUpdate) ([]api.FirmwarePackage, error) {
+	redacted := u.URL
+	u.URL = ""
+	packages, err := s.resolveVersionURL(ctx, r, u)
+	if err == nil && (changelog.BlankURLs(u.URL) != redacted || u.URL == redacted) {
+		err = api.Refuse(api.ErrUnprocessable, "The credentials in the URL of version %q of %q are redacted. Specify the real URL.", u.Version, u.Name)
 	}
-	job, err := firmware.Load(v.state, v.env.Shards, r.ID)
-	if err != nil || job == nil {
-		return err
-	}
-	if job.Operation != op.ID {
-		if w := p.Waiting; w != nil && w.Reason == platform.WaitsForStart && !job.Ended() { // the running job's operation was deleted
-			w.Reason = platform.WaitsForTurn
-			w.Text = "The device is still installing an earlier firmware update."
-		}
-		return nil
-	}
-	waiting := p.Waiting
-	if waiting == nil || job.Stage != firmware.Planned {
-		waiting = v.findWaitReason(0, op, r, now)
-		if err := v.explainHold(waiting, op, r); err != nil {
-			return err
-		}
-	}
-	if waiting.Reason == platform.WaitsForStart {
-		waiting = nil
-	}
-	p.Fragments = p.Fragments.WithFirmwareStatus(job.Status(now, waiting))
-	return nil
+	return packages, err
 }

@@ -1,11 +1,9 @@
-package fleet
+package updates
 
 import (
 	"context"
 	"sync"
 	"time"
-
-	"golang.org/x/sync/singleflight"
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
@@ -22,12 +20,16 @@ const (
 	readTimeout    = 5 * time.Minute
 )
 
-// firmwareHost holds the state with which the Fleet supplies firmware images to running updates, as
-// endpoint.FirmwareHost requires.
-type firmwareHost struct {
+// Host supplies firmware images to running updates. It implements endpoint.FirmwareHost.
+type Host struct {
+	door               *owner.Door
 	images             firmware.Images
 	resolving, reading imageTasks
-	repositoryReads    singleflight.Group // keyed by repository and tenant
+}
+
+// NewHost returns a Host that gets its images from the given source.
+func NewHost(door *owner.Door, images firmware.Images) *Host {
+	return &Host{door: door, images: images}
 }
 
 // imageTasks is the set of firmware jobs for which a background task is running.
@@ -57,55 +59,48 @@ func (w *imageTasks) finish(op ids.Operation) {
 	delete(w.running, op)
 }
 
-// SetFirmwareImages sets the source from which firmware jobs get their images, and installs the fleet
-// as the endpoint.FirmwareHost. It must be called before any endpoint runs.
-func (f *Fleet) SetFirmwareImages(images firmware.Images) {
-	f.updates.images = images
-	f.env.Firmware = f
-}
-
-// startImageTask runs the function work in the background for the firmware update h, and posts the resulting
+// startImageTask runs the function work in the background for the firmware update holder, and posts the resulting
 // event to the device's endpoint. It does nothing if the update already has a task running or too many tasks
 // are running; the update then repeats its request later.
-func (f *Fleet) startImageTask(h firmware.Holder, w *imageTasks, timeout time.Duration, work func(context.Context) endpoint.Event) {
-	if !w.tryStart(h.Operation) {
+func (h *Host) startImageTask(holder firmware.Holder, w *imageTasks, timeout time.Duration, work func(context.Context) endpoint.Event) {
+	if !w.tryStart(holder.Operation) {
 		return
 	}
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		defer cancel()
 		ev := work(ctx)
-		w.finish(h.Operation)
-		if at, led := f.door.Led(f.env.Shards.Of(h.Endpoint)); led {
-			_ = at.Post(h.Endpoint, ev) // if that fails, the job asks again
+		w.finish(holder.Operation)
+		if at, led := h.door.Led(h.door.Env.Shards.Of(holder.Endpoint)); led {
+			_ = at.Post(holder.Endpoint, ev) // if that fails, the job asks again
 		}
 	}()
 }
 
 // ResolveImage implements endpoint.FirmwareHost.
-func (f *Fleet) ResolveImage(r firmware.ImageRequest) {
-	f.startImageTask(r.Holder, &f.updates.resolving, resolveTimeout, func(ctx context.Context) endpoint.Event {
-		image, err := f.updates.images.Resolve(ctx, r)
+func (h *Host) ResolveImage(r firmware.ImageRequest) {
+	h.startImageTask(r.Holder, &h.resolving, resolveTimeout, func(ctx context.Context) endpoint.Event {
+		image, err := h.images.Resolve(ctx, r)
 		return &endpoint.ImageResolved{Operation: r.Operation, Resolved: firmware.Resolved{Fetch: r.Fetch, Probe: r.Probe, URL: r.URL, Image: image, Err: err}}
 	})
 }
 
 // ReadImage implements endpoint.FirmwareHost.
-func (f *Fleet) ReadImage(c *endpoint.ImageChunk) {
-	f.startImageTask(c.Holder, &f.updates.reading, readTimeout, func(ctx context.Context) endpoint.Event {
-		c.Err = f.updates.images.ReadAt(ctx, c.Tenant, c.Image, c.Bytes, c.Offset)
+func (h *Host) ReadImage(c *endpoint.ImageChunk) {
+	h.startImageTask(c.Holder, &h.reading, readTimeout, func(ctx context.Context) endpoint.Event {
+		c.Err = h.images.ReadAt(ctx, c.Tenant, c.Image, c.Bytes, c.Offset)
 		return c
 	})
 }
 
 // ReleaseImage implements endpoint.FirmwareHost.
-func (f *Fleet) ReleaseImage(h firmware.Holder, image firmware.Image) {
-	go f.updates.images.Release(h, image)
+func (h *Host) ReleaseImage(holder firmware.Holder, image firmware.Image) {
+	go h.images.Release(holder, image)
 }
 
 // DownloadURL implements endpoint.FirmwareHost.
-func (f *Fleet) DownloadURL(scheme string, path wire.ReturnPath, serverURI string, t firmware.Token) string {
-	return f.updates.images.URL(scheme, path, serverURI, t)
+func (h *Host) DownloadURL(scheme string, path wire.ReturnPath, serverURI string, t firmware.Token) string {
+	return h.images.URL(scheme, path, serverURI, t)
 }
 
 type reportDownloadArgs struct {
@@ -116,15 +111,15 @@ type reportDownloadArgs struct {
 
 func (a reportDownloadArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.Device) }
 
-var reportDownload = owner.NewVoid("reportDownload", owner.Again, (*Fleet).reportDownload)
+var reportDownload = owner.NewVoid("reportDownload", owner.Again, (*Service).reportDownload)
 
 // ReportDownload tells a firmware job how many bytes of its image the device has downloaded. It
 // returns api.ErrNotFound if the token is no longer valid.
-func (f *Fleet) ReportDownload(ctx context.Context, e ids.Endpoint, t firmware.Token, bytes int64) error {
-	return reportDownload.Do(ctx, f, reportDownloadArgs{e.Object(), t.String(), bytes})
+func (s *Service) ReportDownload(ctx context.Context, e ids.Endpoint, t firmware.Token, bytes int64) error {
+	return reportDownload.Do(ctx, s, reportDownloadArgs{e.Object(), t.String(), bytes})
 }
 
-func (f *Fleet) reportDownload(ctx context.Context, at owner.Here, a *reportDownloadArgs) error {
+func (s *Service) reportDownload(ctx context.Context, at owner.Here, a *reportDownloadArgs) error {
 	token, _ := firmware.ParseToken(a.Token) // a malformed token matches no job
 	done := make(chan error, 1)
 	err := at.Post(a.Device.Endpoint(), &endpoint.DownloadProgress{Token: token, Bytes: a.Bytes, Reply: func(err error) { done <- err }})

@@ -1,4 +1,4 @@
-package fleet
+package updates
 
 import (
 	"context"
@@ -10,16 +10,19 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
+	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/core/listing"
 	"dormouse/node/service/campaigns"
+	"dormouse/node/service/inventory"
 )
 
 // UpdatesUsing implements api.Packages.
-func (f *Fleet) UpdatesUsing(ctx context.Context, id ids.Object) (open api.OpenUpdates, err error) {
-	versions, err := f.versionsIn(ctx, id)
+func (s *Service) UpdatesUsing(ctx context.Context, id ids.Object) (open api.OpenUpdates, err error) {
+	versions, err := s.versionsIn(ctx, id)
 	if err != nil || len(versions) == 0 {
 		return open, err
 	}
@@ -30,10 +33,10 @@ func (f *Fleet) UpdatesUsing(ctx context.Context, id ids.Object) (open api.OpenU
 			return isSameVersion && canonicalURL(v.URL) == canonicalURL(url)
 		})
 	}
-	v := f.request()
+	v := s.read()
 	var mu sync.Mutex // guards open
-	err = listing.ReadAll(ctx, v.state, listing.ShardRange(0, ids.Shard(v.env.Shards)), func(shard ids.Shard) error {
-		found, err := v.updatesInShard(shard, isWanted)
+	err = listing.ReadAll(ctx, v.State, listing.ShardRange(0, ids.Shard(v.Env.Shards)), func(shard ids.Shard) error {
+		found, err := updatesInShard(v, shard, isWanted)
 		mu.Lock()
 		defer mu.Unlock()
 		open.Jobs = append(open.Jobs, found.Jobs...)
@@ -46,8 +49,8 @@ func (f *Fleet) UpdatesUsing(ctx context.Context, id ids.Object) (open api.OpenU
 }
 
 // versionsIn returns the versions of a package, or a single version. A file counts as a version without a number.
-func (f *Fleet) versionsIn(ctx context.Context, id ids.Object) ([]api.FirmwareVersion, error) {
-	m, found, err := f.request().other(id)
+func (s *Service) versionsIn(ctx context.Context, id ids.Object) ([]api.FirmwareVersion, error) {
+	m, found, err := s.read().Object(id)
 	switch {
 	case err != nil || !found:
 	case m.Has(platform.IsBinary):
@@ -55,32 +58,36 @@ func (f *Fleet) versionsIn(ctx context.Context, id ids.Object) ([]api.FirmwareVe
 	case m.Type == platform.VersionType, m.Type == platform.SoftwareVersionType:
 		return []api.FirmwareVersion{toFirmwareVersion(&m)}, nil
 	case m.Type == platform.PackageType, m.Type == platform.SoftwarePackageType:
-		p, err := f.readPackage(ctx, &m)
+		p, err := s.readPackage(ctx, &m)
 		return p.Versions, err
 	}
 	return nil, err
 }
 
 // updatesInShard returns the tenant's stoppable updates in a shard that install a wanted package.
-func (v view) updatesInShard(shard ids.Shard, isWanted func(version, url string) bool) (open api.OpenUpdates, err error) {
+func updatesInShard(v inventory.Reader, shard ids.Shard, isWanted func(version, url string) bool) (open api.OpenUpdates, err error) {
 	var running []ids.Operation
-	updatesErr := firmware.Each(v.state, shard, func(_ ids.Endpoint, job *firmware.Job) bool {
+	updatesErr := firmware.Each(v.State, shard, func(_ ids.Endpoint, job *firmware.Job) bool {
 		installsIt := slices.ContainsFunc(job.Packages(), func(p firmware.Package) bool { return isWanted(p.Version, p.URL) })
-		if installsIt && job.Operation != 0 && job.Cancellable() && v.whose.has(job.Tenant) {
+		if installsIt && job.Operation != 0 && job.Cancellable() && v.Sees(job.Tenant) {
 			running = append(running, job.Operation)
 		}
 		return true
 	})
-	jobsErr := campaigns.EachRollout(&v.env.Base, v.state, shard, time.Now(), func(r campaigns.Rollout) {
-		if r.IsActive && v.whose.has(r.Tenant) && isWanted(r.Package.Version, r.Package.URL) {
+	jobsErr := campaigns.EachRollout(&v.Env.Base, v.State, shard, time.Now(), func(r campaigns.Rollout) {
+		if r.IsActive && v.Sees(r.Tenant) && isWanted(r.Package.Version, r.Package.URL) {
 			open.Jobs = append(open.Jobs, r.Job)
 		}
 	})
 	for _, id := range running {
-		op, err := v.anybodys(id)
-		if errors.Is(err, api.ErrNotFound) {
+		record, found, err := v.Get(id.Shard(), wire.ClassOperation, wire.OperationKey(id))
+		if err != nil {
+			return open, err
+		}
+		if !found {
 			continue
 		}
+		op, err := operations.Parse(record)
 		if err != nil {
 			return open, err
 		}
@@ -92,12 +99,12 @@ func (v view) updatesInShard(shard ids.Shard, isWanted func(version, url string)
 	return open, errors.Join(updatesErr, jobsErr)
 }
 
-// confirmDeletedFiles requires a confirmation if a command installs a file that has been deleted from the repository. The
+// ConfirmDeletedFiles requires a confirmation if a command installs a file that has been deleted from the repository. The
 // server retains such an image, so a retry or a draft could otherwise install a release that has been withdrawn.
-func (f *Fleet) confirmDeletedFiles(ctx context.Context, lines []command.Line) error {
+func (s *Service) ConfirmDeletedFiles(ctx context.Context, lines []command.Line) error {
 	for _, line := range lines {
 		for _, p := range line.Packages() {
-			file, err := f.request().describeFile(p.URL)
+			file, err := describeFile(s.read(), p.URL)
 			if err != nil {
 				return err
 			}

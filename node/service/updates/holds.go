@@ -1,4 +1,4 @@
-package fleet
+package updates
 
 import (
 	"bytes"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
@@ -21,36 +22,42 @@ import (
 // write.
 const renewHoldAfter = time.Minute
 
-var holdFile = owner.New("holdFile", owner.Again, (*Fleet).holdFile)
+type fileArgs struct {
+	ID ids.Object `json:"id"`
+}
+
+func (a fileArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.ID) }
+
+var holdFile = owner.New("holdFile", owner.Again, (*Service).holdFile)
 
 // HoldFile protects the current content of a file for use by firmware updates, and returns that image.
 // The content is kept until EndHold, even if the file is replaced or deleted.
-func (f *Fleet) HoldFile(ctx context.Context, o ids.Object) (binaries.Image, error) {
-	return holdFile.Call(ctx, f, objectArgs{ID: o})
+func (s *Service) HoldFile(ctx context.Context, o ids.Object) (binaries.Image, error) {
+	return holdFile.Call(ctx, s, fileArgs{o})
 }
 
 // HoldPinned protects one specific content of the file o from deletion, for use by firmware updates, and
-// returns that image. Unlike [Fleet.HoldFile], it selects the content by its SHA-256 digest. It therefore
+// returns that image. Unlike [Service.HoldFile], it selects the content by its SHA-256 digest. It therefore
 // succeeds even after the file was replaced or deleted, as long as that content is still protected.
-func (f *Fleet) HoldPinned(ctx context.Context, o ids.Object, digest []byte) (binaries.Image, error) {
-	image, err := f.findPinned(o, digest)
+func (s *Service) HoldPinned(ctx context.Context, o ids.Object, digest []byte) (binaries.Image, error) {
+	image, err := s.findPinned(o, digest)
 	if err != nil || image.Detached {
 		return image, err
 	}
-	current, err := f.HoldFile(ctx, o)
+	current, err := s.HoldFile(ctx, o)
 	deleted := errors.Is(err, api.ErrNotFound)
 	replaced := err == nil && !bytes.Equal(current.SHA256, digest)
 	if deleted || replaced { // the file changed after findPinned read it
-		return f.findPinned(o, digest)
+		return s.findPinned(o, digest)
 	}
 	return current, err
 }
 
 // findPinned returns the newest stored image of the file that has the given SHA-256 digest. It returns
 // api.ErrUnprocessable if there is no such image.
-func (f *Fleet) findPinned(o ids.Object, digest []byte) (image binaries.Image, err error) {
-	err = binaries.EachImage(f.request().state, f.env.Shards.OfObject(o), wire.ObjectKey(o), func(i binaries.Image) {
-		if f.whose.has(i.Tenant) && bytes.Equal(i.SHA256, digest) {
+func (s *Service) findPinned(o ids.Object, digest []byte) (image binaries.Image, err error) {
+	err = binaries.EachImage(s.read().State, s.env.Shards.OfObject(o), wire.ObjectKey(o), func(i binaries.Image) {
+		if i.Tenant == s.tenant && bytes.Equal(i.SHA256, digest) {
 			image = i
 		}
 	})
@@ -60,22 +67,22 @@ func (f *Fleet) findPinned(o ids.Object, digest []byte) (image binaries.Image, e
 	return image, err
 }
 
-// holdFile is the part of [Fleet.HoldFile] that runs at the leader of the file's shard: it protects the
+// holdFile is the part of [Service.HoldFile] that runs at the leader of the file's shard: it protects the
 // file's current content from deletion. It also computes the file's digest if none is stored yet.
-func (f *Fleet) holdFile(ctx context.Context, at owner.Here, a *objectArgs) (image binaries.Image, err error) {
-	ctx, unlock, err := f.objects.Lock(ctx, objectLock(a.ID))
+func (s *Service) holdFile(ctx context.Context, at owner.Here, a *fileArgs) (image binaries.Image, err error) {
+	ctx, unlock, err := s.inventory().LockObject(ctx, a.ID)
 	if err != nil {
 		return image, err
 	}
 	defer unlock()
-	b, found, err := f.Bytes(a.ID)
+	b, found, err := s.inventory().Bytes(a.ID)
 	if err == nil && !found {
 		err = api.Refuse(api.ErrNotFound, "There is no file with ID %s.", a.ID)
 	}
 	if err != nil {
 		return image, err
 	}
-	if image, found, err = binaries.FindImage(f.env.State, at.Shard(), a.ID, b.Upload); err != nil {
+	if image, found, err = binaries.FindImage(s.env.State, at.Shard(), a.ID, b.Upload); err != nil {
 		return image, err
 	}
 	if !found { // the file was uploaded at format level 1
@@ -85,75 +92,75 @@ func (f *Fleet) holdFile(ctx context.Context, at owner.Here, a *objectArgs) (ima
 		}
 		image = binaries.Image{Object: a.ID, Head: b.Head, SHA256: digest.Sum(nil)}
 	}
-	return f.holdImage(ctx, at, image)
+	return s.holdImage(ctx, at, image)
 }
 
 // holdImage records the current time as the last time that an update needed the image. It skips the
 // write if the recorded time is less than renewHoldAfter ago. The caller must hold the lock of the
 // image's object.
-func (f *Fleet) holdImage(ctx context.Context, at owner.Here, image binaries.Image) (binaries.Image, error) {
+func (s *Service) holdImage(ctx context.Context, at owner.Here, image binaries.Image) (binaries.Image, error) {
 	if time.Since(image.Held) < renewHoldAfter {
 		return image, nil
 	}
 	image.Held = time.Now().Truncate(time.Millisecond)
-	return image, f.write(ctx, at, func(fx *endpoint.Effects) { image.Put(&fx.Batch) })
+	return image, write(ctx, at, image.Put)
 }
 
 // StoreCopy stores a firmware package that was downloaded from an external URL, and protects it from deletion
-// until [Fleet.EndHold]. The copy is stored under the ID o, which must not be the ID of a managed object. The
+// until [Service.EndHold]. The copy is stored under the ID o, which must not be the ID of a managed object. The
 // size limit and the quota for uploaded files apply.
-func (f *Fleet) StoreCopy(ctx context.Context, at owner.Here, o ids.Object, from io.Reader) (image binaries.Image, err error) {
-	u, err := f.upload(ctx, o, true)
+func (s *Service) StoreCopy(ctx context.Context, at owner.Here, o ids.Object, from io.Reader) (image binaries.Image, err error) {
+	image, err = s.inventory().StageContent(ctx, o, from)
 	if err != nil {
 		return image, err
 	}
-	defer u.Drop()
-	if _, err := io.Copy(u, from); err != nil {
-		return image, err
-	}
-	if u.head.Length, err = u.Close(); err != nil {
-		return image, u.refusal(err)
-	}
-	ctx, unlock, err := f.objects.Lock(ctx, objectLock(o))
+	ctx, unlock, err := s.inventory().LockObject(ctx, o)
 	if err != nil {
 		return image, err
 	}
 	defer unlock()
-	u.taken = true // even a failed write may have committed; if not, the sweep removes the parts
-	return f.holdImage(ctx, at, binaries.Image{Object: o, Head: u.head, SHA256: u.digest.Sum(nil), Detached: true})
+	image.Detached = true
+	return s.holdImage(ctx, at, image)
 }
 
-// HoldCopy extends the protection from deletion of a firmware image that [Fleet.StoreCopy] stored. The result
+// HoldCopy extends the protection from deletion of a firmware image that [Service.StoreCopy] stored. The result
 // found is false if the image has already been deleted.
-func (f *Fleet) HoldCopy(ctx context.Context, at owner.Here, o ids.Object) (image binaries.Image, found bool, err error) {
-	ctx, unlock, err := f.objects.Lock(ctx, objectLock(o))
+func (s *Service) HoldCopy(ctx context.Context, at owner.Here, o ids.Object) (image binaries.Image, found bool, err error) {
+	ctx, unlock, err := s.inventory().LockObject(ctx, o)
 	if err != nil {
 		return image, found, err
 	}
 	defer unlock()
-	err = binaries.EachImage(f.request().state, at.Shard(), wire.ObjectKey(o), func(i binaries.Image) {
-		if f.whose.has(i.Tenant) {
+	err = binaries.EachImage(s.read().State, at.Shard(), wire.ObjectKey(o), func(i binaries.Image) {
+		if i.Tenant == s.tenant {
 			image = i
 			found = true
 		}
 	})
 	if err == nil && found {
-		image, err = f.holdImage(ctx, at, image)
+		image, err = s.holdImage(ctx, at, image)
 	}
 	return image, found, err
 }
 
 // EndHold ends a firmware image's protection from deletion. The argument read is the image's record as the
 // caller last read it. If an update has renewed the protection since then, EndHold does nothing.
-func (f *Fleet) EndHold(ctx context.Context, at owner.Here, read binaries.Image) error {
-	ctx, unlock, err := f.objects.Lock(ctx, objectLock(read.Object))
+func (s *Service) EndHold(ctx context.Context, at owner.Here, read binaries.Image) error {
+	ctx, unlock, err := s.inventory().LockObject(ctx, read.Object)
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	image, found, err := binaries.FindImage(f.request().state, at.Shard(), read.Object, read.Upload)
+	image, found, err := binaries.FindImage(s.read().State, at.Shard(), read.Object, read.Upload)
 	if err != nil || !found || !image.Held.Equal(read.Held) {
 		return err
 	}
-	return f.write(ctx, at, func(fx *endpoint.Effects) { image.Release(&fx.Batch) })
+	return write(ctx, at, image.Release)
+}
+
+func write(ctx context.Context, at owner.Here, change func(*wire.Batch)) error {
+	return at.Write(ctx, func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
+		change(&fx.Batch)
+		return nil
+	})
 }

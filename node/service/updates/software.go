@@ -1,4 +1,4 @@
-package fleet
+package updates
 
 import (
 	"context"
@@ -19,13 +19,13 @@ var (
 )
 
 // SoftwarePackages implements api.Packages.
-func (f *Fleet) SoftwarePackages(ctx context.Context, deviceType string) (api.FirmwarePackages, error) {
-	return f.readRepository(ctx, softwareRepository, deviceType)
+func (s *Service) SoftwarePackages(ctx context.Context, deviceType string) (api.FirmwarePackages, error) {
+	return s.readRepository(ctx, softwareRepository, deviceType)
 }
 
 // SoftwarePackage implements api.Packages.
-func (f *Fleet) SoftwarePackage(ctx context.Context, id ids.Object) (api.FirmwarePackage, error) {
-	return f.describePackage(ctx, softwareRepository, id)
+func (s *Service) SoftwarePackage(ctx context.Context, id ids.Object) (api.FirmwarePackage, error) {
+	return s.describePackage(ctx, softwareRepository, id)
 }
 
 // needsNoURL reports whether the update u is valid without a package URL. A firmware update needs none if the
@@ -43,9 +43,9 @@ func (r repository) needsNoURL(device *platform.ManagedObject, u *platform.Firmw
 	})
 }
 
-// completeSoftware validates each item to install in a software update. Like [Fleet.completeFirmware], it
+// completeSoftware validates each item to install in a software update. Like [Service.Complete], it
 // fills in the item's package URL and the LwM2M resource that reports the installed version.
-func (f *Fleet) completeSoftware(ctx context.Context, device ids.Object, list *platform.SoftwareUpdate, pin bool) error {
+func (s *Service) completeSoftware(ctx context.Context, device ids.Object, list *platform.SoftwareUpdate, pin bool) error {
 	for n, item := range list.Items {
 		if item.Deletes() {
 			continue
@@ -55,7 +55,7 @@ func (f *Fleet) completeSoftware(ctx context.Context, device ids.Object, list *p
 		if item.Type == platform.SoftwareOfFirmware {
 			r = firmwareRepository
 		}
-		if err := f.checkPackage(ctx, r, device, &u, pin); err != nil {
+		if err := s.checkPackage(ctx, r, device, &u, pin); err != nil {
 			return err
 		}
 		list.Items[n].URL = u.URL
