@@ -102,7 +102,7 @@ func (a *App) listServices() serviceList {
 		{Name: "failed handshakes", Run: a.rejections.Run},
 		{
 			Name: "keys", Methods: a.credentials, RemoveTenant: a.fleet.ReleaseAll,
-			Routes: admin.KeyRoutes(func(tenant string) credentials.RotationService { return a.fleet.In(access.Stored(tenant)) }),
+			Routes: admin.KeyRoutes(func(tenant string) credentials.RotationService { return a.fleet.In(access.Stored(tenant)).Keys() }),
 			Records: records{
 				wire.ClassCredentials: {Moved: follows, Removed: deleted, CleanedUp: deleted, TenantRemoved: deleted},
 				wire.ClassClaim:       {Moved: follows, Removed: deleted, CleanedUp: deleted, TenantRemoved: deleted},

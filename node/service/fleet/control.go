@@ -91,7 +91,7 @@ func (f *Fleet) CreateOperation(ctx context.Context, n platform.NewOperation, on
 	if n.Fragments.Wakes() && f.isConnector(n.Device) {
 		return platform.Operation{}, api.RefuseWake(whyOnlyLwM2MWakes)
 	}
-	opens, err := f.confirmTrigger(ctx, &n)
+	opens, err := f.Keys().ConfirmTrigger(ctx, &n)
 	if err != nil {
 		return platform.Operation{}, err
 	}

@@ -77,7 +77,7 @@ func TestKeysAreCountedExactlyWithoutReadingUnchangedShards(t *testing.T) {
 		expect := func(filter string, devices, maxRecords int64) {
 			t.Helper()
 			records := f.recordsOf(func() {
-				status, err := f.KeyStatus(t.Context(), credentials.RotationSelection{Filter: filter})
+				status, err := f.Keys().KeyStatus(t.Context(), credentials.RotationSelection{Filter: filter})
 				if err != nil || status.Devices != devices {
 					t.Errorf("%s: %d devices, want %d: %v", filter, status.Devices, devices, err)
 				}

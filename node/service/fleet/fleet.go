@@ -15,6 +15,7 @@ import (
 	"dormouse/node/core/services"
 	"dormouse/node/service/binaries"
 	"dormouse/node/service/credentials"
+	"dormouse/node/service/devicekeys"
 	"dormouse/node/service/groups"
 	"dormouse/node/service/selections"
 	"dormouse/node/service/updates"
@@ -139,5 +140,10 @@ func (f *Fleet) Updates() *updates.Service { return f.updates.In(f.whose.tenant)
 // Packages implements api.Backend.
 func (f *Fleet) Packages() api.Packages { return f.Updates() }
 
-// Parts returns the services that New has created, so that the Door serves their calls too.
-func (f *Fleet) Parts() []any { return []any{f.updates} }
+// Keys returns the service for the keys of the devices that f can select.
+func (f *Fleet) Keys() *devicekeys.Service {
+	return devicekeys.New(f.door, f.whole, func(tenant string) devicekeys.Inventory { return f.In(tenant) }).In(f.whose.tenant)
+}
+
+// Parts returns the services that the Fleet delegates to, so that the Door serves their calls too.
+func (f *Fleet) Parts() []any { return []any{f.updates, f.Keys()} }

@@ -14,6 +14,7 @@ import (
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
+	"dormouse/node/service/inventory"
 )
 
 // Object shows one managed object.
@@ -29,9 +30,7 @@ func (f *Fleet) Object(ctx context.Context, id ids.Object) (platform.ManagedObje
 	return m, err
 }
 
-func noObject(id ids.Object) error {
-	return api.Refuse(api.ErrNotFound, "There is no managed object with ID %s.", id)
-}
+func noObject(id ids.Object) error { return inventory.NoObject(id) }
 
 // object is the device of that ID, or else the object that a client created.
 func (v view) object(id ids.Object, now time.Time) (m platform.ManagedObject, found bool, err error) {

@@ -58,10 +58,7 @@ func (f *Fleet) changeOwner(ctx context.Context, at owner.Here, c services.Chang
 // restrictToTenant wraps an event so that the endpoint rejects it if the device has moved to another
 // tenant since the caller checked its ownership.
 func (f *Fleet) restrictToTenant(ev endpoint.Event) endpoint.Event {
-	if f.whose.all {
-		return ev
-	}
-	return &endpoint.ForTenant{Tenant: f.whose.tenant, Event: ev}
+	return f.reader().Restrict(ev)
 }
 
 type moveArgs struct {

@@ -303,10 +303,7 @@ func (f *Fleet) Rules() provision.Rules {
 
 // tell takes an event to a device of the view and waits for its commit.
 func (f *Fleet) tell(ctx context.Context, at owner.Here, id ids.Object, event func(reply func(error)) endpoint.Event) error {
-	if _, found, err := f.records(id.Endpoint()); err != nil || !found {
-		return missing(err, found, id)
-	}
-	return at.Tell(ctx, id.Endpoint(), func(reply func(error)) endpoint.Event { return f.restrictToTenant(event(reply)) })
+	return f.reader().Tell(ctx, at, id, event)
 }
 
 type suspendArgs struct {
@@ -331,19 +328,9 @@ func (f *Fleet) suspend(ctx context.Context, at owner.Here, a *suspendArgs) erro
 	})
 }
 
-// RenewKey implements api.Devices. Where it fails behind the first step the device has a
-// new key waiting, which does no harm: its next bootstrap brings it.
+// RenewKey implements api.Devices.
 func (f *Fleet) RenewKey(ctx context.Context, id ids.Object, by string) error {
-	p, _, err := f.requireProvisioned(id)
-	switch {
-	case err != nil:
-		return err
-	case p.Device.Identity() == "":
-		return api.Refuse(api.ErrUnprocessable, "endpointId %q has no key to renew, because its securityMode is %s.", p.Device.Endpoint, p.Device.Mode)
-	case !p.Device.HasBootstrap():
-		return api.Refuse(api.ErrUnprocessable, "endpointId %q does not use bootstrap, so a new key cannot be delivered to it.", p.Device.Endpoint)
-	}
-	return f.rotateAndDeliver(ctx, id, p.Device.Endpoint, by)
+	return f.Keys().Renew(ctx, id, by)
 }
 
 var invalidate = owner.NewVoid("invalidateRegistration", owner.Gone, (*Fleet).invalidate)

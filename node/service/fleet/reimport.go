@@ -38,7 +38,7 @@ func (f *Fleet) Differences(line *provision.Device) (columns []string, err error
 		}
 	}
 	columns, _ = stored.Difference(line)
-	learns, err := f.learnsOfUsedKey(line)
+	learns, err := f.Keys().LearnsOfUsedKey(line)
 	if learns {
 		columns = append(columns, provision.RemarkColumn)
 	}
@@ -77,7 +77,7 @@ func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids
 
 // updateConfiguration applies the differences between a line and the stored configuration in one change.
 func (f *Fleet) updateConfiguration(ctx context.Context, id ids.Object, stored, line *provision.Device) (err error) {
-	line.HasUsedKey, err = f.learnsOfUsedKey(line)
+	line.HasUsedKey, err = f.Keys().LearnsOfUsedKey(line)
 	columns, change := stored.Difference(line)
 	if err != nil || len(columns) == 0 && !line.HasUsedKey {
 		return err

@@ -376,7 +376,7 @@ func (p *searchResult) merge(other *searchResult, o searchindex.Ordering) {
 	}
 	p.ByGroup.Merge(other.ByGroup)
 	p.Traffic = append(p.Traffic, other.Traffic...)
-	p.Keys.add(other.Keys)
+	p.Keys.Add(other.Keys)
 	p.IDs = append(p.IDs, other.IDs...)
 	p.Total += other.Total
 	p.Unread += other.Unread

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
+	"dormouse/node/service/devicekeys"
 	"dormouse/node/service/geo"
 	"dormouse/node/service/groups"
 	"dormouse/node/service/searchindex"
@@ -56,8 +57,8 @@ type searchRequest struct {
 
 	Evaluation search.Evaluation `json:"evaluation,omitzero"`
 
-	Traffic *traffic.Query `json:"traffic,omitempty"` // rank the devices by their traffic
-	Keys    *keyQuery      `json:"keys,omitempty"`    // examine the keys of the devices
+	Traffic *traffic.Query    `json:"traffic,omitempty"` // rank the devices by their traffic
+	Keys    *devicekeys.Query `json:"keys,omitempty"`    // examine the keys of the devices
 
 	WithIDs bool `json:"withIds,omitempty"` // return the IDs of up to api.MaxSelected matching devices
 }
@@ -79,7 +80,7 @@ type searchResult struct {
 	ByGroup groups.Counts `json:"byGroup,omitempty"`
 
 	Traffic []traffic.Candidate `json:"traffic,omitempty"`
-	Keys    keyResult           `json:"keys,omitzero"`
+	Keys    devicekeys.Result   `json:"keys,omitzero"`
 	IDs     []ids.Object        `json:"ids,omitempty"`
 
 	tree groupTree // the groups in which the requesting node has looked up the names of the filter
@@ -156,9 +157,10 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 	waitCtx, cancel := context.WithTimeout(ctx, a.Wait)
 	defer cancel()
 	onlyTexts := l.needsOnlyTexts() && a.Traffic == nil && a.Keys == nil
-	needsNoStatus := onlyTexts || l.countsKeys() && !l.needsInventory() && !l.needs.HasStatus() && columns == 0
+	needsNoStatus := onlyTexts || l.countsKeys() && !l.keyScan(0).NeedsInventory() && !l.needs.HasStatus() && columns == 0
+	needsNoTable := a.Keys != nil && l.keyScan(0).ReadsAllKeys()
 	loadTable := func(ctx context.Context, shard ids.Shard) (*searchindex.Table, error) {
-		if l.readsAllKeys() {
+		if needsNoTable {
 			return &searchindex.Table{}, nil
 		}
 		if needsNoStatus {

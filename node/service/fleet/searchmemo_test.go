@@ -98,7 +98,7 @@ func TestKeysAreCountedWithoutScanningUnchangedTables(t *testing.T) {
 		}
 		hasKeys := func(filter string, want int64) func() {
 			return func() {
-				status, err := f.KeyStatus(t.Context(), credentials.RotationSelection{Filter: filter})
+				status, err := f.Keys().KeyStatus(t.Context(), credentials.RotationSelection{Filter: filter})
 				if err != nil || status.Devices != want {
 					t.Errorf("%s: %d devices, want %d: %v", filter, status.Devices, want, err)
 				}

@@ -1,6 +1,6 @@
 // Package inventory reads single devices and other managed objects from the committed records, as one tenant may see
-// them. It changes nothing. Package node/service/fleet builds its lists and changes on it, and the services beside the
-// fleet use it for their own reads.
+// them, and passes events to the endpoints of such devices. Package node/service/fleet builds its lists and changes on
+// it, and so do the services beside the fleet.
 package inventory
 
 import (

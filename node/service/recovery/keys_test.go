@@ -33,7 +33,7 @@ func withoutSecurity(name string) provision.Device {
 func (w *world) keepBootstrapOpen() { w.permit(keyring.PlainAlways) }
 
 func (w *world) permit(p keyring.PlainPermission) {
-	_, err := w.Fleet.PermitPlainBootstrap(w.confirming("plain-bootstrap"), credentials.Permit{
+	_, err := w.Fleet.Keys().PermitPlainBootstrap(w.confirming("plain-bootstrap"), credentials.Permit{
 		RotationPage: credentials.RotationPage{RotationSelection: credentials.RotationSelection{Endpoint: "m"}}, Allow: p,
 	})
 	w.step(err)

@@ -9,10 +9,38 @@ import (
 	"sync"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/domain/search"
 	"dormouse/internal/util/parallel"
 	"dormouse/node/service/credentials"
+	"dormouse/node/service/devicekeys"
 	"dormouse/node/service/searchindex"
 )
+
+// SearchKeys runs a query for the keys of the devices that match a search. It fails rather than leave out a shard.
+func (f *Fleet) SearchKeys(ctx context.Context, s search.Search, q *devicekeys.Query) (devicekeys.Result, error) {
+	all, err := f.searchAllShards(ctx, s, searchRequest{Keys: q})
+	return all.Keys, err
+}
+
+// keyScan returns the scan of the devices that scanTable has matched among the given number.
+func (l *searcher) keyScan(listed int) *devicekeys.Scan {
+	return &devicekeys.Scan{
+		Reader: l.reader(), Query: l.args.Keys, Search: &l.search, IsScoped: l.scope != nil, Now: l.now, Matched: l.matched, Listed: listed,
+	}
+}
+
+// collectKeys runs the query for the devices that scanTable has matched in a shard.
+func (l *searcher) collectKeys(shard ids.Shard) error {
+	q := l.args.Keys
+	result := &l.result.Keys
+	if q.Limit > 0 && len(result.Devices) == q.Limit && l.env.Shards.OfObject(result.Devices[q.Limit-1].ID) < shard {
+		return nil // the page is full
+	}
+	found, _, err := l.keyScan(l.tables[shard].Len()).Run(shard, devicekeys.LastBackupBegan(l.env))
+	result.Add(found)
+	result.KeepFirst(q.Limit)
+	return err
+}
 
 // keyCountQuery has everything besides the stored records that a shard's count of keys depends on.
 type keyCountQuery struct {
@@ -22,7 +50,7 @@ type keyCountQuery struct {
 	matched              [sha256.Size]byte // the digest of searcher.matched
 }
 
-// countsKeys reports whether the search has a keyQuery that counts devices instead of listing them.
+// countsKeys reports whether the search has a query for keys that counts devices instead of listing them.
 func (l *searcher) countsKeys() bool {
 	q := l.args.Keys
 	return q != nil && q.Limit == 0 && q.After == 0 && !q.IsForPlain
@@ -31,7 +59,7 @@ func (l *searcher) countsKeys() bool {
 // countKeys runs such a query. It reads only the shards whose keys or matching devices have changed since the same query
 // last counted them.
 func (l *searcher) countKeys(ctx context.Context, cursors map[ids.Shard][]searchindex.ValueCursor) error {
-	backupBegan := l.lastBackupBegan()
+	backupBegan := devicekeys.LastBackupBegan(l.env)
 	shards := slices.Collect(maps.Keys(l.tables))
 	var mu sync.Mutex // guards the searcher's changing fields
 	return parallel.UntilError(ctx, min(runtime.GOMAXPROCS(0), maxScanners), shards, func(ctx context.Context, shard ids.Shard) error {
@@ -54,9 +82,8 @@ func (l *searcher) countKeys(ctx context.Context, cursors map[ids.Shard][]search
 			query.matched = digest()
 		}
 		status, err := l.keyCounts.Get(ctx, shard, query, func() (credentials.RotationStatus, searchindex.Inputs, error) {
-			collector := l.args.Keys.newCollector(backupBegan)
-			err := scan().scanKeys(shard, collector)
-			return collector.Status, collector.inputs, err
+			found, inputs, err := scan().keyScan(table.Len()).Run(shard, backupBegan)
+			return found.Status, inputs, err
 		})
 		mu.Lock()
 		defer mu.Unlock()

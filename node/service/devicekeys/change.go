@@ -1,4 +1,4 @@
-package fleet
+package devicekeys
 
 import (
 	"context"
@@ -42,11 +42,11 @@ func (a keyChangeArgs) Shard(env *nodeenv.Base) ids.Shard {
 }
 
 // A repeated rotation only replaces keys that are still waiting.
-var changeKeys = owner.New("changeKeys", owner.Again, (*Fleet).changeKeys)
+var changeKeys = owner.New("changeKeys", owner.Again, (*Service).changeKeys)
 
 // RotateKeys implements credentials.RotationService.
-func (f *Fleet) RotateKeys(ctx context.Context, r credentials.Rotation) (credentials.RotationOutcome, error) {
-	found, err := f.findKeys(ctx, r.RotationSelection, keyQuery{After: r.After, Limit: credentials.RotationPageSize})
+func (s *Service) RotateKeys(ctx context.Context, r credentials.Rotation) (credentials.RotationOutcome, error) {
+	found, err := s.findKeys(ctx, r.RotationSelection, Query{After: r.After, Limit: credentials.RotationPageSize})
 	if err != nil {
 		return credentials.RotationOutcome{}, err
 	}
@@ -55,11 +55,11 @@ func (f *Fleet) RotateKeys(ctx context.Context, r credentials.Rotation) (credent
 		WaitsForBackup:      !r.WithoutBackup && !api.IsConfirmed(ctx, credentials.NoBackupCode),
 		OpensPlainBootstrap: api.IsConfirmed(ctx, keyring.PlainEffectCode),
 	}
-	err = f.confirmRotation(ctx, r.RotationPage, change, found.Devices)
+	err = s.confirmRotation(ctx, r.RotationPage, change, found.Devices)
 	if err != nil {
 		return credentials.RotationOutcome{}, err
 	}
-	return f.changePageOfKeys(ctx, r.RotationPage, found, change)
+	return s.changePageOfKeys(ctx, r.RotationPage, found, change)
 }
 
 var noBackupEffect = platform.Effect{
@@ -69,10 +69,10 @@ var noBackupEffect = platform.Effect{
 }
 
 // confirmRotation returns an error unless the user has accepted the harmful effects of a page of a rotation.
-func (f *Fleet) confirmRotation(ctx context.Context, p credentials.RotationPage, change keyChangeArgs, devices []keyHolder) error {
+func (s *Service) confirmRotation(ctx context.Context, p credentials.RotationPage, change keyChangeArgs, devices []Holder) error {
 	var effects []platform.Effect
 	if change.BootstrapKey && !change.WaitsForBackup && !api.IsConfirmed(ctx, credentials.NoBackupCode) {
-		hasAny, err := f.hasAnyBootstrapKey(devices)
+		hasAny, err := s.hasAnyBootstrapKey(devices)
 		if err != nil {
 			return err
 		}
@@ -81,8 +81,8 @@ func (f *Fleet) confirmRotation(ctx context.Context, p credentials.RotationPage,
 		}
 	}
 	// The first page asks for the whole selection. A later page without the confirmation leaves the plain bootstrap closed.
-	if p.After == 0 && !change.OpensPlainBootstrap && !f.env.Settings().PlainBootstrapAlways {
-		status, err := f.KeyStatus(ctx, p.RotationSelection)
+	if p.After == 0 && !change.OpensPlainBootstrap && !s.env.Settings().PlainBootstrapAlways {
+		status, err := s.KeyStatus(ctx, p.RotationSelection)
 		if err != nil {
 			return err
 		}
@@ -93,9 +93,9 @@ func (f *Fleet) confirmRotation(ctx context.Context, p credentials.RotationPage,
 	return api.RequireConfirmation(ctx, effects...)
 }
 
-func (f *Fleet) hasAnyBootstrapKey(devices []keyHolder) (bool, error) {
+func (s *Service) hasAnyBootstrapKey(devices []Holder) (bool, error) {
 	for _, d := range devices {
-		configuration, _, _, err := f.request().provisioned(d.ID)
+		configuration, _, _, err := s.read().Configuration(d.ID)
 		if err != nil || configuration.Device.BootstrapIdentity() != "" {
 			return err == nil, err
 		}
@@ -104,26 +104,26 @@ func (f *Fleet) hasAnyBootstrapKey(devices []keyHolder) (bool, error) {
 }
 
 // RetireKeys implements credentials.RotationService.
-func (f *Fleet) RetireKeys(ctx context.Context, r credentials.Retirement) (credentials.RotationOutcome, error) {
-	found, err := f.findKeys(ctx, r.RotationSelection, keyQuery{Terms: "key:old", After: r.After, Limit: credentials.RotationPageSize})
+func (s *Service) RetireKeys(ctx context.Context, r credentials.Retirement) (credentials.RotationOutcome, error) {
+	found, err := s.findKeys(ctx, r.RotationSelection, Query{Terms: "key:old", After: r.After, Limit: credentials.RotationPageSize})
 	if err != nil {
 		return credentials.RotationOutcome{}, err
 	}
 	allowsLockout := r.AllowLockout || api.IsConfirmed(ctx, credentials.LockOutCode)
-	return f.changePageOfKeys(ctx, r.RotationPage, found, keyChangeArgs{Retires: true, AllowLockout: allowsLockout})
+	return s.changePageOfKeys(ctx, r.RotationPage, found, keyChangeArgs{Retires: true, AllowLockout: allowsLockout})
 }
 
-func (f *Fleet) changePageOfKeys(ctx context.Context, p credentials.RotationPage, found keyResult, change keyChangeArgs) (credentials.RotationOutcome, error) {
+func (s *Service) changePageOfKeys(ctx context.Context, p credentials.RotationPage, found Result, change keyChangeArgs) (credentials.RotationOutcome, error) {
 	byShard := map[ids.Shard][]string{}
 	for _, d := range found.Devices {
-		shard := f.env.Shards.OfObject(d.ID)
+		shard := s.env.Shards.OfObject(d.ID)
 		byShard[shard] = append(byShard[shard], d.Endpoint)
 	}
 	const shardsAtOnce = 8
 	total, err := sumOutcomes(slices.Collect(maps.Values(byShard)), shardsAtOnce, func(names []string) (credentials.RotationOutcome, error) {
 		args := change
 		args.Endpoints = names
-		return changeKeys.Call(ctx, f, args)
+		return changeKeys.Call(ctx, s, args)
 	})
 	total.RotationSelection = p.RotationSelection
 	if len(found.Devices) == credentials.RotationPageSize {
@@ -153,19 +153,19 @@ func sumOutcomes[T any](items []T, atOnce int, change func(T) (credentials.Rotat
 	return total, err
 }
 
-func (f *Fleet) changeKeys(ctx context.Context, at owner.Here, a *keyChangeArgs) (credentials.RotationOutcome, error) {
-	change := f.rotateKeysOf
+func (s *Service) changeKeys(ctx context.Context, at owner.Here, a *keyChangeArgs) (credentials.RotationOutcome, error) {
+	change := s.rotateKeysOf
 	if a.Retires {
-		change = f.retireKeysOf
+		change = s.retireKeysOf
 	}
 	if a.Permits != "" {
-		change = f.permitPlainBootstrapOf
+		change = s.permitPlainBootstrapOf
 	}
 	if a.ChecksPlainBootstrap {
-		change = f.checkPlainBootstrapOf
+		change = s.checkPlainBootstrapOf
 	}
 	return sumOutcomes(a.Endpoints, keyChangesAtOnce, func(name string) (credentials.RotationOutcome, error) {
-		outcome, err := change(ctx, at, f.env.Key.Endpoint(name), a)
+		outcome, err := change(ctx, at, s.env.Key.Endpoint(name), a)
 		switch {
 		case errors.Is(err, api.ErrNotFound): // the device has just been deleted or moved
 			return credentials.RotationOutcome{}, nil
@@ -176,9 +176,9 @@ func (f *Fleet) changeKeys(ctx context.Context, at owner.Here, a *keyChangeArgs)
 	})
 }
 
-func (f *Fleet) rotateKeysOf(ctx context.Context, at owner.Here, id ids.Endpoint, a *keyChangeArgs) (credentials.RotationOutcome, error) {
+func (s *Service) rotateKeysOf(ctx context.Context, at owner.Here, id ids.Endpoint, a *keyChangeArgs) (credentials.RotationOutcome, error) {
 	ev := &endpoint.RotateKeys{
-		Tenant: f.whose.tenant, Key: credentials.NewKey(),
+		Tenant: s.tenant, Key: credentials.NewKey(),
 		WaitsForBackup: a.WaitsForBackup, OpensPlainBootstrap: a.OpensPlainBootstrap,
 	}
 	if a.BootstrapKey {
@@ -215,21 +215,36 @@ func (f *Fleet) rotateKeysOf(ctx context.Context, at owner.Here, id ids.Endpoint
 	return outcome, err
 }
 
-func (f *Fleet) retireKeysOf(ctx context.Context, at owner.Here, id ids.Endpoint, a *keyChangeArgs) (credentials.RotationOutcome, error) {
+func (s *Service) retireKeysOf(ctx context.Context, at owner.Here, id ids.Endpoint, a *keyChangeArgs) (credentials.RotationOutcome, error) {
 	return credentials.RotationOutcome{Changed: 1}, at.Tell(ctx, id, func(reply func(error)) endpoint.Event {
-		return &endpoint.RetireKeys{Tenant: f.whose.tenant, AllowsLockout: a.AllowLockout, Reply: reply}
+		return &endpoint.RetireKeys{Tenant: s.tenant, AllowsLockout: a.AllowLockout, Reply: reply}
 	})
 }
 
+// Renew rotates and delivers the key of one device. If it fails after the rotation, the new key waits for the
+// device's next bootstrap.
+func (s *Service) Renew(ctx context.Context, id ids.Object, by string) error {
+	p, _, err := s.read().RequireConfiguration(id)
+	switch {
+	case err != nil:
+		return err
+	case p.Device.Identity() == "":
+		return api.Refuse(api.ErrUnprocessable, "endpointId %q has no key to renew, because its securityMode is %s.", p.Device.Endpoint, p.Device.Mode)
+	case !p.Device.HasBootstrap():
+		return api.Refuse(api.ErrUnprocessable, "endpointId %q does not use bootstrap, so a new key cannot be delivered to it.", p.Device.Endpoint)
+	}
+	return s.rotateAndDeliver(ctx, id, p.Device.Endpoint, by)
+}
+
 // rotateAndDeliver gives one device a new key, and queues the command that delivers it.
-func (f *Fleet) rotateAndDeliver(ctx context.Context, id ids.Object, name, by string) error {
-	outcome, err := f.RotateKeys(ctx, credentials.Rotation{RotationPage: credentials.RotationPage{RotationSelection: credentials.RotationSelection{Endpoint: name}}})
+func (s *Service) rotateAndDeliver(ctx context.Context, id ids.Object, name, by string) error {
+	outcome, err := s.RotateKeys(ctx, credentials.Rotation{RotationPage: credentials.RotationPage{RotationSelection: credentials.RotationSelection{Endpoint: name}}})
 	if err != nil {
 		return err
 	}
 	if len(outcome.Rejected) > 0 {
 		return api.Refuse(api.ErrConflict, "The key was not rotated, because %s.", outcome.Rejected[0].Reason)
 	}
-	_, err = f.CreateOperation(ctx, platform.NewOperation{Device: id, Text: command.DeliverKeys.String(), Creator: by}, api.IdempotencyKey{})
+	_, err = s.inventory().CreateOperation(ctx, platform.NewOperation{Device: id, Text: command.DeliverKeys.String(), Creator: by}, api.IdempotencyKey{})
 	return err
 }
