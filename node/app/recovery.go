@@ -6,11 +6,12 @@ import (
 	"dormouse/node/service/recovery"
 )
 
-// newRecovery returns the entry for recovering deleted devices. Its methods belong to the inventory and to the telemetry.
+// newRecovery returns the entry for recovering deleted devices.
 func (a *App) newRecovery() serviceEntry {
-	of := func(tenant string) recovery.Cluster {
-		stored := access.Stored(tenant)
-		return recovery.Service{Inventory: a.fleet.In(stored), Telemetry: a.telemetry.In(stored)}
-	}
-	return serviceEntry{Name: "recovery of devices", Routes: admin.RecoveryRoutes(of)}
+	service := recovery.New(recovery.Options{
+		Door: a.door, State: a.allShards(), Credentials: a.credentials, Telemetry: a.telemetry,
+		Inventory: func(tenant string) recovery.Inventory { return a.fleet.In(tenant) },
+	})
+	of := func(tenant string) recovery.Cluster { return service.In(access.Stored(tenant)) }
+	return serviceEntry{Name: "recovery of devices", Methods: service, Routes: admin.RecoveryRoutes(of)}
 }

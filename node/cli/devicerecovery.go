@@ -17,7 +17,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/util/human"
 	"dormouse/node/api/access"
-	"dormouse/node/service/fleet"
 	"dormouse/node/service/recovery"
 	"dormouse/persistence/archive"
 )
@@ -115,7 +114,7 @@ func (c *recoverCommand) openSource(b *archive.Backup, tenant string) (*recovery
 	}
 	return &recovery.Source{
 		Records: b.NewRecordReader(ring), Seal: ring, Key: secrets.Key, Shards: b.DeviceShards(), Time: b.Time,
-		Tenant: access.Stored(tenant), ParseExternalID: fleet.ParseExternalID,
+		Tenant: access.Stored(tenant),
 	}, nil
 }
 

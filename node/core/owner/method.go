@@ -194,6 +194,18 @@ func (m *Method[S, A, R]) runLocally(ctx context.Context, d *Door, s S, shard id
 // types.
 type anyMethod interface {
 	serve(ctx context.Context, d *Door, tenant string, args, dst []byte) (ids.Shard, []byte, error)
+	hasService(services []any) bool
+}
+
+func (m *Method[S, A, R]) hasService(services []any) bool {
+	_, found := findService[S](services)
+	return found
+}
+
+// Unserved returns the sorted names of the declared methods that none of the given services implements. Calls of such a
+// method work within a node, but fail between nodes.
+func Unserved(services ...any) []string {
+	return slices.DeleteFunc(Methods(), func(name string) bool { return methods[name].hasService(services) })
 }
 
 // serve runs the method on behalf of another node, and appends the JSON result to dst. It also returns

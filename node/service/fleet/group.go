@@ -66,6 +66,12 @@ func (f *Fleet) join(ctx context.Context, parent, group ids.Object) error {
 
 var makeObject = owner.New("makeObject", owner.Again, (*Fleet).makeObject)
 
+// EnsureObject creates a managed object with the given ID, or returns the one that has this ID. It does not tell the
+// group coordinator about a new group.
+func (f *Fleet) EnsureObject(ctx context.Context, id ids.Object, c platform.ObjectChange) (platform.ManagedObject, error) {
+	return makeObject.Call(ctx, f, objectArgs{ID: id, Change: c})
+}
+
 // makeObject makes an object of that ID, or shows the one that there is.
 func (f *Fleet) makeObject(ctx context.Context, at owner.Here, a *objectArgs) (platform.ManagedObject, error) {
 	o := a.ID

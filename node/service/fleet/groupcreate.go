@@ -14,7 +14,7 @@ import (
 	"dormouse/node/service/groups"
 )
 
-// This file has the two ways to create a device group: by its path, and as a managed object.
+// This file has the three ways to create a device group: by its path, as a managed object, and under a former ID.
 
 // splitGroupPath returns the normalized names of a path, or an error if the path exceeds a limit.
 func splitGroupPath(path string) ([]string, error) {
@@ -130,9 +130,14 @@ func (f *Fleet) makeGroup(ctx context.Context, x *groupIndex, parent ids.Object,
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), makeGroupTimeout)
 	defer cancel()
-	var m platform.ManagedObject
+	m, err := f.storeGroup(ctx, x, parent, id, c)
+	return m.ID, err
+}
+
+// storeGroup writes a new group and its relation to a parent, and adds it to the index. If id is 0, the group gets any ID.
+func (f *Fleet) storeGroup(ctx context.Context, x *groupIndex, parent, id ids.Object, c platform.ObjectChange) (m platform.ManagedObject, err error) {
 	if id != 0 {
-		m, err = makeObject.Call(ctx, f, objectArgs{ID: id, Change: c})
+		m, err = f.EnsureObject(ctx, id, c)
 	} else {
 		m, err = createObject.Call(ctx, f, createObjectArgs{In: f.home(api.IdempotencyKey{}), Change: c})
 	}
@@ -141,9 +146,9 @@ func (f *Fleet) makeGroup(ctx context.Context, x *groupIndex, parent ids.Object,
 	}
 	if err != nil {
 		f.groupIndexes.set(f.whose.tenant, nil) // the group may exist nevertheless
-		return 0, err
+		return platform.ManagedObject{}, err
 	}
-	return m.ID, f.reindexGroup(x, m.ID)
+	return m, f.reindexGroup(x, m.ID)
 }
 
 // groupIn examines the IDs that a group gets when it is created by its path. It returns the group that has the
@@ -197,4 +202,52 @@ func (f *Fleet) createGroup(ctx context.Context, a *newGroupArgs) (m platform.Ma
 	}
 	_ = f.reindexGroup(x, m.ID) // a failure discards the index
 	return m, nil
+}
+
+// FormerGroup describes a deleted group for RecreateGroup.
+type FormerGroup struct {
+	ID, Parent ids.Object
+	Content    platform.ObjectChange // it must have a name
+	// IsStandIn reports whether an object with the group's ID, or a group with its name and parent, has taken its place.
+	IsStandIn func(m *platform.ManagedObject) bool
+	DryRun    bool
+}
+
+// RecreateGroup returns the stand-in of a deleted group, or else creates the group, under its former ID if that is free.
+// A dry run returns only the former ID of a missing group. This node must lead the CoordinatorShard.
+func (f *Fleet) RecreateGroup(ctx context.Context, g FormerGroup) (m platform.ManagedObject, wasMissing bool, err error) {
+	x, unlock, err := f.lockForNewGroups(ctx, 1)
+	if err != nil {
+		return m, false, err
+	}
+	defer unlock()
+	name := provision.GroupName(*g.Content.Name)
+	_, unlockPlace, err := f.groupIndexes.places.Lock(ctx, tenantPlace{f.whose.tenant, groupPlace{g.Parent, groups.NameKey(name)}})
+	if err != nil {
+		return m, false, err
+	}
+	defer unlockPlace()
+	namesake, err := f.findGroup(x, g.Parent, name)
+	if err != nil {
+		return m, false, err
+	}
+	for _, id := range []ids.Object{g.ID, namesake} {
+		present, found, err := f.request().other(id)
+		if err != nil || found && g.IsStandIn(&present) {
+			return present, false, err
+		}
+	}
+	err = x.checkRoom(1)
+	if err != nil || g.DryRun {
+		return platform.ManagedObject{ID: g.ID}, true, err
+	}
+	_, isTaken, err := f.everybodys().tenantOf(g.ID)
+	if err != nil {
+		return m, true, err
+	}
+	if isTaken {
+		g.ID = 0
+	}
+	m, err = f.storeGroup(ctx, x, g.Parent, g.ID, g.Content)
+	return m, true, err
 }

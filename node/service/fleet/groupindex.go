@@ -31,8 +31,11 @@ type atCoordinator struct {
 
 func (a atCoordinator) Shard(*nodeenv.Base) ids.Shard { return a.Home }
 
-func (f *Fleet) coordinator() atCoordinator {
-	return atCoordinator{f.env.Shards.OfObject(f.env.Key.Connector(f.whose.tenant))}
+func (f *Fleet) coordinator() atCoordinator { return atCoordinator{f.CoordinatorShard()} }
+
+// CoordinatorShard returns the shard whose leader is the tenant's group coordinator.
+func (f *Fleet) CoordinatorShard() ids.Shard {
+	return f.env.Shards.OfObject(f.env.Key.Connector(f.whose.tenant))
 }
 
 // coordinated declares a method that runs at the group coordinator, and returns the function that calls it.

@@ -114,6 +114,23 @@ func (f *Fleet) AddExternalID(ctx context.Context, e platform.ExternalID) error 
 	})
 }
 
+// EnsureExternalID is AddExternalID, but also completes a call that was interrupted after its first step.
+func (f *Fleet) EnsureExternalID(ctx context.Context, e platform.ExternalID) error {
+	has, err := f.ExternalID(ctx, e.Type, e.ID)
+	if err == nil && has == e || err != nil && !errors.Is(err, api.ErrNotFound) {
+		return err
+	}
+	n := Name{Tenant: f.whose.tenant, ExternalID: e}
+	claim, err := f.request().claimed(n.Identity(f.env.Key))
+	if err != nil {
+		return err
+	}
+	if claim.Same(&n) && claim.Object == e.Object {
+		f.free(ctx, claim)
+	}
+	return f.AddExternalID(ctx, e)
+}
+
 func taken(e platform.ExternalID) error {
 	return api.RefuseField(api.ErrConflict, "externalId", "duplicate: %q of type %s already belongs to the managed object %s.", e.ID, e.Type, e.Object)
 }

@@ -28,11 +28,11 @@ func (f *Fleet) unconfirmedLoss(ctx context.Context, links ...api.ConfigLink) (l
 	if api.IsConfirmed(ctx, api.ExpireData) {
 		return loss, nil
 	}
-	return f.firstLoss(ctx, links...)
+	return f.FirstLoss(ctx, links...)
 }
 
-// firstLoss returns the first loss of data that changes of groups would cause.
-func (f *Fleet) firstLoss(ctx context.Context, links ...api.ConfigLink) (loss api.ConfigEffect, err error) {
+// FirstLoss returns the first loss of data that changes of groups would cause.
+func (f *Fleet) FirstLoss(ctx context.Context, links ...api.ConfigLink) (loss api.ConfigEffect, err error) {
 	if f.retention == nil {
 		return loss, nil
 	}

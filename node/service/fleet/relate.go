@@ -31,6 +31,19 @@ func (f *Fleet) AddChildren(ctx context.Context, parent ids.Object, r platform.R
 	})
 }
 
+// AddMembers is like AddChildren for a group, but passes each failure to onFailure, and continues if that returns nil.
+// It calls onFailure concurrently.
+func (f *Fleet) AddMembers(ctx context.Context, group ids.Object, members []ids.Object, onFailure func(ids.Object, error) error) error {
+	const relation = platform.ChildAssets
+	return f.changeChildren(ctx, group, relation, members, true, func(ctx context.Context, member ids.Object) error {
+		err := f.changeParent(ctx, group, relation, member, true, func() error { return f.addChild(ctx, group, relation, member) })
+		if err != nil {
+			return onFailure(member, err)
+		}
+		return nil
+	})
+}
+
 // changeChildren calls change once for each child that joins or leaves a parent, unless that would let data expire.
 func (f *Fleet) changeChildren(ctx context.Context, parent ids.Object, r platform.Relation, children []ids.Object, joins bool,
 	change func(context.Context, ids.Object) error) error {

@@ -53,6 +53,11 @@ func (f *Fleet) replacementStep(ctx context.Context, at owner.Here, a *replaceme
 	})
 }
 
+// ApplyReplacementStep changes the record of one device of a replacement.
+func (f *Fleet) ApplyReplacementStep(ctx context.Context, id ids.Object, step replacement.Step) error {
+	return replacementStep.Do(ctx, f, replacementStepArgs{id, step})
+}
+
 func (f *Fleet) applyStep(ctx context.Context, device *records, action replacement.Action, other replacement.Link) error {
 	return replacementStep.Do(ctx, f, replacementStepArgs{device.ID.Object(), replacement.Step{Action: action, Other: other}})
 }
@@ -85,6 +90,21 @@ func (f *Fleet) replaceDevice(ctx context.Context, _ owner.Here, a *replaceArgs)
 	shown, err = f.Replacement(ctx, a.Old)
 	shown.Warnings = warnings
 	return shown, err
+}
+
+// CompleteReplacement completes a replacement that the predecessor of a device has recorded.
+func (f *Fleet) CompleteReplacement(ctx context.Context, id ids.Object, predecessor replacement.Link) error {
+	v := f.request()
+	old, err := v.requireDevice(predecessor.Device)
+	if err != nil {
+		return err
+	}
+	device, err := v.requireDevice(id)
+	p := devicePair{&old, &device, predecessor.At}
+	if err == nil && p.isRetired() && p.state() == replacement.Unfinished {
+		_, err = f.exchange(ctx, p)
+	}
+	return err
 }
 
 // repeatExchange writes the line of a completed replacement, which an earlier release has left out.

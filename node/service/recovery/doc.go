@@ -9,6 +9,6 @@
 // Every step can be repeated. The mark tells the devices that an interrupted recovery has begun from those that exist for
 // another reason, which a recovery leaves alone.
 //
-// The cluster makes all decisions. Package actors/keyring judges the keys, actors/endpoint creates a device, and
-// node/service/fleet joins it to the inventory. docs/formats/recovery.md describes the requests.
+// The cluster makes all decisions, in the [Service]. Package actors/keyring judges the keys, actors/endpoint creates a
+// device, and the Service joins it to the [Inventory]. docs/formats/recovery.md describes the requests.
 package recovery

@@ -26,23 +26,10 @@ const (
 	maxHeldBytes = 16 << 20
 )
 
-// Inventory is what a recovery needs of a tenant's devices. Package node/service/fleet implements and documents it.
-type Inventory interface {
-	Recover(ctx context.Context, r *Request) (Result, error)
-	RecoveryStatus(id ids.Object) (Status, error)
-	FinishRecovery(ctx context.Context, id ids.Object) error
-}
-
-// Service implements Cluster on a node.
-type Service struct {
-	Inventory
-	Telemetry *telemetry.Service
-}
-
 var errMalformed = api.Refuse(api.ErrUnprocessable, "The stream of history is malformed or incomplete.")
 
 // RecoverHistory implements Cluster.
-func (s Service) RecoverHistory(ctx context.Context, stream io.Reader, includesExisting bool) (result HistoryResult, err error) {
+func (s *Service) RecoverHistory(ctx context.Context, stream io.Reader, includesExisting bool) (result HistoryResult, err error) {
 	r := historyReader{Service: s, in: bufio.NewReaderSize(stream, 64<<10), result: &result}
 	for {
 		_, err = r.in.Peek(1)
@@ -58,7 +45,7 @@ func (s Service) RecoverHistory(ctx context.Context, stream io.Reader, includesE
 
 // historyReader stores the frames of a stream.
 type historyReader struct {
-	Service
+	*Service
 	in     *bufio.Reader
 	result *HistoryResult
 	deviceHistory
@@ -210,7 +197,7 @@ func (r *historyReader) takeFile(ctx context.Context, event telemetry.SavedRepor
 	if !r.isAccepted {
 		return copyContent(io.Discard)
 	}
-	counts, err := r.Telemetry.RecoverEventWithFile(ctx, r.id, event, copyContent)
+	counts, err := r.telemetry().RecoverEventWithFile(ctx, r.id, event, copyContent)
 	r.countReports(counts)
 	return err
 }
@@ -224,7 +211,7 @@ func (r *historyReader) flush(ctx context.Context) error {
 	if !r.isAccepted {
 		return nil
 	}
-	imported, err := r.Telemetry.ImportHistory(ctx, r.id, measurements, telemetry.ImportOptions{Mode: history.Fill})
+	imported, err := r.telemetry().ImportHistory(ctx, r.id, measurements, telemetry.ImportOptions{Mode: history.Fill})
 	r.result.Readings += int64(imported.Added)
 	r.result.Present += int64(imported.Present)
 	for _, refusal := range imported.Refusals {
@@ -240,7 +227,7 @@ func (r *historyReader) flush(ctx context.Context) error {
 	if err != nil || len(reports) == 0 {
 		return err
 	}
-	counts, err := r.Telemetry.RecoverReports(ctx, r.id, reports)
+	counts, err := r.telemetry().RecoverReports(ctx, r.id, reports)
 	r.countReports(counts)
 	return err
 }

@@ -268,7 +268,7 @@ func TestRecoveryNeedsAConfirmationAndAnOwnBackup(t *testing.T) {
 		w.expectRefusal(recovery.ConfirmRecovery)
 
 		j := w.job()
-		j.Cluster = recovery.Service{Inventory: w.Fleet.In("other")}
+		j.Cluster = w.Recovery.In("other")
 		_, err := j.Preview(w.t.Context(), all)
 		w.equal("another tenant is refused", errors.Is(err, api.ErrUnprocessable), true)
 

@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/api/access"
 	"dormouse/node/core/present"
+	"dormouse/node/service/fleet"
 	"dormouse/node/service/groups"
 )
 
@@ -26,9 +27,6 @@ type Source struct {
 	Shards  ids.Shards
 	Time    time.Time // of the backup
 	Tenant  string    // the stored name
-
-	// ParseExternalID decodes a record of wire.ClassExternal.
-	ParseExternalID func(record []byte) (platform.ExternalID, error)
 }
 
 func (s *Source) graph() groups.Graph { return groups.Graph{State: s.Records, Shards: s.Shards} }
@@ -220,7 +218,7 @@ func (s *Source) device(id ids.Object) (d Device, err error) {
 func (s *Source) externalIDs(id ids.Object) (list []ExternalID, err error) {
 	key := wire.ObjectKey(id)
 	err = wire.Walk(s.Records, s.Shards.OfObject(id), wire.ClassExternal, key, wire.PrefixEnd(key), false, func(_, record []byte) (bool, error) {
-		e, err := s.ParseExternalID(record)
+		e, err := fleet.ParseName(record)
 		list = append(list, ExternalID{e.Type, e.ID})
 		return true, err
 	})

@@ -124,13 +124,13 @@ func (w *world) values(id ids.Object) string {
 
 func (w *world) backUp() {
 	w.backup = &recovery.Source{
-		Records: w.Store.Clone(), Seal: w.Env.Seal, Key: w.Env.Key, Shards: w.Env.Shards, Time: time.Now(), ParseExternalID: fleet.ParseExternalID,
+		Records: w.Store.Clone(), Seal: w.Env.Seal, Key: w.Env.Key, Shards: w.Env.Shards, Time: time.Now(),
 	}
 	w.step(nil)
 }
 
 func (w *world) job() *recovery.Job {
-	return &recovery.Job{Source: w.backup, Cluster: recovery.Service{Inventory: w.Fleet, Telemetry: w.data}}
+	return &recovery.Job{Source: w.backup, Cluster: w.Recovery}
 }
 
 func (w *world) confirming(codes ...string) context.Context {
@@ -155,7 +155,7 @@ func (w *world) run(j *recovery.Job, selection recovery.Selection, codes ...stri
 }
 
 func (w *world) exists(name string) bool {
-	return must(w.Fleet.RecoveryStatus(w.id(name))) != recovery.Returns
+	return must(w.Recovery.RecoveryStatus(w.id(name))) != recovery.Returns
 }
 
 // describe returns the keys that a device accepts, and whether it is suspended and may bootstrap without DTLS.

@@ -13,6 +13,7 @@ import (
 	_ "dormouse/node/service/login"
 	_ "dormouse/node/service/pki"
 	_ "dormouse/node/service/quota"
+	_ "dormouse/node/service/recovery"
 	_ "dormouse/node/service/telemetry"
 )
 

@@ -150,7 +150,7 @@ func (w *world) adoptPieces(after *model) {
 		}
 		d := w.model.devices[name]
 		if (isNew || d.isRecovering) && !complete.isRecovering {
-			d.isRecovering = must(w.node.fleetOf(c.tenant).RecoveryStatus(w.node.id(name))) == recovery.Unfinished
+			d.isRecovering = must(w.node.Recovery.In(access.Stored(c.tenant)).RecoveryStatus(w.node.id(name))) == recovery.Unfinished
 			if !d.isRecovering { // no repetition would complete it
 				d.cells = complete.cells
 			}

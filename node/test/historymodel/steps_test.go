@@ -16,7 +16,6 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ops/parquetarchive"
-	"dormouse/node/service/fleet"
 	"dormouse/node/service/historyimport"
 	"dormouse/node/service/recovery"
 	"dormouse/persistence/archive"
@@ -260,9 +259,9 @@ func (w *world) recover() {
 			job := recovery.Job{
 				Source: &recovery.Source{
 					Records: b.store, Time: b.time, Tenant: access.Stored(tenant),
-					Seal: env.Seal, Key: env.Key, Shards: env.Shards, ParseExternalID: fleet.ParseExternalID,
+					Seal: env.Seal, Key: env.Key, Shards: env.Shards,
 				},
-				Cluster: recovery.Service{Inventory: w.node.fleetOf(tenant), Telemetry: w.node.dataOf(tenant)}, FillsExisting: fills,
+				Cluster: w.node.Recovery.In(access.Stored(tenant)), FillsExisting: fills,
 			}
 			preview, err := job.Preview(ctx, selection)
 			if err == nil && job.HasWork(preview) {

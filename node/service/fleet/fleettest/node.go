@@ -21,6 +21,7 @@ import (
 	"dormouse/node/service/connector"
 	"dormouse/node/service/credentials"
 	"dormouse/node/service/fleet"
+	"dormouse/node/service/recovery"
 	"dormouse/node/service/telemetry"
 	"dormouse/persistence/seal"
 )
@@ -33,9 +34,10 @@ type Node struct {
 	*nodetest.Node
 	Store *storetest.Store
 	Door  *owner.Door
-	// Fleet and Credentials are those of the management tenant.
+	// Fleet, Credentials and Recovery are those of the management tenant.
 	Fleet       *fleet.Fleet
 	Credentials *credentials.Store
+	Recovery    *recovery.Service
 
 	t         testing.TB
 	connector *connector.Service
@@ -97,6 +99,10 @@ func NewWith(t testing.TB, o Options) *Node {
 		Door: n.Door, Env: n.Env, Sources: n.Fleet, Files: n.Fleet, Kept: o.Kept,
 		Lives: func(tenant string) api.Events { return n.Fleet.In(tenant) },
 	})
+	n.Recovery = recovery.New(recovery.Options{
+		Door: n.Door, State: n.Store, Credentials: n.Credentials, Telemetry: n.telemetry,
+		Inventory: func(tenant string) recovery.Inventory { return n.Fleet.In(tenant) },
+	})
 	roster := n.Fleet.Follow(func(ids.Node) string { return "n1" })
 	followers = append(followers, roster.Wrote, n.telemetry.Follow())
 	n.Serve()
@@ -105,7 +111,7 @@ func NewWith(t testing.TB, o Options) *Node {
 
 // Serve lets the Door run the calls of further services, besides those of the node's own.
 func (n *Node) Serve(services ...any) {
-	n.Door.Open(n.Node, append([]any{n.Fleet, n.Credentials, n.connector, n.telemetry}, services...)...)
+	n.Door.Open(n.Node, append([]any{n.Fleet, n.Credentials, n.connector, n.telemetry, n.Recovery}, services...)...)
 }
 
 // Backend returns the backend of a tenant, as admin.Options expects it.

@@ -1,4 +1,4 @@
-package fleet
+package recovery
 
 import (
 	"context"
@@ -9,7 +9,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/recovery"
 )
 
 // inheritPasts prepares the cut-offs of the devices whose history will follow. A device that returns to the tenant from
@@ -21,17 +20,17 @@ func (r *recoverer) inheritPasts(ctx context.Context) error {
 	}
 	var heirs []ids.Object
 	for _, d := range r.devices {
-		isFilled := d.Status == recovery.Exists && r.request.FillsExisting
+		isFilled := d.Status == Exists && r.request.FillsExisting
 		if isFilled || d.Status.IsRecovered() && r.request.IsOtherTenant {
 			heirs = append(heirs, d.id)
 		}
 	}
 	return r.changeAll(ctx, heirs, func(id ids.Object) error {
-		origin := endpoint.Origin{Device: id, Tenant: r.whose.tenant}
+		origin := endpoint.Origin{Device: id, Tenant: r.tenant}
 		if records := r.byID[id].records; records != nil {
 			origin = records.Origin()
 		}
-		return inheritPast.Do(ctx, r.Fleet, pastArgs{origin, left})
+		return inheritPast.Do(ctx, r.Service, pastArgs{origin, left})
 	})
 }
 
@@ -42,9 +41,9 @@ type pastArgs struct {
 
 func (a pastArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.Origin.Device) }
 
-var inheritPast = owner.NewVoid("inheritPast", owner.Again, (*Fleet).inheritPast)
+var inheritPast = owner.NewVoid("inheritPast", owner.Again, (*Service).inheritPast)
 
-func (f *Fleet) inheritPast(ctx context.Context, at owner.Here, a *pastArgs) error {
+func (s *Service) inheritPast(ctx context.Context, at owner.Here, a *pastArgs) error {
 	return at.Tell(ctx, a.Origin.Device.Endpoint(), func(reply func(error)) endpoint.Event {
 		return &endpoint.InheritPast{Origin: a.Origin, Left: a.Left, Reply: reply}
 	})

@@ -1,4 +1,4 @@
-package fleet
+package recovery
 
 import (
 	"context"
@@ -11,8 +11,8 @@ import (
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
+	"dormouse/node/service/fleet"
 	"dormouse/node/service/groups"
-	"dormouse/node/service/recovery"
 )
 
 // This file gives recovered devices their groups, relations and external IDs.
@@ -42,13 +42,17 @@ func (r *recoverer) connect(ctx context.Context, d *returningDevice, present map
 		if present[l.Other] != 0 {
 			link.Other = present[l.Other]
 		}
-		err := addRefusal(&d.Notes, "A relation did not return.", unlessGone(r.ensureLink(ctx, link)))
+		err := r.ensureLink(ctx, link)
+		if errors.Is(err, api.ErrNotFound) {
+			continue
+		}
+		err = addRefusal(&d.Notes, "A relation did not return.", err)
 		if err != nil {
 			return err
 		}
 	}
 	for _, name := range d.ExternalIDs {
-		err := r.ensureExternalID(ctx, platform.ExternalID{Type: name.Type, ID: name.ID, Object: d.id})
+		err := r.inventory().EnsureExternalID(ctx, platform.ExternalID{Type: name.Type, ID: name.ID, Object: d.id})
 		err = addRefusal(&d.Notes, fmt.Sprintf("The external ID %q did not return.", name.ID), err)
 		if err != nil {
 			return err
@@ -68,44 +72,27 @@ func addRefusal(notes *[]string, what string, err error) error {
 }
 
 // ensureLink makes a relation, which may be given from either end, unless it exists.
-func (f *Fleet) ensureLink(ctx context.Context, l groups.Link) error {
-	v := f.request()
-	exists, err := v.exists(l.Other)
+func (s *Service) ensureLink(ctx context.Context, l groups.Link) error {
+	v := s.read()
+	exists, err := v.Exists(l.Other)
 	if err != nil || !exists {
 		return err
 	}
 	if !l.Relation.Parents() {
 		l = l.Reverse()
 	}
-	stamp, err := v.graph().Stamp(l)
+	stamp, err := v.Graph().Stamp(l)
 	if err != nil || stamp != 0 {
 		return err
 	}
-	return f.AddChild(ctx, l.Other, l.Relation.Reverse(), l.Object)
-}
-
-// ensureExternalID is AddExternalID, but also completes a call that was interrupted after its first step.
-func (f *Fleet) ensureExternalID(ctx context.Context, e platform.ExternalID) error {
-	has, err := f.ExternalID(ctx, e.Type, e.ID)
-	if err == nil && has == e || err != nil && !errors.Is(err, api.ErrNotFound) {
-		return err
-	}
-	n := Name{Tenant: f.whose.tenant, ExternalID: e}
-	claim, err := f.request().claimed(n.Identity(f.env.Key))
-	if err != nil {
-		return err
-	}
-	if claim.Same(&n) && claim.Object == e.Object {
-		f.free(ctx, claim)
-	}
-	return f.AddExternalID(ctx, e)
+	return s.inventory().AddChild(ctx, l.Other, l.Relation.Reverse(), l.Object)
 }
 
 // groupRecoverer finds or creates the groups of one request.
 type groupRecoverer struct {
 	*recoverer
 	isDryRun bool
-	saved    map[ids.Object]*recovery.Group
+	saved    map[ids.Object]*Group
 	present  map[ids.Object]ids.Object // by the ID in the backup; 0 while the group's parents are being handled
 	pending  map[ids.Object]bool       // by the ID in the backup; the groups that are missing or unfinished
 	names    map[ids.Object]string     // by the ID in the backup
@@ -117,7 +104,7 @@ type groupRecoverer struct {
 func (r *recoverer) recoverGroups(ctx context.Context, isDryRun bool) (*groupRecoverer, error) {
 	g := &groupRecoverer{
 		recoverer: r, isDryRun: isDryRun,
-		saved: map[ids.Object]*recovery.Group{}, present: map[ids.Object]ids.Object{}, pending: map[ids.Object]bool{},
+		saved: map[ids.Object]*Group{}, present: map[ids.Object]ids.Object{}, pending: map[ids.Object]bool{},
 		names: map[ids.Object]string{},
 	}
 	var wanted []ids.Object
@@ -150,7 +137,7 @@ func (g *groupRecoverer) ensure(ctx context.Context, id ids.Object) (ids.Object,
 		return present, nil
 	}
 	g.present[id] = 0
-	saved, err := g.parseSavedObject(id, g.saved[id].Object, isGroup)
+	saved, err := g.parseSavedObject(id, g.saved[id].Object, GroupFragment)
 	if err != nil {
 		return 0, err
 	}
@@ -176,33 +163,33 @@ func (g *groupRecoverer) ensure(ctx context.Context, id ids.Object) (ids.Object,
 
 // isSettled reports whether a group exists under its former ID, and needs no parents or members from the backup.
 func (g *groupRecoverer) isSettled(saved *platform.ManagedObject) (bool, error) {
-	v := g.Fleet.request()
-	m, found, err := v.other(saved.ID)
+	v := g.read()
+	m, found, err := v.Object(saved.ID)
 	if err != nil || !found || m.Created.Equal(saved.Created) {
 		return found, err
 	}
-	parents, err := v.graph().Related(saved.ID, platform.AssetParents)
+	parents, err := v.Graph().Related(saved.ID, platform.AssetParents)
 	return isSameGroup(&m, saved) && len(parents) > 0 && !m.Has(recoveringFragment), err
 }
 
 // isSameGroup reports whether a newer object with the ID of a deleted group takes its place. The ID of a group can follow
 // from its first path, so an unrelated group may have it.
 func isSameGroup(m, saved *platform.ManagedObject) bool {
-	return m.Has(isGroup) && provision.GroupName(m.Name) == provision.GroupName(saved.Name)
+	return m.Has(GroupFragment) && provision.GroupName(m.Name) == provision.GroupName(saved.Name)
 }
 
 func (g *groupRecoverer) create(ctx context.Context, saved *platform.ManagedObject, parents []ids.Object) (ids.Object, error) {
-	a := recoverGroupArgs{atCoordinator: g.coordinator(), Group: *saved, Backup: g.request.Backup, DryRun: g.isDryRun}
+	a := recoverGroupArgs{InShard: owner.In(g.inventory().CoordinatorShard()), Group: *saved, Backup: g.request.Backup, DryRun: g.isDryRun}
 	if len(parents) > 0 {
 		a.Parent = parents[0]
 	}
-	result, err := recoverGroup(ctx, g.Fleet, a)
+	result, err := recoverGroup.Call(ctx, g.Service, a)
 	if err != nil {
 		return 0, err
 	}
 	g.pending[saved.ID] = result.IsNew
 	if g.isDryRun && result.IsNew {
-		g.result.Groups = append(g.result.Groups, recovery.ReturnedGroup{ID: saved.ID, Name: saved.Name})
+		g.result.Groups = append(g.result.Groups, ReturnedGroup{ID: saved.ID, Name: saved.Name})
 		for _, parent := range parents {
 			g.links = append(g.links, api.ConfigLink{Group: parent, Member: result.ID})
 		}
@@ -221,11 +208,11 @@ func (g *groupRecoverer) create(ctx context.Context, saved *platform.ManagedObje
 }
 
 type recoverGroupArgs struct {
-	atCoordinator
-	Group  platform.ManagedObject `json:"group"`
-	Parent ids.Object             `json:"parent,omitempty"`
-	Backup time.Time              `json:"backup"`
-	DryRun bool                   `json:"dryRun,omitempty"`
+	owner.InShard                        // that of the group coordinator
+	Group         platform.ManagedObject `json:"group"`
+	Parent        ids.Object             `json:"parent,omitempty"`
+	Backup        time.Time              `json:"backup"`
+	DryRun        bool                   `json:"dryRun,omitempty"`
 }
 
 type recoveredGroup struct {
@@ -233,55 +220,17 @@ type recoveredGroup struct {
 	IsNew bool       `json:"new,omitempty"` // the group was missing, or is unfinished
 }
 
-var recoverGroup = coordinated("recoverGroup", owner.Again, (*Fleet).recoverGroup)
+var recoverGroup = owner.New("recoverGroup", owner.Again, (*Service).recoverGroup)
 
 // recoverGroup creates a deleted group again, unless a user has created one in its place. The group gets its former ID if that
 // is free, so that filters and rules apply to it again. It is newly created all the same, and that keeps it out of the scope
 // of the users who were limited to the deleted group (see access.ScopeGroup).
-func (f *Fleet) recoverGroup(ctx context.Context, a *recoverGroupArgs) (result recoveredGroup, err error) {
-	x, unlock, err := f.lockForNewGroups(ctx, 1)
-	if err != nil {
-		return result, err
-	}
-	defer unlock()
-	name := provision.GroupName(a.Group.Name)
-	_, unlockPlace, err := f.groupIndexes.places.Lock(ctx, tenantPlace{f.whose.tenant, groupPlace{a.Parent, groups.NameKey(name)}})
-	if err != nil {
-		return result, err
-	}
-	defer unlockPlace()
-	namesake, err := f.findGroup(x, a.Parent, name)
-	if err != nil {
-		return result, err
-	}
-	for _, id := range []ids.Object{a.Group.ID, namesake} {
-		m, found, err := f.request().other(id)
-		if err != nil || found && isSameGroup(&m, &a.Group) && m.Created.After(a.Group.Created) && (id == a.Group.ID || m.Created.After(a.Backup)) {
-			return recoveredGroup{ID: id, IsNew: m.Has(recoveringFragment)}, err
-		}
-	}
-	result = recoveredGroup{ID: a.Group.ID, IsNew: true}
-	err = x.checkRoom(1)
-	if err != nil || a.DryRun {
-		return result, err
-	}
-	_, isTaken, err := f.everybodys().tenantOf(a.Group.ID)
-	if err != nil {
-		return result, err
-	}
-	var m platform.ManagedObject
-	if isTaken {
-		m, err = createObject.Call(ctx, f, createObjectArgs{In: f.home(api.IdempotencyKey{}), Change: changeThatCreates(a.Group)})
-	} else {
-		m, err = makeObject.Call(ctx, f, objectArgs{ID: a.Group.ID, Change: changeThatCreates(a.Group)})
-	}
-	if err == nil {
-		err = f.join(ctx, a.Parent, m.ID)
-	}
-	if err != nil {
-		f.groupIndexes.set(f.whose.tenant, nil) // the group may exist nevertheless
-		return result, err
-	}
-	result.ID = m.ID
-	return result, f.reindexGroup(x, m.ID)
+func (s *Service) recoverGroup(ctx context.Context, _ owner.Here, a *recoverGroupArgs) (recoveredGroup, error) {
+	m, isMissing, err := s.inventory().RecreateGroup(ctx, fleet.FormerGroup{
+		ID: a.Group.ID, Parent: a.Parent, Content: changeThatCreates(a.Group), DryRun: a.DryRun,
+		IsStandIn: func(m *platform.ManagedObject) bool {
+			return isSameGroup(m, &a.Group) && m.Created.After(a.Group.Created) && (m.ID == a.Group.ID || m.Created.After(a.Backup))
+		},
+	})
+	return recoveredGroup{ID: m.ID, IsNew: isMissing || m.Has(recoveringFragment)}, err
 }

@@ -1,4 +1,4 @@
-package fleet
+package recovery
 
 import (
 	"cmp"
@@ -14,7 +14,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/core/listing"
 	"dormouse/node/service/groups"
-	"dormouse/node/service/recovery"
+	"dormouse/node/service/inventory"
 )
 
 // This file gives a recovered group its external IDs, and those of its members that have outlived it. The group has
@@ -27,8 +27,8 @@ func (r *recoverer) planMembers(ctx context.Context, planned *groupRecoverer) er
 		return nil
 	}
 	group := planned.present[members.Group]
-	v := r.Fleet.request()
-	plans, err := listing.Map(ctx, v.state, members.Objects, func(m recovery.Member) (memberPlan, error) { return r.planMember(v, group, m) })
+	v := r.read()
+	plans, err := listing.Map(ctx, v.State, members.Objects, func(m Member) (memberPlan, error) { return r.planMember(v, group, m) })
 	if err != nil {
 		return err
 	}
@@ -45,14 +45,10 @@ func (r *recoverer) planMembers(ctx context.Context, planned *groupRecoverer) er
 		}
 	}
 	r.result.Members = int64(len(r.rejoining))
-	if len(r.rejoining) == 0 {
+	if len(r.rejoining) == 0 || !r.request.DryRun && api.IsConfirmed(ctx, api.ExpireData) {
 		return nil
 	}
-	findLoss := r.unconfirmedLoss
-	if r.request.DryRun {
-		findLoss = r.firstLoss
-	}
-	loss, err := findLoss(ctx, links...)
+	loss, err := r.inventory().FirstLoss(ctx, links...)
 	r.result.Losses = api.Expiring(loss)
 	return err
 }
@@ -64,41 +60,53 @@ type memberPlan struct {
 	obstacle  string // why a missing member stays out of its group
 }
 
-func (r *recoverer) planMember(v view, group ids.Object, member recovery.Member) (plan memberPlan, err error) {
+func (r *recoverer) planMember(v inventory.Reader, group ids.Object, member Member) (plan memberPlan, err error) {
 	plan.isMissing, err = r.isMissing(v, group, member)
 	if err != nil || !plan.isMissing {
 		return plan, err
 	}
-	name, endpointName, _, err := v.sourceNamesOf(member.ID)
+	plan.name, err = nameOf(v, member.ID)
 	if err != nil {
 		return plan, err
 	}
-	plan.name = cmp.Or(endpointName, name, member.ID.String())
 	plan.obstacle, err = r.findHandover(v, member)
 	return plan, err
 }
 
+// nameOf returns the endpoint name of an LwM2M device, and the name or the ID of any other managed object.
+func nameOf(v inventory.Reader, id ids.Object) (string, error) {
+	device, found, err := v.Device(id.Endpoint())
+	if err != nil {
+		return "", err
+	}
+	if found {
+		return device.Record.Name, nil
+	}
+	m, _, err := v.Object(id)
+	return cmp.Or(m.Name, id.String()), err
+}
+
 // findHandover describes a sign that a member has passed to somebody else since the backup, or returns "". The users who can
 // see its former group must not see the data of such a member.
-func (r *recoverer) findHandover(v view, member recovery.Member) (string, error) {
-	parents, err := v.graph().Related(member.ID, platform.AssetParents)
+func (r *recoverer) findHandover(v inventory.Reader, member Member) (string, error) {
+	parents, err := v.Graph().Related(member.ID, platform.AssetParents)
 	if err != nil {
 		return "", err
 	}
 	for _, id := range parents {
-		parent, found, err := v.other(id)
+		parent, found, err := v.Object(id)
 		if err != nil {
 			return "", err
 		}
-		isSaved := func(saved recovery.Parent) bool {
+		isSaved := func(saved Parent) bool {
 			isOlder := !parent.Created.After(r.request.Backup) // a newer group may only have the ID of a deleted one
 			return saved.ID == id && (isOlder || isSameGroup(&parent, &platform.ManagedObject{Name: saved.Name}))
 		}
-		if found && parent.Has(isGroup) && !slices.ContainsFunc(member.Parents, isSaved) {
+		if found && parent.Has(GroupFragment) && !slices.ContainsFunc(member.Parents, isSaved) {
 			return fmt.Sprintf("it has joined the group %q", parent.Name), nil
 		}
 	}
-	cutoff, err := history.ReadCutoff(v.state, v.env.Shards.OfObject(member.ID), v.whose.tenant, member.ID)
+	cutoff, err := history.ReadCutoff(v.State, v.Env.Shards.OfObject(member.ID), v.Tenant, member.ID)
 	if err != nil || !cutoff.Erased.After(member.Erased) {
 		return "", err
 	}
@@ -106,24 +114,24 @@ func (r *recoverer) findHandover(v view, member recovery.Member) (string, error)
 }
 
 // isMissing reports whether a member from the backup still exists in the tenant, and is missing in its group.
-func (r *recoverer) isMissing(v view, group ids.Object, member recovery.Member) (bool, error) {
-	stamp, err := v.graph().Stamp(groups.Link{Object: member.ID, Relation: platform.AssetParents, Other: group})
+func (r *recoverer) isMissing(v inventory.Reader, group ids.Object, member Member) (bool, error) {
+	stamp, err := v.Graph().Stamp(groups.Link{Object: member.ID, Relation: platform.AssetParents, Other: group})
 	if err != nil || stamp != 0 {
 		return false, err
 	}
 	switch {
 	case member.Group != nil:
-		saved, err := r.parseSavedObject(member.ID, member.Group, isGroup)
+		saved, err := r.parseSavedObject(member.ID, member.Group, GroupFragment)
 		if err != nil {
 			return false, err
 		}
-		m, found, err := v.other(member.ID)
+		m, found, err := v.Object(member.ID)
 		return found && (m.Created.Equal(saved.Created) || isSameGroup(&m, &saved)), err
 	case member.IsInherited: // an undo of its replacement has taken the group away again
-		device, found, err := v.records(member.ID.Endpoint())
+		device, found, err := v.Device(member.ID.Endpoint())
 		return found && slices.Contains(device.Record.Replacement().Previous.Groups, r.request.Members.Group), err
 	}
-	return v.exists(member.ID)
+	return v.Exists(member.ID)
 }
 
 // rejoinMembers carries out the plan, and finishes the group after its last members.
@@ -139,7 +147,7 @@ func (r *recoverer) rejoinMembers(ctx context.Context, g *groupRecoverer) error 
 		return err
 	}
 	for _, e := range g.saved[members.Group].ExternalIDs {
-		err = r.ensureExternalID(ctx, platform.ExternalID{Type: e.Type, ID: e.ID, Object: group})
+		err = r.inventory().EnsureExternalID(ctx, platform.ExternalID{Type: e.Type, ID: e.ID, Object: group})
 		err = addRefusal(&r.result.Notes, fmt.Sprintf("The external ID %q of the group %q did not return.", e.ID, name), err)
 		if err != nil {
 			return err
@@ -148,15 +156,13 @@ func (r *recoverer) rejoinMembers(ctx context.Context, g *groupRecoverer) error 
 	return r.FinishRecovery(ctx, group)
 }
 
-// addMembers is like AddChildren, but continues after a member that cannot join, and notes the reason in the result.
+// addMembers continues after a member that cannot join, and notes the reason in the result.
 func (r *recoverer) addMembers(ctx context.Context, group ids.Object, name string) error {
 	if len(r.rejoining) == 0 {
 		return nil
 	}
 	var mu sync.Mutex // guards r.result
-	const relation = platform.ChildAssets
-	return r.changeChildren(ctx, group, relation, slices.Sorted(maps.Keys(r.rejoining)), true, func(ctx context.Context, member ids.Object) error {
-		err := r.changeParent(ctx, group, relation, member, true, func() error { return r.addChild(ctx, group, relation, member) })
+	return r.inventory().AddMembers(ctx, group, slices.Sorted(maps.Keys(r.rejoining)), func(member ids.Object, err error) error {
 		if !api.IsClientError(err) {
 			return err
 		}
