@@ -3,9 +3,7 @@ package cli
 import (
 	"strings"
 
-	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/api"
 )
 
 // forwardFlags holds the flags with which `subscriptions` and `tail` select devices. There, --filter is a condition.
@@ -32,27 +30,13 @@ func (o *forwardFlags) selection(inv *invocation, devices []string) (string, err
 	if filter == platform.AllDevices {
 		filter = ""
 	}
-	var groupID ids.Object
-	if inv.flags.Changed("group") {
-		if o.group == "" {
-			return "", wrong("--group must not be empty")
-		}
-		group, err := inv.findGroup(o.group)
-		if err != nil {
-			return "", err
-		}
-		groupID, err = ids.ParseObject(group.ID)
-		if err != nil {
-			return "", err
-		}
+	if inv.flags.Changed("group") && o.group == "" {
+		return "", wrong("--group must not be empty")
 	}
-	var endpoints []string
-	for _, name := range devices {
-		device, err := inv.findDevice(name)
-		if err != nil {
-			return "", err
-		}
-		endpoints = append(endpoints, device.endpoint)
+	s := selection{devices: devices, group: o.group, filter: filter, rejectsNamesakes: true}
+	found, err := s.lookUp(inv)
+	if err != nil {
+		return "", err
 	}
-	return api.JoinSelection(endpoints, groupID, filter), nil
+	return found.text(), nil
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dormouse/node/client"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 )
 
@@ -102,10 +103,7 @@ var subscriptionFields = map[string]web.Input{
 		Label: "Devices", Placeholder: "group:North",
 		Hint: "A search filter, as in the device list. Leave empty to send the messages of all devices.",
 	},
-	"includeUnknown": {
-		Label: "Include devices with unknown facts", Type: "checkbox",
-		Hint: "An exclusion such as -hw:M200 otherwise also leaves out the devices that have not reported a model.",
-	},
+	fleetview.IncludeUnknown: fleetview.IncludeUnknownField(false),
 	"attributes": {
 		Label: "Attributes to add", Placeholder: "customer, address",
 		Hint: "Each message gets these attributes of its device. Separate the names with commas.",
