@@ -3,6 +3,7 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/changelog"
 	"dormouse/actors/conn"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
@@ -116,7 +117,9 @@ type DropOperation struct {
 // stored; null removes one.
 type SetFragments struct {
 	Fragments platform.Fragments
-	Reply     func(error)
+	// Also, if not nil, adds writes to the same batch, unless the fragments are rejected.
+	Also  func(*wire.Batch, *changelog.Subject)
+	Reply func(error)
 }
 
 // Sweep looks for operations that a crash or a lost answer left EXECUTING.

@@ -24,6 +24,9 @@ func (e *Endpoint) setFragments(now time.Time, ev *SetFragments, fx *Effects) {
 		return
 	}
 	changed, err := e.reg().Settings.With(ev.Fragments)
+	if err == nil && ev.Also != nil {
+		ev.Also(&fx.Batch, e.subject(now))
+	}
 	if err == nil && changed != e.reg().Settings {
 		changed.Changed = now.Truncate(time.Millisecond)
 		usedDeviceTime := e.flag(deviceTimeSetting)

@@ -80,14 +80,6 @@ var deviceFieldNames = sync.OnceValue(func() []string {
 	return slices.Sorted(maps.Keys(withDetailFields(registrationFields())))
 })
 
-// storeDetails stores the attributes and the position of a device that has just been added.
-func (d *newDevice) storeDetails(ctx context.Context, b api.Backend) error {
-	if d.details.IsEmpty() {
-		return nil
-	}
-	return b.MergeDetails(ctx, d.Endpoint, d.details)
-}
-
 // withDetailFields returns the schemas of the given fields, and of the fields that are stored in the managed object.
 func withDetailFields(fields tree) tree {
 	all := tree{

@@ -106,10 +106,7 @@ func (s *site) registerDevice(w http.ResponseWriter, r *http.Request) (answer, e
 	if err != nil {
 		return answer{}, api.RefuseFaults(err)
 	}
-	id, err := api.Register(r.Context(), b, d.Device, once)
-	if err == nil {
-		err = d.storeDetails(r.Context(), b)
-	}
+	id, err := api.Register(r.Context(), b, d.Device, d.details, once)
 	if err != nil {
 		return answer{}, err
 	}

@@ -43,7 +43,8 @@ type Devices interface {
 	// the device.
 	Registration(ctx context.Context, id ids.Object) (Registration, error)
 	// ChangeRegistration replaces fields of a device's configuration with the fields of the JSON object
-	// change (see provision.Device.Change). A new path moves the device to that group.
+	// change (see provision.Device.Change). A new path moves the device to that group, and the field attributes
+	// takes effect in the same commit as that move. The caller must still store the attributes.
 	ChangeRegistration(ctx context.Context, id ids.Object, change []byte) (Registration, error)
 	// Suspend suspends or resumes a device. The server rejects a suspended device, but keeps its data.
 	Suspend(ctx context.Context, id ids.Object, suspended bool) error
@@ -143,8 +144,9 @@ type Taken struct {
 }
 
 // Register adds a device and, if d.Path is set, puts the device into the group at that path. The group
-// is created first, so that an invalid path fails before the device is added.
-func Register(ctx context.Context, b Backend, d provision.Device, once IdempotencyKey) (id ids.Object, err error) {
+// is created first, so that an invalid path fails before the device is added. The device joins the group last, because
+// it may already exist with the attributes of another customer.
+func Register(ctx context.Context, b Backend, d provision.Device, details provision.Details, once IdempotencyKey) (id ids.Object, err error) {
 	var group ids.Object
 	if d.Path != "" {
 		if group, err = b.EnsureGroup(ctx, d.Path); err != nil {
@@ -152,6 +154,9 @@ func Register(ctx context.Context, b Backend, d provision.Device, once Idempoten
 		}
 	}
 	id, err = b.Register(ctx, d, once)
+	if err == nil && !details.IsEmpty() {
+		err = b.MergeDetails(ctx, d.Endpoint, details)
+	}
 	if err != nil || group == 0 {
 		return id, err
 	}

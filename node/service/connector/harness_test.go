@@ -179,7 +179,7 @@ func (w *world) Differences(d *provision.Device) ([]string, error) {
 	return nil, nil
 }
 
-func (w *world) UpdateFrom(context.Context, provision.Device, ids.Object) error {
+func (w *world) UpdateFrom(context.Context, provision.Device, ids.Object, map[string]string) error {
 	return api.ErrNotFound
 }
 

@@ -27,7 +27,7 @@ type Devices interface {
 	ForeseesRejection(d *provision.Device) (bool, error)
 	// Differences and UpdateFrom are for a line whose device is registered already.
 	Differences(line *provision.Device) (columns []string, err error)
-	UpdateFrom(ctx context.Context, line provision.Device, group ids.Object) error
+	UpdateFrom(ctx context.Context, line provision.Device, group ids.Object, attributes map[string]string) error
 	// CompareDetails compares a line's attributes and position with those of the device that has the endpoint name.
 	// It returns api.ErrNotFound if there is no such device.
 	CompareDetails(endpoint string, line provision.Details) (provision.DetailsChange, error)

@@ -46,7 +46,7 @@ func (f *Fleet) changeConfigurationAndGroup(ctx context.Context, id ids.Object, 
 	if err != nil {
 		return err
 	}
-	return f.moveToGroup(ctx, id, stored.Path, from, to)
+	return f.moveToGroup(ctx, id, stored.Path, from, to, change.Get(attributesField))
 }
 
 // planMove returns the arguments of moveToGroup for a new path in a device's configuration, and creates the group at that

@@ -43,7 +43,7 @@ func (f *Fleet) FirstLoss(ctx context.Context, links ...api.ConfigLink) (loss ap
 	return loss, err
 }
 
-// protectData calls change, which changes memberships in one group, unless that would let data expire. The routes for groups ask for a confirmation
+// protectData calls change, which changes memberships in one group or moves one device, unless that would let data expire. The routes for groups ask for a confirmation
 // beforehand, so a rejection concerns concurrent changes, and larger tasks, such as an import, in which nobody can be asked.
 func (f *Fleet) protectData(ctx context.Context, r platform.Relation, links []api.ConfigLink, change func(context.Context) error) error {
 	if r != platform.ChildAssets || f.retention == nil {
@@ -65,7 +65,7 @@ func (f *Fleet) protectData(ctx context.Context, r platform.Relation, links []ap
 		return runToEnd(ctx, change)
 	}
 	members := links[0].Member.String()
-	if len(links) > 1 {
+	if links[0].Member != links[len(links)-1].Member {
 		members = human.Count(int64(len(links)), "object")
 	}
 	return api.Refuse(api.ErrConflict, "The membership of %s in the group %s was not changed, because a retention rule depends on it, and %s. "+

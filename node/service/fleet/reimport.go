@@ -3,13 +3,11 @@ package fleet
 import (
 	"context"
 	"encoding/json"
-	"errors"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
-	"dormouse/node/api"
 	"dormouse/node/service/credentials"
 )
 
@@ -47,8 +45,8 @@ func (f *Fleet) Differences(line *provision.Device) (columns []string, err error
 
 // UpdateFrom changes an existing device to match a line of an import file. The line's Path names the device
 // group that the device should be in, and the argument group is that group's ID. If group is 0, the device's groups
-// stay as they are.
-func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids.Object) error {
+// stay as they are. If the device moves, it gets the given attributes at the same moment. The caller must still store them.
+func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids.Object, attributes map[string]string) error {
 	id := f.env.Key.Endpoint(line.Endpoint).Object()
 	stored, err := f.readDeviceWithKeys(id)
 	if err != nil {
@@ -72,7 +70,11 @@ func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids
 	if p.isImported {
 		from = p.shown
 	}
-	return f.moveToGroup(ctx, id, stored.Path, from, membership{group, path})
+	var encoded json.RawMessage
+	if len(attributes) > 0 {
+		encoded, _ = json.Marshal(attributes) // a map of strings cannot fail
+	}
+	return f.moveToGroup(ctx, id, stored.Path, from, membership{group, path}, encoded)
 }
 
 // updateConfiguration applies the differences between a line and the stored configuration in one change.
@@ -99,10 +101,11 @@ func (f *Fleet) readDeviceWithKeys(id ids.Object) (provision.Device, error) {
 
 // moveToGroup moves a device from one group to another, and leaves it in its other groups. The argument from is zero
 // if the device leaves no group, and to is zero if it joins none. storedPath is the path in the device's configuration.
+// See [handover] for the attributes, which may be nil.
 //
-// While the device is in both groups, its configuration has the path of the old one. If the move is interrupted,
+// Until the device has left the old group, its configuration has that group's path. If the move is interrupted,
 // the next import therefore still sees a difference, and completes the move.
-func (f *Fleet) moveToGroup(ctx context.Context, device ids.Object, storedPath string, from, to membership) error {
+func (f *Fleet) moveToGroup(ctx context.Context, device ids.Object, storedPath string, from, to membership, attributes json.RawMessage) error {
 	store := func(path string) error {
 		if provision.SamePath(path, storedPath) {
 			return nil
@@ -117,17 +120,17 @@ func (f *Fleet) moveToGroup(ctx context.Context, device ids.Object, storedPath s
 			return err
 		}
 	}
-	if to.group != 0 {
-		err := f.AddChild(ctx, to.group, platform.ChildAssets, device)
-		if err != nil {
-			return err
-		}
+	var err error
+	switch {
+	case to.group != 0 && leaves:
+		err = f.handOver(ctx, device, to.group, handover{Leaves: from.group, Attributes: attributes})
+	case to.group != 0:
+		err = f.handOver(ctx, device, to.group, handover{Attributes: attributes})
+	case leaves:
+		err = unlessGone(f.RemoveChild(ctx, from.group, platform.ChildAssets, device))
 	}
-	if leaves {
-		err := f.RemoveChild(ctx, from.group, platform.ChildAssets, device)
-		if err != nil && !errors.Is(err, api.ErrNotFound) {
-			return err
-		}
+	if err != nil {
+		return err
 	}
 	return store(to.path)
 }

@@ -61,7 +61,7 @@ func (f *Fleet) changeChildren(ctx context.Context, parent ids.Object, r platfor
 // ancestor, so the checks before the writes are unnecessary.
 func (f *Fleet) AssignNewDevice(ctx context.Context, group, device ids.Object) error {
 	return f.changeChildren(ctx, group, platform.ChildAssets, []ids.Object{device}, true, func(ctx context.Context, device ids.Object) error {
-		return f.link(ctx, group, platform.ChildAssets, device)
+		return f.link(ctx, group, platform.ChildAssets, device, handover{})
 	})
 }
 
@@ -69,17 +69,17 @@ func (f *Fleet) addChild(ctx context.Context, parent ids.Object, r platform.Rela
 	if err := f.noCircle(parent, child); err != nil {
 		return err
 	}
-	return f.link(ctx, parent, r, child)
+	return f.link(ctx, parent, r, child, handover{})
 }
 
 // link writes both ends of a relation. It removes them again if they have closed a cycle, or if the parent is gone.
-func (f *Fleet) link(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error {
+func (f *Fleet) link(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object, with handover) error {
 	up := groups.Link{Object: child, Relation: r.Reverse(), Other: parent}
 	stamp := groups.NewStamp(time.Now(), f.env.Random())
-	if _, err := relate.Call(ctx, f, linkArgs{up.Reverse(), stamp}); err != nil {
+	if _, err := relate.Call(ctx, f, relateArgs{linkArgs: linkArgs{up.Reverse(), stamp}}); err != nil {
 		return err
 	}
-	end, err := relate.Call(ctx, f, linkArgs{up, stamp})
+	end, err := relate.Call(ctx, f, relateArgs{linkArgs{up, stamp}, with})
 	if errors.Is(err, api.ErrNotFound) || errors.Is(err, api.ErrLimit) { // the child's end is surely not there
 		f.tidy(context.WithoutCancel(ctx), up.Reverse(), stamp)
 	}
@@ -87,7 +87,7 @@ func (f *Fleet) link(ctx context.Context, parent ids.Object, r platform.Relation
 		return err // the parent's end alone is no relation, and goes with the sweep
 	}
 	if there := end.Stamp; there != stamp { // they were related already, by the stamp that both ends should have
-		_, err := relate.Call(ctx, f, linkArgs{up.Reverse(), there})
+		_, err := relate.Call(ctx, f, relateArgs{linkArgs: linkArgs{up.Reverse(), there}})
 		return err
 	}
 	graph := f.request().graph()
@@ -185,6 +185,12 @@ type linkArgs struct {
 
 func (a linkArgs) Shard(env *nodeenv.Base) ids.Shard { return env.Shards.OfObject(a.Link.Object) }
 
+// relateArgs are one end of a new relation, and what changes with a device's end.
+type relateArgs struct {
+	linkArgs
+	handover
+}
+
 // stampResult is the stamp that an end has, or had.
 type stampResult struct {
 	Stamp groups.Stamp `json:"stamp,omitempty"`
@@ -225,7 +231,7 @@ func (v view) exists(id ids.Object) (bool, error) {
 // relate writes one end of a relation: at the parent's end the stamp, at the child's,
 // too, unless there is one already, and says which is there then. ErrNotFound where
 // there is no such object.
-func (f *Fleet) relate(ctx context.Context, at owner.Here, a *linkArgs) (stampResult, error) {
+func (f *Fleet) relate(ctx context.Context, at owner.Here, a *relateArgs) (stampResult, error) {
 	l, s := a.Link, a.Stamp
 	ctx, unlock, err := f.lockEnd(ctx, l)
 	if err != nil {
@@ -250,7 +256,7 @@ func (f *Fleet) relate(ctx context.Context, at owner.Here, a *linkArgs) (stampRe
 			return stampResult{}, api.Refuse(api.ErrLimit, "The managed object %s has reached its limit of %d parents.", l.Object, len(parents))
 		}
 	}
-	return stampResult{s}, f.writeAbout(ctx, at, l.Object, func(b *wire.Batch, child *changelog.Subject) {
+	return stampResult{s}, f.writeWithHandover(ctx, at, l.Object, a.handover, func(b *wire.Batch, child *changelog.Subject) {
 		b.Put(wire.ClassRelation, l.Key(), s.Append(nil))
 		logRelation(b, child, changelog.RelationAdded, l)
 	})

@@ -155,7 +155,7 @@ func TestRelatedPages(t *testing.T) {
 			wantIDs(t, "by number", byNumber, children...)
 		}
 		stranger := groups.Link{Object: top, Relation: platform.ChildAssets, Other: thing(t, n.Fleet, "stranger")}
-		_, err := relate.Call(t.Context(), n.Fleet, linkArgs{stranger, groups.NewStamp(time.Now(), 0)})
+		_, err := relate.Call(t.Context(), n.Fleet, relateArgs{linkArgs: linkArgs{stranger, groups.NewStamp(time.Now(), 0)}})
 		noFault(t, err)
 		list, err := n.Related(t.Context(), top, platform.ChildAssets, api.Page{Size: 100})
 		if err != nil || len(list.Items) != 25 {
@@ -170,7 +170,7 @@ func TestUnreadIsNotGone(t *testing.T) {
 	n := newNode()
 	top, child := thing(t, n.Fleet, "top"), thing(t, n.Fleet, "child")
 	n.FailReads(errBroken)
-	_, relating := relate.Call(t.Context(), n.Fleet, linkArgs{groups.Link{Object: top, Relation: platform.ChildAssets, Other: child}, groups.NewStamp(time.Now(), 0)})
+	_, relating := relate.Call(t.Context(), n.Fleet, relateArgs{linkArgs: linkArgs{groups.Link{Object: top, Relation: platform.ChildAssets, Other: child}, groups.NewStamp(time.Now(), 0)}})
 	_, related := n.Related(t.Context(), top, platform.ChildAssets, api.Page{Size: 1})
 	_, externalIDs := n.ExternalIDs(t.Context(), top)
 	name := giveName.Do(t.Context(), n.Fleet, namedArgs{Name{ExternalID: platform.ExternalID{Type: "a", ID: "b", Object: top}}})

@@ -48,7 +48,7 @@ func (f *Fleet) mend(ctx context.Context, at owner.Here, l groups.Link, s groups
 			return err
 		}
 		if l.Relation.Parents() { // the child counts: its parent has forgotten it, or is gone
-			_, err = relate.Call(ctx, f.In(tenant), linkArgs{l.Reverse(), s})
+			_, err = relate.Call(ctx, f.In(tenant), relateArgs{linkArgs: linkArgs{l.Reverse(), s}})
 		}
 	}
 	if !lives || !l.Relation.Parents() || errors.Is(err, api.ErrNotFound) {

@@ -45,7 +45,7 @@ func (w *world) closeBootstrap() { w.permit(keyring.PlainNone) }
 func (w *world) useKey() {
 	d := meter("m")
 	d.HasUsedKey = true
-	w.step(w.Fleet.UpdateFrom(w.t.Context(), d, 0))
+	w.step(w.Fleet.UpdateFrom(w.t.Context(), d, 0, nil))
 }
 
 func (w *world) suspend()        { w.step(w.Fleet.Suspend(w.t.Context(), w.id("m"), true)) }
