@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
@@ -68,6 +69,22 @@ func (s *Subject) RememberParents(a *series.Alarm) {
 	}
 }
 
+// RememberOccurrence notes in the open alarm a that it has just occurred again. The alarm then belongs to the readers that
+// select its device now.
+func (s *Subject) RememberOccurrence(a *series.Alarm) {
+	if s.keepsFormerFacts() {
+		a.Recurred = s.Time
+	}
+}
+
+// LastOccurrence returns the server's time of an alarm's latest known occurrence.
+func LastOccurrence(a *series.Alarm) time.Time {
+	if a.Recurred.IsZero() {
+		return a.Created
+	}
+	return a.Recurred
+}
+
 // union returns the IDs of the first list, followed by those IDs of the second list that the first does not
 // contain. It modifies neither argument.
 func union(all, more []ids.Object) []ids.Object {
@@ -89,11 +106,12 @@ func (s *Subject) LogAlarm(b *wire.Batch, action Action, a *series.Alarm) {
 	var body []byte
 	shown, parents := *a, s.readParents()
 	if action == Deleted {
-		body = Deletion{ID: a.First.ID(), Type: a.Type}.append(nil)
-		if a.Status == series.Cleared || !s.Wants(Alarms) {
-			s.Append(b, Alarms, Deleted, body)
+		deletion := Deletion{ID: a.First.ID(), Type: a.Type}
+		if a.Status == series.Cleared {
+			s.logReportDeletion(b, Alarms, deletion, LastOccurrence(a))
 			return
 		}
+		body = deletion.append(nil)
 		shown.Status = series.Cleared
 		shown.Updated = s.Time
 	}
@@ -106,7 +124,7 @@ func (s *Subject) LogAlarm(b *wire.Batch, action Action, a *series.Alarm) {
 			shown.Announced.States = append(shown.Announced.States, state)
 		}
 	}
-	s.appendWithParents(b, Alarms, action, shown.Append(wire.AppendText(body, s.sourceName())), parents)
+	s.appendChange(b, Change{Kind: Alarms, Action: action, Body: shown.Append(wire.AppendText(body, s.sourceName())), Parents: parents})
 }
 
 // blankAlarm returns the text and the additional JSON fields of an alarm state, with secrets redacted.

@@ -93,12 +93,16 @@ type Change struct {
 	Line search.Predecessors
 	// IsDated is true if the log has kept the former facts of the tenant's objects since this change (see [Former]).
 	IsDated bool
+	// ItemTime is when a deleted event was created, or when a deleted cleared alarm last occurred, by the server's clock. It is
+	// zero for other changes, whose Body has that time.
+	ItemTime time.Time
 }
 
 // These flags share a byte with the action of a stored change, from format level 9 on.
 const (
-	flagDated = 0x40
-	flagLine  = 0x80
+	flagItemTime = 0x20
+	flagDated    = 0x40
+	flagLine     = 0x80
 )
 
 // withParents is the set of change kinds whose log entries also list the device's parent objects, in the
@@ -112,6 +116,9 @@ func (c *Change) append(dst []byte) []byte {
 	}
 	if len(c.Line) > 0 {
 		action |= flagLine
+	}
+	if !c.ItemTime.IsZero() {
+		action |= flagItemTime
 	}
 	dst = append(binary.AppendUvarint(dst, uint64(c.Kind)), action)
 	dst = binary.BigEndian.AppendUint64(dst, uint64(c.Device))
@@ -129,6 +136,9 @@ func (c *Change) append(dst []byte) []byte {
 			dst = wire.AppendText(p.ID.Append(dst), p.Endpoint)
 		}
 	}
+	if !c.ItemTime.IsZero() {
+		dst = wire.AppendTime(dst, c.ItemTime)
+	}
 	return dst
 }
 
@@ -137,7 +147,7 @@ func readChange(f *wire.Fields) Change {
 	kind := Kinds(f.Uvarint())
 	action := f.Byte()
 	c := Change{
-		Kind: kind, Action: Action(action &^ (flagDated | flagLine)), IsDated: action&flagDated != 0,
+		Kind: kind, Action: Action(action &^ (flagItemTime | flagDated | flagLine)), IsDated: action&flagDated != 0,
 		Device: ids.Object(f.Uint64()), Endpoint: f.Text(), Time: f.Time(), Body: f.Bytes(),
 	}
 	if c.Kind&withParents != 0 {
@@ -149,6 +159,9 @@ func readChange(f *wire.Fields) Change {
 		for n := f.Uvarint(); n > 0 && !f.CutOff(); n-- {
 			c.Line = append(c.Line, search.Predecessor{ID: ids.Object(f.Uint64()), Endpoint: f.Text()})
 		}
+	}
+	if action&flagItemTime != 0 {
+		c.ItemTime = f.Time()
 	}
 	return c
 }

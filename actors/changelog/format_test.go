@@ -16,7 +16,7 @@ import (
 
 var (
 	goldenTime   = time.UnixMilli(1_800_000_000_000)
-	goldenChange = Change{Alarms, Updated, 7, "ep", goldenTime, []byte{0xb0}, []ids.Object{9}, nil, false}
+	goldenChange = Change{Alarms, Updated, 7, "ep", goldenTime, []byte{0xb0}, []ids.Object{9}, nil, false, time.Time{}}
 	goldenPlace  = Place{Reader{"t", 9, Streams}, Alarms | Devices, 2, Cursor{5, 3}, 4, goldenTime}
 	goldenPage   = Page{[]Entry{{Cursor: Behind(5), Gap: Gap{Alarms, Trimmed, 4}}, {Cursor: Cursor{6, 1}, Change: goldenChange}}, Behind(6), true}
 )

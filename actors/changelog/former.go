@@ -78,17 +78,24 @@ func (l Log) EachFormer(object ids.Object, from uint64, visit func(until uint64,
 
 func formerNumber(key []byte) uint64 { return binary.BigEndian.Uint64(key[len(key)-8:]) }
 
-// maxFormerDeletions limits the former facts that one call of DeleteFormer deletes.
-const maxFormerDeletions = 20_000
-
-// DeleteFormer adds the deletion of outdated former facts to the batch.
-func (l Log) DeleteFormer(b *wire.Batch, isOutdated func(until uint64, facts []byte) bool) error {
-	deleted := 0
-	return l.State.Scan(l.Shard, wire.ClassChange, formerPrefix(l.Tenant), wire.PrefixEnd(prefix(l.Tenant)), false, func(key, value []byte) bool {
-		if isOutdated(formerNumber(key), value) {
-			b.Delete(wire.ClassChange, key)
-			deleted++
-		}
-		return deleted < maxFormerDeletions
+// NextWithFormer returns the first object from the given one on that has former facts, and the last row for which its oldest
+// facts hold. That number is 0 if there is no such object.
+func (l Log) NextWithFormer(from ids.Object) (object ids.Object, until uint64, err error) {
+	err = l.State.Scan(l.Shard, wire.ClassChange, formerKey(l.Tenant, from, 0), wire.PrefixEnd(prefix(l.Tenant)), false, func(key, _ []byte) bool {
+		object = ids.Object(binary.BigEndian.Uint64(key[len(key)-16:]))
+		until = formerNumber(key)
+		return false
 	})
+	return object, until, err
+}
+
+// ReplaceFormer adds a write to the batch that replaces the former facts which hold until a row.
+func (l Log) ReplaceFormer(b *wire.Batch, object ids.Object, until uint64, facts []byte) {
+	b.Put(wire.ClassChange, formerKey(l.Tenant, object, until), facts)
+}
+
+// DeleteFormer adds the deletion of the former facts that hold until a row to the batch. The object's next facts then hold in
+// their place.
+func (l Log) DeleteFormer(b *wire.Batch, object ids.Object, until uint64) {
+	b.Delete(wire.ClassChange, formerKey(l.Tenant, object, until))
 }

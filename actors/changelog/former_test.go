@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"reflect"
 	"testing"
+	"time"
 
+	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/testkit/storetest"
@@ -20,6 +22,29 @@ func TestGoldenChangeWithALine(t *testing.T) {
 	f := wire.NewFields(encoded)
 	if got := readChange(&f); !reflect.DeepEqual(got, c) {
 		t.Errorf("got %+v", got)
+	}
+}
+
+func TestItemsAreDatedOnlyWhileFormerFactsAreKept(t *testing.T) {
+	for isKept, want := range map[bool]string{false: "0803000000000000000700000000", true: "0823000000000000000700000000" + "80c0e285e368"} {
+		s := Subject{Log: &Writer{KeepsFormerFacts: func() bool { return isKept }}, Device: 7, Time: goldenTime}
+		s.Log.Want("", Alarms)
+		a := series.Alarm{Report: series.Report{Created: goldenTime.Add(-time.Hour)}, Status: series.Cleared}
+		s.RememberOccurrence(&a)
+		if a.Recurred.IsZero() == isKept {
+			t.Errorf("with former facts %t, the alarm has recurred at %v", isKept, a.Recurred)
+		}
+		var b wire.Batch
+		s.LogAlarm(&b, Deleted, &a)
+		var got Change
+		if err := EachAppended(&b, func(_ string, c Change) { got = c }); err != nil {
+			t.Fatal(err)
+		}
+		got.Time = time.Time{}
+		got.Body = nil
+		if encoded := fmt.Sprintf("%x", got.append(nil)); encoded != want {
+			t.Errorf("with former facts %t, the deletion is %s", isKept, encoded)
+		}
 	}
 }
 
@@ -52,9 +77,11 @@ func TestFormerFactsHoldForTheirBatchOnlyIfTheObjectLeaves(t *testing.T) {
 		t.Errorf("the former facts at the change are %q", got)
 	}
 	b.Reset()
-	if err := log.DeleteFormer(&b, func(uint64, []byte) bool { return true }); err != nil {
-		t.Fatal(err)
+	object, until, err := log.NextWithFormer(2)
+	if err != nil || object != 2 {
+		t.Fatal(object, err)
 	}
+	log.DeleteFormer(&b, object, until)
 	s.Apply(0, &b)
 	if last, _ := log.Last(); read() != "" || last.Number != page.Next.Number {
 		t.Errorf("after the deletion, the facts are %q and the last row is %d", read(), last.Number)

@@ -43,7 +43,7 @@ func (s *Subject) LogEvent(b *wire.Batch, action Action, k series.Key, e *series
 	switch {
 	case !s.Wants(Events):
 	case action == Deleted:
-		s.LogDeletion(b, Events, Deletion{ID: k.ID(), Type: e.Type})
+		s.logReportDeletion(b, Events, Deletion{ID: k.ID(), Type: e.Type}, e.Created)
 	default:
 		shown := series.Event{Report: e.Report, File: e.File} // omit Cause, which is a hash of a value
 		shown.Text, shown.Other = BlankURLs(e.Text), blankURLsOfJSON(e.Other)

@@ -91,15 +91,18 @@ func (s *Subject) In(tenant string) *Subject {
 // Append adds an entry with an already encoded body to the change log. The caller must first check with
 // [Subject.Wants] that the tenant has a reader for that kind of change.
 func (s *Subject) Append(b *wire.Batch, kind Kinds, action Action, body []byte) {
-	var parents []ids.Object
+	c := Change{Kind: kind, Action: action, Body: body}
 	if kind&withParents != 0 {
-		parents = s.readParents()
+		c.Parents = s.readParents()
 	}
-	s.appendWithParents(b, kind, action, body, parents)
+	s.appendChange(b, c)
 }
 
-func (s *Subject) appendWithParents(b *wire.Batch, kind Kinds, action Action, body []byte, parents []ids.Object) {
-	c := Change{Kind: kind, Action: action, Device: s.Device, Endpoint: s.Endpoint, Time: s.Time, Body: body, Parents: parents}
+// appendChange completes a change with what the subject knows, and adds it to the change log.
+func (s *Subject) appendChange(b *wire.Batch, c Change) {
+	c.Device = s.Device
+	c.Endpoint = s.Endpoint
+	c.Time = s.Time
 	if s.Named != nil {
 		c.Endpoint, c.Line = s.Named()
 	}
@@ -122,6 +125,19 @@ func (s *Subject) LogDeletion(b *wire.Batch, kind Kinds, d Deletion) {
 	if s.Wants(kind) {
 		s.Append(b, kind, Deleted, d.append(nil))
 	}
+}
+
+// logReportDeletion logs the deletion of an event or a cleared alarm. See [Change.ItemTime] for the argument at.
+func (s *Subject) logReportDeletion(b *wire.Batch, kind Kinds, d Deletion, at time.Time) {
+	c := Change{Kind: kind, Action: Deleted, Body: d.append(nil), Parents: s.readParents()}
+	if s.keepsFormerFacts() {
+		c.ItemTime = at
+	}
+	s.appendChange(b, c)
+}
+
+func (s *Subject) keepsFormerFacts() bool {
+	return s.Wants(AllKinds) && s.Log.KeepsFormerFacts != nil && s.Log.KeepsFormerFacts()
 }
 
 func (d Deletion) append(dst []byte) []byte {

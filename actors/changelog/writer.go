@@ -17,6 +17,9 @@ import (
 // batch, actors/shell calls MakeRows to turn the provisional writes into numbered rows. Afterwards it
 // passes the commit result to Settle.
 type Writer struct {
+	// KeepsFormerFacts reports whether the shard's batches pass through MakeDatedRows. If it is nil, they do not.
+	KeepsFormerFacts func() bool
+
 	logs map[string]*openLog // keyed by the tenant's stored name; nil until the first reader is added
 	last uint64              // the highest row number assigned so far, across all tenants
 	ever Kinds               // the kinds that any tenant has ever wanted

@@ -293,6 +293,7 @@ type Shard struct {
 // NewShard reads the highest operation ID of the shard, and what its log of changes is to hold.
 func NewShard(env *Env, id ids.Shard) (*Shard, error) {
 	s := &Shard{Env: env, ID: id, Era: env.eras.Add(1), Timeline: history.TimelineWriter{State: env.State, Shard: id}}
+	s.Log.KeepsFormerFacts = s.keepsFormerFacts
 	s.Contact = func(e ids.Endpoint) ([]byte, bool, error) {
 		return s.Env.State.Get(id, wire.ClassContact, wire.EndpointKey(e), nil)
 	}
@@ -327,12 +328,16 @@ func NewShard(env *Env, id ids.Shard) (*Shard, error) {
 // FinishBatch adds what is derived from the writes of a batch: the rows of the log of changes, and the entries of
 // the time index. Whoever runs the shard calls it before proposing the batch.
 func (s *Shard) FinishBatch(b *wire.Batch, now time.Time) {
-	if s.Log.HasReaders() && s.Env.FindFormerFacts != nil && s.Env.FormatLevel() >= format.Ninth {
+	if s.Log.HasReaders() && s.keepsFormerFacts() {
 		s.Log.MakeDatedRows(b, now, s.Env.Full, s.Env.FindFormerFacts(s.ID, b))
 	} else {
 		s.Log.MakeRows(b, now, s.Env.Full)
 	}
 	s.Timeline.Index(b)
+}
+
+func (s *Shard) keepsFormerFacts() bool {
+	return s.Env.FindFormerFacts != nil && s.Env.FormatLevel() >= format.Ninth
 }
 
 // SettleLog tells the log of changes, and Env.Logged, the outcome of a batch that has passed

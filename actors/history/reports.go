@@ -127,6 +127,7 @@ func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, cause *dev
 		}
 		old.Time, old.Updated, old.Other = max(old.Time, ms), a.Updated, withLatest(old.Other, latest)
 		r.log.RememberState(old, before)
+		r.log.RememberOccurrence(old)
 		r.putOpenAlarm(old, b)
 		r.log.LogAlarm(b, changelog.Updated, old)
 		return old, false, nil

@@ -28,6 +28,9 @@ func (r *Recorder) ApplyRule(now time.Time, c *alarmrule.Change, b *wire.Batch) 
 	}
 	changed := *open
 	c.Apply(now, &changed)
+	if c.Action == alarmrule.Raise || c.Action == alarmrule.Lower {
+		r.log.RememberOccurrence(&changed)
+	}
 	if c.Action != alarmrule.Raise && changed.Status == open.Status && changed.Severity == open.Severity {
 		if !open.Announced.HasSeverity(open.Severity) { // the state in which it was raised
 			r.log.RememberState(&changed, open.State())

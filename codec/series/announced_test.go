@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"dormouse/codec/ids"
 )
@@ -38,5 +39,18 @@ func TestEarliestSection(t *testing.T) {
 	}
 	if _, parsed, _, err := ParseReport(Key{}, record); err != nil || parsed.FirstOccurrence().UnixMilli() != 1000 {
 		t.Errorf("%+v: %v", parsed, err)
+	}
+}
+
+func TestRecurredSection(t *testing.T) {
+	a := &Alarm{Severity: Warning, Status: Active}
+	plain := hex.EncodeToString(a.Append(nil))
+	a.Recurred = time.UnixMilli(1000)
+	record := a.Append(nil)
+	if got := strings.TrimPrefix(hex.EncodeToString(record), plain); got != "0602d00f" {
+		t.Errorf("the section is %s", got)
+	}
+	if _, got, _, err := ParseReport(Key{}, record); err != nil || !got.Recurred.Equal(a.Recurred) {
+		t.Errorf("got %+v, %v", got, err)
 	}
 }

@@ -98,6 +98,9 @@ type Alarm struct {
 	// Earliest is the time of an occurrence that lies before First but was reported later, in Unix milliseconds. It is
 	// 0 if no such occurrence has been reported.
 	Earliest int64
+	// Recurred is when the server last learned of a further occurrence. It decides which subscriptions the alarm belongs to,
+	// so it is set only while the change log keeps the former facts of devices.
+	Recurred time.Time
 }
 
 // FirstOccurrence returns the time of the alarm's earliest occurrence.
@@ -122,6 +125,7 @@ const (
 	tagCause
 	tagAnnounced
 	tagEarliest
+	tagRecurred
 )
 
 func (r *Report) append(dst []byte) []byte {
@@ -161,6 +165,9 @@ func (a *Alarm) Append(dst []byte) []byte {
 	dst = wire.CloseSection(a.Announced.append(dst), len(dst), tagAnnounced)
 	if a.Earliest != 0 {
 		dst = wire.CloseSection(binary.AppendUvarint(dst, uint64(a.Earliest)), len(dst), tagEarliest)
+	}
+	if !a.Recurred.IsZero() {
+		dst = wire.CloseSection(wire.AppendTime(dst, a.Recurred), len(dst), tagRecurred)
 	}
 	return dst
 }
@@ -227,6 +234,8 @@ func ParseReport(device Key, b []byte) (e *Event, a *Alarm, moved *Key, err erro
 			a.Announced.parse(&body)
 		case tag == tagEarliest && a != nil:
 			a.Earliest = int64(body.Uvarint())
+		case tag == tagRecurred && a != nil:
+			a.Recurred = body.Time()
 		}
 		if body.Err() != nil {
 			return nil, nil, nil, ErrRecord

@@ -289,7 +289,7 @@ func TestAnItemStaysWithTheSubscriptionThatSawItsCreation(t *testing.T) {
 	f.setCustomer("meter", "C1")
 	for _, group := range []string{"G1", "G2"} {
 		f.subscribe(group, `"selection":"group:`+group+`","attributes":["customer"]`)
-		f.call("PUT", subscriptions.Path+"/"+group, `{"kinds":["events","alarms"]}`)
+		f.call("PUT", subscriptions.Path+"/"+group, `{"kinds":["events","alarms","operations"]}`)
 	}
 	create := func(path, body string) string {
 		location := must[apptest.Reply](t)(f.api.Expect(201, "POST", path, body)).Header.Get("Location")
@@ -298,7 +298,11 @@ func TestAnItemStaysWithTheSubscriptionThatSawItsCreation(t *testing.T) {
 	report := fmt.Sprintf(`{"source":{"id":%q},"type":"t","time":%q,`, f.ids["meter"], time.Now().Format(time.RFC3339))
 	alarm := create("/alarm/alarms", report+`"text":"alarm","severity":"MAJOR"}`)
 	event := create("/event/events", report+`"text":"event"}`)
-	f.want("G1", "alarm@C1 event@C1")
+	const again = `"type":"again","text":"again","severity":"MAJOR"}`
+	raiseAgain := strings.Replace(report, `"type":"t",`, "", 1) + again // with the time of the first occurrence
+	repeated := create("/alarm/alarms", raiseAgain)
+	operation := create("/devicecontrol/operations", fmt.Sprintf(`{"deviceId":%q,"c8y_Command":{"text":"read /3/0/0"}}`, f.ids["meter"]))
+	f.want("G1", "alarm@C1 event@C1 again@C1 dormouse.operation.created dormouse.operation.updated dormouse.operation.updated")
 
 	f.leave("G1", "meter")
 	f.setCustomer("meter", "C2")
@@ -306,8 +310,45 @@ func TestAnItemStaysWithTheSubscriptionThatSawItsCreation(t *testing.T) {
 	f.call("PUT", alarm, `{"status":"CLEARED"}`)
 	f.call("PUT", event, `{"text":"edited"}`)
 	f.report("meter", "new")
+	create("/alarm/alarms", raiseAgain)
+	f.call("PUT", repeated, `{"status":"CLEARED"}`)
 	f.want("G1", "alarm@C1 edited@C1")
-	f.want("G2", "new@C2")
+	f.want("G2", "new@C2 again@C2 again@C2")
+
+	for _, item := range []string{"/alarm/alarms?source=" + f.ids["meter"], event, operation} {
+		f.call("DELETE", item, "")
+	}
+	f.want("G1", "dormouse.alarm.deleted dormouse.event.deleted dormouse.operation.deleted")
+	f.want("G2", "dormouse.alarm.deleted")
+}
+
+// Each step of a request logs a change of the device, so a subscription for a state between two customers would get a message.
+func TestOneRequestHandsADeviceOverAtOnce(t *testing.T) {
+	f := startForwarding(t)
+	const meter = `{"endpointId":"meter","securityMode":"NO_SEC","path":"G1","attributes":{"customer":"C1"}}`
+	location := must[apptest.Reply](t)(f.api.Expect(201, "POST", platform.RegistrationsPath, meter)).Header.Get("Location")
+	f.ids["meter"] = location[strings.LastIndex(location, "/")+1:]
+	f.call("POST", platform.RegistrationsPath, `{"endpointId":"other","securityMode":"NO_SEC","path":"G2","attributes":{"customer":"C2"}}`)
+	between := []string{"group:G1 attr.customer:C2", "group:G2 attr.customer:C1", "group:G1 group:G2", "-group:G1,G2"}
+	for i, selection := range between {
+		f.subscribe(fmt.Sprint("between", i), `"selection":"`+selection+`"`)
+		f.call("PUT", fmt.Sprint(subscriptions.Path, "/between", i), `{"kinds":["events","devices"]}`)
+	}
+	for _, group := range []string{"G1", "G2"} {
+		f.subscribe(group, `"selection":"group:`+group+`","attributes":["customer"]`)
+	}
+	configuration := platform.RegistrationsPath + "/meter"
+	must[apptest.Reply](t)(f.api.Expect(422, "PUT", configuration, `{"path":"G2","attributes":{"customer":2}}`))
+	f.report("meter", "rejected")
+	f.call("PUT", configuration, `{"path":"G2","attributes":{"customer":"C2"}}`)
+	f.report("meter", "put")
+	f.upload(t, "POST", "?update=true", "endpoint id;PATH;attr.customer\nmeter;G1;C1\n")
+	f.report("meter", "imported")
+	f.want("G1", "rejected@C1 imported@C1")
+	f.want("G2", "put@C2")
+	for i := range between {
+		f.want(fmt.Sprint("between", i), "")
+	}
 }
 
 func TestSubscriptionFlagsSelectDevices(t *testing.T) {

@@ -17,8 +17,9 @@ import (
 
 // These constants are the first byte of encoded facts (docs/formats/changes.md).
 const (
-	ofDevice = 1
-	ofGroup  = 2
+	ofDevice  = 1
+	ofGroup   = 2
+	forgotten = 3 // the facts of that time are no longer known
 )
 
 // facts has what a selection can test of an LwM2M device or a group. The zero value stands for any other object, and for one
@@ -78,7 +79,7 @@ func describeRecord(id ids.Object, class wire.Class, record []byte) (f facts) {
 	}
 	var g endpoint.Glimpse
 	if g.Parse(record) == nil {
-		f = facts{Device: search.DescribeDevice(g.Name, g.Fragments), form: ofDevice, tenant: string(g.Tenant)}
+		f = facts{Device: search.DescribeDevice(g.Name, g.Fragments), form: ofDevice, created: g.Created.UnixMilli(), tenant: string(g.Tenant)}
 		f.Predecessors = g.Predecessors()
 	}
 	return f

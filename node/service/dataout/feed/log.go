@@ -71,6 +71,7 @@ type shardFigures struct {
 	kept    atomic.Int64 // bytes that remained after the last trim
 	written atomic.Int64 // bytes written since the last trim
 	lead    context.Context
+	pruning pruning
 
 	deleting sync.Mutex // held while rows are trimmed or erased; taken before any lock in core.locks
 }

@@ -10,6 +10,7 @@ import (
 	"dormouse/actors/changelog"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/attributes"
 	"dormouse/internal/domain/search"
 )
 
@@ -30,8 +31,11 @@ type Message struct {
 	Endpoint string     // the endpoint name, which may contain any bytes; empty unless Device is an LwM2M device
 	Time     time.Time  // when the server made the change
 	Data     []byte     // a JSON object in the format of the API
-	// Created is when the server created the alarm, the event or the operation in Data. It is zero for other data.
-	Created time.Time
+	// ItemTime is when the server created the event or the operation in Data, or when the alarm last occurred. It is zero for
+	// other data.
+	ItemTime time.Time
+	// Attributes has all attributes that the device had when it was selected. It is nil unless a Selector has looked them up.
+	Attributes *attributes.Set
 
 	Parents   []ids.Object        // see changelog.Change.Parents
 	Line      search.Predecessors // see changelog.Change.Line
@@ -73,4 +77,32 @@ func (m *Message) withAttributes(attributes map[string]string) Message {
 	with := *m
 	with.Data = append(data.member(deviceField), device.close()...).close()
 	return with
+}
+
+// forFormerReader returns the change of an alarm, an event or an operation for a reader that no longer selects the device. It
+// has the item's state, but nothing that the device may have reported since, and not the device's present name.
+func (m *Message) forFormerReader() *Message {
+	kept := []string{"id", "self", "type", "deviceId", "severity", "status", "time", "count", "firstOccurrenceTime", "creationTime", "lastUpdated"}
+	var data object
+	for _, name := range kept {
+		if value := rawMember(m.Data, name); value != nil {
+			data = append(data.member(name), value...)
+		}
+	}
+	text := rawMember(m.Data, "text")
+	if rawMember(m.Data, "dormouse_Rule") != nil { // a rule keeps its latest reading in the text
+		text = rawMember(m.Data, "type")
+	}
+	if text != nil {
+		data = append(data.member("text"), text...)
+	}
+	if m.Kind != changelog.Operations {
+		data = append(data.member("source"), object(nil).text("id", m.Device.String()).close()...)
+	}
+	if command := rawMember(rawMember(m.Data, "c8y_Command"), "text"); command != nil {
+		data = append(data.member("c8y_Command"), append(object(nil).member("text"), command...).close()...)
+	}
+	reduced := *m
+	reduced.Data = data.close()
+	return &reduced
 }

@@ -45,8 +45,8 @@ func (p past) at(number uint64) *facts {
 	return &p[min(i, len(p)-1)].parsed
 }
 
-// readPasts runs at a shard's leader. It reads the present facts before the former ones, so that it misses no concurrent change.
-func (l *Log) readPasts(ctx context.Context, at owner.Here, a *pastArgs) ([]past, error) {
+// readPasts runs at a shard's leader.
+func (l *Log) readPasts(ctx context.Context, at owner.Here, a *pastArgs) (all []past, err error) {
 	if err := l.Options.Door.Barrier(ctx, at.Shard()); err != nil {
 		return nil, err
 	}
@@ -54,29 +54,47 @@ func (l *Log) readPasts(ctx context.Context, at owner.Here, a *pastArgs) ([]past
 	if a.AreGroups {
 		class = wire.ClassObject
 	}
-	all := make([]past, len(a.Objects))
+	all = make([]past, len(a.Objects))
 	for i, id := range a.Objects {
-		present, err := l.readFacts(at.Shard(), id, class)
+		all[i], err = l.readPast(at.Shard(), id, class, a.From, a.To)
 		if err != nil {
 			return nil, err
-		}
-		if present.tenant != l.tenant {
-			present = facts{}
-		}
-		isComplete := false
-		err = l.local(l.tenant, at.Shard()).EachFormer(id, a.From, func(until uint64, facts []byte) bool {
-			all[i] = append(all[i], version{Until: until, Facts: bytes.Clone(facts)})
-			isComplete = until >= a.To
-			return !isComplete
-		})
-		if err != nil {
-			return nil, err
-		}
-		if !isComplete {
-			all[i] = append(all[i], version{Until: math.MaxUint64, Facts: present.encode()})
 		}
 	}
 	return all, l.Options.Door.Leads(at.Shard())
+}
+
+// readPast returns the undecoded past of an object whose record is likely to have the given class. It reads the present facts
+// before the former ones, so that it misses no concurrent change.
+func (l *Log) readPast(shard ids.Shard, id ids.Object, likely wire.Class, from, to uint64) (p past, err error) {
+	present, err := l.readFacts(shard, id, likely)
+	if err != nil {
+		return nil, err
+	}
+	if present.tenant != l.tenant {
+		present = facts{}
+	}
+	isComplete := false
+	err = l.local(l.tenant, shard).EachFormer(id, from, func(until uint64, facts []byte) bool {
+		p = append(p, version{Until: until, Facts: bytes.Clone(facts)})
+		isComplete = until >= to
+		return !isComplete
+	})
+	if !isComplete {
+		p = append(p, version{Until: math.MaxUint64, Facts: present.encode()})
+	}
+	return p, err
+}
+
+// parse decodes the facts of all versions.
+func (p past) parse(id ids.Object) (err error) {
+	for i := range p {
+		p[i].parsed, err = parseFacts(id, p[i].Facts)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // fetchPasts asks the leader of a shard for the facts of some objects, and decodes them.
@@ -86,11 +104,8 @@ func (l *Log) fetchPasts(ctx context.Context, tenant string, a pastArgs) ([]past
 		return nil, err
 	}
 	for i, p := range all {
-		for k := range p {
-			p[k].parsed, err = parseFacts(a.Objects[i], p[k].Facts)
-			if err != nil {
-				return nil, err
-			}
+		if err := p.parse(a.Objects[i]); err != nil {
+			return nil, err
 		}
 	}
 	return all, nil
@@ -195,11 +210,14 @@ func (l *Log) addAncestors(ctx context.Context, p *pasts) error {
 	return nil
 }
 
-// Origin describes the device of a message as it was when the change was logged, or when the changed item was created.
+// Origin describes the device of a message as it was when the change was logged, or at the message's ItemTime.
 type Origin struct {
-	device *search.Device // nil unless the message is about an LwM2M device
+	device *search.Device // nil unless the message is about an LwM2M device whose facts are known
 	// Groups has the groups that contained the device, directly or through subgroups.
-	Groups groups.Tree
+	Groups      groups.Tree
+	lacksGroups bool // the past of one of those groups is no longer known
+
+	atChange *Origin // the device as it was when the change was logged; nil unless the Origin is earlier
 }
 
 func (p *pasts) originAt(id ids.Object, number uint64, withGroups bool) (o Origin) {
@@ -214,6 +232,7 @@ func (p *pasts) originAt(id ids.Object, number uint64, withGroups bool) (o Origi
 	o.Groups = groups.Tree{}
 	for queue := slices.Clone(f.Groups); len(queue) > 0; queue = queue[1:] {
 		g := p.of[queue[0]].at(number)
+		o.lacksGroups = o.lacksGroups || g.form == forgotten
 		if g.form == ofGroup && !o.Groups.Has(queue[0]) {
 			o.Groups[queue[0]] = groups.Group{Name: g.Name, Parents: g.Groups, Created: g.created}
 			queue = append(queue, g.Groups...)
@@ -252,8 +271,13 @@ func (l *Log) FindOrigins(ctx context.Context, tenant string, messages []Message
 		}
 	}
 	for i := range messages {
-		if m := &messages[i]; m.hasOrigin() {
-			origins[i] = p.originAt(m.Device, m.originNumber(), withGroups)
+		m := &messages[i]
+		if !m.hasOrigin() {
+			continue
+		}
+		origins[i] = p.originAt(m.Device, m.originNumber(), withGroups)
+		if m.originNumber() < m.Cursor.Number {
+			origins[i].atChange = new(p.originAt(m.Device, m.Cursor.Number, withGroups))
 		}
 	}
 	return origins, nil
@@ -261,13 +285,14 @@ func (l *Log) FindOrigins(ctx context.Context, tenant string, messages []Message
 
 func (m *Message) hasOrigin() bool { return m.Endpoint != "" && !m.IsUndated }
 
-// originNumber returns the row number at which the facts of the message's device count. An alarm, an event or an operation stays
-// with those who were told of its creation, whose time is known only to the millisecond.
+// originNumber returns the row number at which the facts of the message's device count. An event or an operation stays with those
+// who were told of its creation, and an alarm with those who were told of its last occurrence. That time is known only to the
+// millisecond.
 func (m *Message) originNumber() uint64 {
-	if m.Action == changelog.Created || m.Created.IsZero() {
+	if m.Action == changelog.Created || m.ItemTime.IsZero() {
 		return m.Cursor.Number
 	}
-	return min(m.Cursor.Number, changelog.NumberAt(m.Created.Add(time.Millisecond)))
+	return min(m.Cursor.Number, changelog.NumberAt(m.ItemTime.Add(time.Millisecond)))
 }
 
 // FindRemoval returns the row number at which a group was removed, or 0 if that was longer ago than any log reaches.
@@ -280,13 +305,4 @@ func (l *Log) FindRemoval(ctx context.Context, tenant string, ref search.GroupRe
 		}
 	}
 	return number, err
-}
-
-// deleteFormerFacts adds the deletion of the former facts that no row from floor on needs. The logs of other shards may still
-// need those of a group, so these stay for as long as any row can.
-func (l *Log) deleteFormerFacts(b *wire.Batch, log changelog.Log, now time.Time, floor uint64) error {
-	oldestRow := changelog.NumberAt(now.Add(-l.Retention.Unread))
-	return log.DeleteFormer(b, func(until uint64, facts []byte) bool {
-		return until <= floor && (until < oldestRow || !bytes.HasPrefix(facts, []byte{ofGroup}))
-	})
 }

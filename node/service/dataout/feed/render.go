@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"dormouse/actors/changelog"
+	"dormouse/codec/ids"
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -52,7 +53,7 @@ func (r *Renderer) Render(m *Message, tenant string, c *changelog.Change) {
 	var err error
 	m.Measurement = nil
 	m.Earlier = nil
-	m.Created = time.Time{}
+	m.ItemTime = c.ItemTime
 	m.Type, m.Data, err = r.render(m, tenant, c)
 	if err == nil && !utf8.Valid(m.Data) {
 		m.Data = bytes.ToValidUTF8(m.Data, []byte("\uFFFD"))
@@ -119,7 +120,7 @@ func typeOf(c *changelog.Change) string {
 }
 
 // render returns the CloudEvent type and the JSON data for the change c. It also sets m.Measurement,
-// m.Created and m.Earlier.
+// m.ItemTime and m.Earlier.
 func (r *Renderer) render(m *Message, tenant string, c *changelog.Change) (typ string, data []byte, err error) {
 	data = make([]byte, 0, 320+len(c.Body))
 	base := strings.TrimSuffix(r.BaseURL, "/")
@@ -132,7 +133,7 @@ func (r *Renderer) render(m *Message, tenant string, c *changelog.Change) (typ s
 	case c.Kind == changelog.Alarms:
 		data, m.Earlier, err = m.appendAlarm(data, c, base)
 	case c.Action == changelog.Deleted:
-		data, err = appendDeletion(data, c)
+		data, err = m.appendDeletion(data, c)
 	case c.Kind == changelog.Values:
 		data, err = appendValues(data, tenant, c)
 	case c.Kind == changelog.Measurements:
@@ -170,7 +171,7 @@ func (m *Message) appendEvent(dst []byte, c *changelog.Change, base string) ([]b
 	}
 	e, err := present.Event(key, stored)
 	e.Name = name
-	m.Created = e.Created
+	m.ItemTime = e.Created
 	return platform.AppendEvent(dst, &e, base), err
 }
 
@@ -183,12 +184,12 @@ func (m *Message) appendAlarm(dst []byte, c *changelog.Change, base string) (dat
 		return nil, nil, err
 	}
 	if stored == nil {
-		data, err = appendDeletion(dst, c)
+		data, err = m.appendDeletion(dst, c)
 		return data, nil, err
 	}
 	a, err := present.Alarm(stored)
 	a.Name = name
-	m.Created = a.Created
+	m.ItemTime = changelog.LastOccurrence(stored)
 	data = platform.AppendAlarm(dst, &a, base)
 	for _, state := range slices.Concat(stored.Announced.States, inferEarlierStates(stored)) {
 		was := a
@@ -224,7 +225,7 @@ func inferEarlierStates(a *series.Alarm) (states []series.AlarmState) {
 
 // appendDeletion appends the JSON data of a deletion message to dst. The data has the ID of the deleted
 // item, and the fields that receivers use to classify it, such as its type and source.
-func appendDeletion(dst []byte, c *changelog.Change) ([]byte, error) {
+func (m *Message) appendDeletion(dst []byte, c *changelog.Change) ([]byte, error) {
 	d, err := changelog.ParseDeletion(c.Body)
 	if c.Kind == changelog.Devices && c.Endpoint != "" {
 		d.Type = cmp.Or(d.Type, present.DeviceType)
@@ -235,6 +236,9 @@ func appendDeletion(dst []byte, c *changelog.Change) ([]byte, error) {
 		o = o.optional("name", d.Name).optional("lwm2mEndpoint", c.Endpoint)
 	case changelog.Operations:
 		o = o.text("deviceId", c.Device.String())
+		if id, err := ids.ParseOperation(d.ID); err == nil {
+			m.ItemTime = id.Time()
+		}
 	default:
 		o = append(o.member("source"), object(nil).text("id", c.Device.String()).close()...)
 	}

@@ -17,7 +17,7 @@ func (m *Message) appendOperation(dst []byte, c *changelog.Change, base string) 
 	}
 	p, err := present.Operation(op)
 	p.DeviceName = name
-	m.Created = p.Created
+	m.ItemTime = p.Created
 	return platform.AppendOperation(dst, &p, base), err
 }
 

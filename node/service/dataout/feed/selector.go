@@ -127,10 +127,18 @@ func (s *Selector) Apply(m *Message, o *Origin, condition Filter) (Message, bool
 	if s.choice.Selection != "" && !s.selects(o) || !condition.Passes(m) {
 		return Message{}, false
 	}
-	// A device that passes to another customer joins the new group while it still has the former customer's attributes.
+	if s.choice.Selection != "" && o.atChange != nil && !s.selects(o.atChange) {
+		m = m.forFormerReader()
+	}
+	// A device that passes to another customer may join the new group while it still has the former customer's attributes.
 	isRelation := m.Type == typeRelationAdded || m.Type == typeRelationRemoved
-	if len(s.choice.Attributes) == 0 || o.device == nil || isRelation {
-		return *m, true
+	selected := *m
+	if o.device == nil || isRelation || !s.NeedsOrigins() {
+		return selected, true
+	}
+	selected.Attributes = &o.device.Attributes
+	if len(s.choice.Attributes) == 0 {
+		return selected, true
 	}
 	chosen := map[string]string{}
 	for name, value := range o.device.Attributes.All() {
@@ -138,11 +146,11 @@ func (s *Selector) Apply(m *Message, o *Origin, condition Filter) (Message, bool
 			chosen[name] = value
 		}
 	}
-	return m.withAttributes(chosen), true
+	return selected.withAttributes(chosen), true
 }
 
 func (s *Selector) selects(o *Origin) bool {
-	if o.device == nil {
+	if o.device == nil || o.lacksGroups && s.NeedsGroups() {
 		return false
 	}
 	var resolved search.Groups

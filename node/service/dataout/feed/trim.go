@@ -53,7 +53,7 @@ func (l *Log) maintainLogs(ctx context.Context, at owner.Here) (next time.Time, 
 	for _, tenant := range tenants {
 		faults = append(faults, l.In(tenant).endLeases(ctx, at, now))
 	}
-	faults = append(faults, l.trim(ctx, at, l.env.MaintenanceTime(now), tenants), l.announceLosses(ctx, at))
+	faults = append(faults, l.trim(ctx, at, l.env.MaintenanceTime(now), tenants), l.announceLosses(ctx, at), l.pruneFormerFacts(ctx, at, now, tenants))
 	return next, errors.Join(faults...)
 }
 
@@ -104,11 +104,6 @@ func (l *Log) trim(ctx context.Context, at owner.Here, now time.Time, tenants []
 			return err
 		}
 		log.DeleteBefore(&deletes, floors[i], e.Floor.Number)
-		if e.Floor.Number > floors[i] {
-			if err := l.deleteFormerFacts(&deletes, log, now, e.Floor.Number); err != nil {
-				return err
-			}
-		}
 		kept += e.Bytes()
 	}
 	l.shards[at.Shard()].kept.Store(int64(kept))

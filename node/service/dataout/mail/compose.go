@@ -149,6 +149,9 @@ func (s *Server) writeAlarm(b *strings.Builder, a *alarm, ofDevice attributes.Se
 		device += " (" + a.endpoint + ")"
 	}
 	fmt.Fprintf(b, "\n  Device: %s\n", device)
+	if a.attributes != nil { // the present ones may be those of another customer
+		ofDevice = *a.attributes
+	}
 	for name, value := range ofDevice.All() {
 		fmt.Fprintf(b, "          - %s: %s\n", name, oneLine(value, attributes.MaxValue))
 	}

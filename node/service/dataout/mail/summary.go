@@ -53,6 +53,8 @@ type alarm struct {
 	device    ids.Object
 	endpoint  string
 	time      time.Time // when the alarm changed
+	// attributes are those that the device had when the subscription selected it. Without a selection, the field is nil.
+	attributes *attributes.Set
 }
 
 // summary accumulates the alarm messages for one email. Its size is limited, regardless of how many
@@ -105,6 +107,7 @@ func (s *summary) add(m *feed.Message) {
 	a.device = m.Device
 	a.endpoint = m.Endpoint
 	a.time = m.Time
+	a.attributes = m.Attributes
 	a.Type = oneLine(a.Type, maxNameLength)
 	s.count(&a)
 	s.listAlarm(a)

@@ -169,3 +169,14 @@ func TestEmailShowsAttributesAsText(t *testing.T) {
 		t.Errorf("the email without names is\n%s", body)
 	}
 }
+
+func TestEmailShowsTheAttributesWithWhichTheDeviceWasSelected(t *testing.T) {
+	var s summary
+	m := messageOf(changelog.Created, alarmOf(1, "heat"))
+	m.Attributes = new(attributes.Read([]byte(`{"customer":"Former"}`)))
+	s.add(&m)
+	s.attributes = map[ids.Object]attributes.Set{1: attributes.Read([]byte(`{"customer":"Present"}`))}
+	if body := newServer().compose(&subscription, &s, true).body; !strings.Contains(body, "customer: Former") || strings.Contains(body, "Present") {
+		t.Errorf("the email is\n%s", body)
+	}
+}
