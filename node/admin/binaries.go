@@ -27,7 +27,7 @@ func (s *site) binaryRoutes() []route {
 		{id: "replaceBinary", method: "PUT", path: platform.BinariesPath + "/{id}", serve: need(access.BinaryWrite, onObject(s.replaceBinary)), scope: denied,
 			summary: "Replace a file", form: tree{"*/*": tree{}}, status: http.StatusCreated, answer: shared("ManagedObject"),
 			audit: "binary.changed", before: onObject(s.getObject), limit: fileTransfer},
-		{id: "deleteBinary", method: "DELETE", path: platform.BinariesPath + "/{id}", serve: need(access.BinaryWrite, onObject(s.deleteBinary)), scope: denied,
+		{id: "deleteBinary", method: "DELETE", path: platform.BinariesPath + "/{id}", serve: need(access.BinaryWrite, onObject(s.deleteBinary)), scope: denied, plans: true,
 			summary: "Delete a file and its managed object", audit: "binary.removed", before: onObject(s.getObject), limit: fileTransfer},
 	})
 }
@@ -175,5 +175,5 @@ func (s *site) deleteBinary(_ http.ResponseWriter, r *http.Request, id ids.Objec
 	if _, err := s.in(r).Binary(r.Context(), id); err != nil {
 		return answer{}, err
 	}
-	return answer{}, s.deleteAndAudit(r, id, api.Cascade{})
+	return s.deleteOne(r, &platform.ManagedObject{ID: id}, api.Cascade{})
 }

@@ -27,15 +27,15 @@ func (s *site) decoderRoutes() []route {
 	return inArea("lwm2m", []route{
 		{id: "listDecoders", method: "GET", path: api.DecodersPath, serve: need(access.ProtocolRead, withInput(pagingOf, s.listDecoders)), scope: denied,
 			summary: "List the tenant's own and inherited decoders, without their scripts", query: pagingParams, answer: pageSchema("decoders", decoderSchema)},
-		{id: "createDecoder", method: "POST", path: api.DecodersPath, serve: need(access.ProtocolWrite, s.createDecoder), scope: denied,
+		{id: "createDecoder", method: "POST", path: api.DecodersPath, serve: need(access.ProtocolWrite, s.createDecoder), scope: denied, plans: true,
 			summary: "Add a decoder: a script, an HTTP service or a built-in decoder", body: shared("DecoderChange"),
 			example: `{"name":"valve","url":"https://decoder.example.com","secret":"whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw","timeout":10}`,
 			status:  http.StatusCreated, answer: decoderSchema},
 		{id: "getDecoder", method: "GET", path: api.DecodersPath + "/{decoder}", serve: need(access.ProtocolRead, s.getDecoder), scope: denied,
 			summary: "Show a decoder, with the number of payloads waiting to be decoded", answer: decoderSchema},
-		{id: "updateDecoder", method: "PUT", path: api.DecodersPath + "/{decoder}", serve: need(access.ProtocolWrite, s.updateDecoder), scope: denied,
+		{id: "updateDecoder", method: "PUT", path: api.DecodersPath + "/{decoder}", serve: need(access.ProtocolWrite, s.updateDecoder), scope: denied, plans: true,
 			summary: "Change a decoder; omitted fields keep their values", body: shared("DecoderChange"), example: `{"timeout":"500ms"}`, answer: decoderSchema},
-		{id: "deleteDecoder", method: "DELETE", path: api.DecodersPath + "/{decoder}", serve: need(access.ProtocolWrite, s.deleteDecoder), scope: denied,
+		{id: "deleteDecoder", method: "DELETE", path: api.DecodersPath + "/{decoder}", serve: need(access.ProtocolWrite, s.deleteDecoder), scope: denied, plans: true,
 			summary: "Delete a decoder that no mapping uses, and the payloads still waiting for that decoder"},
 		{id: "listDecoderCalls", method: "GET", path: api.DecodersPath + "/{decoder}/calls", serve: need(access.DataRead|access.ProtocolRead, s.listDecoderCalls), scope: denied,
 			summary: "List the last 20 calls of a decoder, newest first", answer: listSchema("DecoderCalls", "calls", decoderCallSchema)},
@@ -121,9 +121,15 @@ func (s *site) createDecoder(w http.ResponseWriter, r *http.Request) (answer, er
 	if err != nil {
 		return answer{}, err
 	}
-	d, err := s.Decoders.PutDecoder(r.Context(), callerOf(r), c.Name, c, true)
-	a, err := jsonAnswer(mediaDecoder, d, err)
-	return a.createdAt(r, api.DecodersPath+"/"+url.PathEscape(d.Name)), err
+	plan, put, err := s.Decoders.PlanDecoder(r.Context(), callerOf(r), c.Name, c, true)
+	if err != nil {
+		return answer{}, err
+	}
+	return planned(plan, func(api.Consent) (answer, error) {
+		d, err := put()
+		a, err := jsonAnswer(mediaDecoder, d, err)
+		return a.createdAt(r, api.DecodersPath+"/"+url.PathEscape(d.Name)), err
+	})
 }
 
 func (s *site) getDecoder(_ http.ResponseWriter, r *http.Request) (answer, error) {
@@ -164,12 +170,22 @@ func (s *site) updateDecoder(w http.ResponseWriter, r *http.Request) (answer, er
 	if c.Name != "" && c.Name != name {
 		return answer{}, api.RefuseField(api.ErrUnprocessable, "name", "the decoder %s cannot be renamed. Add a new decoder instead.", name)
 	}
-	d, err := s.Decoders.PutDecoder(r.Context(), callerOf(r), name, c, false)
-	return jsonAnswer(mediaDecoder, d, err)
+	plan, put, err := s.Decoders.PlanDecoder(r.Context(), callerOf(r), name, c, false)
+	if err != nil {
+		return answer{}, err
+	}
+	return planned(plan, func(api.Consent) (answer, error) {
+		d, err := put()
+		return jsonAnswer(mediaDecoder, d, err)
+	})
 }
 
 func (s *site) deleteDecoder(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	return answer{}, s.Decoders.RemoveDecoder(r.Context(), callerOf(r), r.PathValue("decoder"))
+	plan, remove, err := s.Decoders.PlanRemoval(r.Context(), callerOf(r), r.PathValue("decoder"))
+	if err != nil {
+		return answer{}, err
+	}
+	return planned(plan, func(api.Consent) (answer, error) { return answer{}, remove() })
 }
 
 func (s *site) listDecoderCalls(_ http.ResponseWriter, r *http.Request) (answer, error) {

@@ -17,7 +17,7 @@ func (s *site) deviceRoutes() []route {
 			summary: "Invalidate a device's LwM2M registration, so that the device must register again", audit: "device.invalidated", quotaFree: true},
 		{id: "moveDevice", method: "POST", path: platform.DevicesPath + "/{id}/move", serve: need(access.PlatformAdmin, withInput(s.deviceNamed, s.moveDevice)), scope: denied,
 			summary: "Move a device to another tenant, with its measurements, events and alarms", body: shared("Move"), example: `{"tenant":"management"}`,
-			answer: shared("Move"), audit: "device.moved", quotaFree: true},
+			answer: shared("Move"), audit: "device.moved", plans: true, quotaFree: true},
 		{id: "releaseEndpoint", method: "POST", path: platform.DevicesPath + "/{id}/release", serve: need(access.DeviceAdmin, s.releaseEndpoint), scope: denied,
 			summary: "Release an endpoint name; the device's measurements, events and alarms stay with the tenant", audit: "device.released",
 			quotaFree: true},
@@ -77,6 +77,11 @@ func (s *site) moveDevice(w http.ResponseWriter, r *http.Request, id ids.Object)
 	if err != nil {
 		return answer{}, api.Refuse(api.ErrUnprocessable, "tenant %q is not a valid tenant ID.", tenant)
 	}
-	err = s.moveAndWarn(w, r, id, to)
-	return itemOf(r, mediaMove, &platform.Move{Tenant: to}, appendPlain, err)
+	plan, move, err := s.planMove(r, []ids.Object{id}, to)
+	if err != nil {
+		return answer{}, err
+	}
+	return planned(plan, func(api.Consent) (answer, error) {
+		return itemOf(r, mediaMove, &platform.Move{Tenant: to}, appendPlain, move(r.Context(), id))
+	})
 }

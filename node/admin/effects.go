@@ -102,36 +102,32 @@ func (s *site) editAndWarn(w http.ResponseWriter, r *http.Request, id ids.Object
 	return err
 }
 
-// removeAndWarn is editAndWarn for the deletion of a device.
-func (s *site) removeAndWarn(w http.ResponseWriter, r *http.Request, id ids.Object, remove func() error) error {
-	watch := s.watchFor(r)
-	err := watch.Remove(r.Context(), id, remove)
-	addWarningHeaders(w, watch.Warnings(r.Context()))
-	return err
+// planRegrouping returns the data that changes of groups would lose, with a notice for each stored item that would lose devices.
+func (s *site) planRegrouping(r *http.Request, changes api.ConfigPlan) (api.Plan, error) {
+	if s.Coverage == nil {
+		return api.Plan{}, nil
+	}
+	plan, err := s.Coverage.PlanRegrouping(r.Context(), callerOf(r), changes)
+	if err == nil && r.Header.Get(api.PreviewedHeader) == "" && s.watchFor(r).MayLoseBy(r.Context(), changes) {
+		plan.Notices = s.reviewPlan(r, changes)
+	}
+	return plan, err
 }
 
-// regroupAndWarn calls change, which carries out a plan for groups, and adds a Warning header for each item that loses devices.
-// If data would be lost, the plan needs a confirmation.
-func (s *site) regroupAndWarn(w http.ResponseWriter, r *http.Request, plan api.ConfigPlan, change func() error) error {
-	if s.Coverage == nil {
-		return change()
-	}
-	err := s.Coverage.Confirm(r.Context(), callerOf(r), plan)
+// changeGroups returns the plan for changes of groups, which apply carries out.
+func (s *site) changeGroups(r *http.Request, changes api.ConfigPlan, apply func(api.Consent) (answer, error)) (answer, error) {
+	plan, err := s.planRegrouping(r, changes)
 	if err != nil {
-		return err
+		return answer{}, err
 	}
-	var warnings []string
-	if r.Header.Get(api.PreviewedHeader) == "" && s.watchFor(r).MayLoseBy(r.Context(), plan) {
-		warnings = s.reviewPlan(r, plan)
-	}
-	err = change()
-	if errors.Is(err, api.ErrConflict) { // a concurrent change may have made this one harmful
-		return cmp.Or(s.Coverage.Confirm(r.Context(), callerOf(r), plan), err)
-	}
-	if err == nil {
-		addWarningHeaders(w, warnings)
-	}
-	return err
+	return planned(plan, func(consent api.Consent) (answer, error) {
+		a, err := apply(consent)
+		if errors.Is(err, api.ErrConflict) { // a concurrent change may have made this one harmful
+			again, _ := s.planRegrouping(r, changes) // after a failure, the first error stands
+			return a, cmp.Or(consent.Require(again.Effects...), err)
+		}
+		return a, err
+	})
 }
 
 // linkPlan describes a change of an object's children.
@@ -145,17 +141,17 @@ func linkPlan(parent ids.Object, relation platform.Relation, removes bool, child
 	return plan
 }
 
-// moveAndWarn moves a device to another tenant, and warns about the items that lose it.
-func (s *site) moveAndWarn(w http.ResponseWriter, r *http.Request, id ids.Object, to string) error {
-	move := func(erasures []api.ErasureEntry) error {
-		return s.erasureAuditor(r)(r.Context(), erasures, func(ctx context.Context) error { return s.in(r).MoveDevice(ctx, id, to) })
+// planMove returns the plan for moving devices to another tenant, and the function that moves one of them with its end devices.
+func (s *site) planMove(r *http.Request, devices []ids.Object, to string) (api.Plan, func(context.Context, ids.Object) error, error) {
+	var plan coverage.MovePlan
+	var err error
+	if s.Coverage != nil {
+		plan, err = s.Coverage.PlanMove(r.Context(), devices, to)
 	}
-	if s.Coverage == nil {
-		return move(nil)
+	move := func(ctx context.Context, id ids.Object) error {
+		return s.erasureAuditor(r)(ctx, plan.Erasures[id], func(ctx context.Context) error { return s.in(r).MoveDevice(ctx, id, to) })
 	}
-	warnings, err := s.Coverage.Move(r.Context(), id, to, move)
-	addWarningHeaders(w, warnings)
-	return err
+	return plan.Plan, move, err
 }
 
 func addWarningHeaders(w http.ResponseWriter, warnings []string) {

@@ -10,7 +10,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/core/services"
 )
 
 // packageRoutes returns the API routes that read the firmware and software repositories.
@@ -66,27 +65,37 @@ func (s *site) getPackage(_ http.ResponseWriter, r *http.Request, id ids.Object)
 	return jsonAnswer("", p, err)
 }
 
-// stopUpdatesUsing stops the updates that would install a package, a version or a file that is about to be deleted. It
-// requires a confirmation if there are any.
-func (s *site) stopUpdatesUsing(r *http.Request, id ids.Object) error {
-	ctx := r.Context()
-	open, err := s.in(r).Packages().UpdatesUsing(ctx, id)
+// planStoppingUpdates finds the updates that would install a package, a version or a file that is about to be deleted.
+func (s *site) planStoppingUpdates(r *http.Request, id ids.Object) (open api.OpenUpdates, plan api.Plan, err error) {
+	open, err = s.in(r).Packages().UpdatesUsing(r.Context(), id)
 	if err != nil || len(open.Jobs)+len(open.Operations) == 0 {
-		return err
+		return open, plan, err
 	}
 	if callerOf(r).Must(access.OperationCreate) != nil {
-		return api.Refuse(api.ErrConflict, "Updates still install this package, and you lack the permission to stop them.")
+		return open, plan, api.Refuse(api.ErrConflict, "Updates still install this package, and you lack the permission to stop them.")
+	}
+	for _, job := range open.Jobs {
+		plan.Targets = append(plan.Targets, platform.Target{Kind: "rollout", ID: fmt.Sprint(job)})
+	}
+	for _, op := range open.Operations {
+		plan.Targets = append(plan.Targets, platform.Target{Kind: "operation", ID: op.String()})
 	}
 	jobs, updates := int64(len(open.Jobs)), int64(len(open.Operations))
-	err = api.RequireConfirmation(ctx, platform.Effect{
+	plan.Effects = []platform.Effect{{
 		Code: api.StopUpdates,
 		Message: fmt.Sprintf("The package is in use, so deleting it permanently stops these updates. Campaigns and bulk operations: %d. "+
 			"Updates of single devices: %d. Devices that have been told to install the package still do so.", jobs, updates),
 		Counts: map[string]int64{"rollouts": jobs, "updates": updates},
-	})
-	if err != nil {
-		return err
+	}}
+	return open, plan, nil
+}
+
+// stopUpdates stops the updates that planStoppingUpdates has found.
+func (s *site) stopUpdates(r *http.Request, open api.OpenUpdates) (err error) {
+	if len(open.Jobs)+len(open.Operations) == 0 {
+		return nil
 	}
+	ctx := r.Context()
 	defer s.audit(r, access.Record{Activity: "firmware.withdrawn", What: r.URL.Path, Before: open})
 	for _, job := range open.Jobs {
 		err = s.CancelJob(ctx, callerOf(r).Tenant, job)
@@ -102,19 +111,4 @@ func (s *site) stopUpdatesUsing(r *http.Request, id ids.Object) error {
 		}
 	}
 	return nil
-}
-
-// deleteAndAudit deletes a managed object, after it has stopped the updates that would install that object. It records
-// the devices that a cascade has deleted in the audit log.
-func (s *site) deleteAndAudit(r *http.Request, id ids.Object, c api.Cascade) error {
-	err := s.stopUpdatesUsing(r, id)
-	if err != nil {
-		return err
-	}
-	var deleted services.Deletions
-	err = s.in(r).DeleteObject(services.WithDeletions(r.Context(), &deleted), id, c)
-	if deleted.Count > 0 { // also if the request has failed or timed out after deleting some
-		s.audit(r, access.Record{Activity: "devices.deletedByCascade", What: r.URL.Path, Before: deleted})
-	}
-	return err
 }

@@ -23,13 +23,14 @@ const importFlushPause = time.Second
 func MeasurementImportRoutes(service *historyimport.Service, storeOf func(tenant string) historyimport.Store) RouteSet {
 	return RouteSet{func(s *site) []route {
 		const needs = access.DataWrite | access.DataRead | access.InventoryRead // the report shows devices and stored values
-		serve := s.selfAnswering("measurement", func(w http.ResponseWriter, r *http.Request) error {
+		serve := func(w http.ResponseWriter, r *http.Request) (answer, error) {
 			tenant := callerOf(r).Tenant
 			return s.importMeasurements(w, r, service, historyimport.Tenant{ID: tenant, Directory: s.in(r), Store: storeOf(tenant), Storage: s.Storage})
-		})
+		}
 		file := tree{"type": "string", "format": "binary"}
 		return []route{{
-			id: "importMeasurements", method: "POST", path: historyimport.Path, serve: needRaw(needs, serve), scope: denied,
+			id: "importMeasurements", method: "POST", path: historyimport.Path, serve: need(needs, serve), scope: denied,
+			plans: true, anyAccept: true, quotaFree: true, // the service reserves quota for the readings, not for the file
 			summary: "Import past readings from a CSV, xlsx or Parquet file. Repeating the request stores nothing twice. " +
 				"A client that accepts " + historyimport.MediaEvents + " gets a line with the member progress or problem for each step, " +
 				"and a last line with the member report or error",
@@ -111,17 +112,32 @@ type importAudit struct {
 	Incomplete bool `json:"incomplete,omitempty"`
 }
 
-// importMeasurements writes the response unless it returns an error.
-func (s *site) importMeasurements(w http.ResponseWriter, r *http.Request, service *historyimport.Service, to historyimport.Tenant) error {
+// importMeasurements receives a file, and plans its import.
+func (s *site) importMeasurements(w http.ResponseWriter, r *http.Request, service *historyimport.Service, to historyimport.Tenant) (answer, error) {
 	request, err := parseImportRequest(r)
 	if err != nil {
-		return err
+		return answer{}, err
 	}
 	body, err := decompressBody(r, r.Body, source.MaxFileSize)
 	if err != nil {
-		return err
+		return answer{}, err
 	}
 	events := newImportEvents(w, strings.Contains(strings.Join(r.Header.Values("Accept"), ","), historyimport.MediaEvents))
+	received, err := service.Receive(r.Context(), to, body, request)
+	if err != nil {
+		return answer{}, err
+	}
+	run := func() {
+		if err := s.runImport(w, r, received, request, events); err != nil {
+			s.refuse(w, r, "measurement", err)
+		}
+	}
+	apply := func(api.Consent) (answer, error) { return answer{stream: run}, nil }
+	return answer{pending: &pendingChange{plan: received.Plan, apply: apply, discard: received.Discard}}, nil
+}
+
+// runImport writes the response unless it returns an error.
+func (s *site) runImport(w http.ResponseWriter, r *http.Request, received *historyimport.Import, request historyimport.Request, events *importEvents) error {
 	// The start has an entry of its own, so that the log also shows an import during which the node was killed.
 	audit := func(activity string, totals historyimport.Totals, isIncomplete bool) {
 		entry := access.Record{Activity: activity, What: historyimport.Path, After: importAudit{totals, request.Replace, request.Notify, isIncomplete}}
@@ -132,7 +148,7 @@ func (s *site) importMeasurements(w http.ResponseWriter, r *http.Request, servic
 		hasStarted = true
 		audit("measurementImport.started", totals, false)
 	}}
-	report, err := service.Import(r.Context(), to, body, request, observer)
+	report, err := received.Run(r.Context(), observer)
 	if hasStarted {
 		audit("measurements.imported", report.Totals, err != nil)
 	}

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"errors"
 	"mime"
 	"net/http"
 
@@ -30,7 +29,7 @@ func (s *site) objectRoutes() []route {
 			example: `{"name":"Hall 3","c8y_Notes":null}`, answer: shared("ManagedObject"), audit: "object.changed", before: onObject(s.getObject)},
 		{id: "deleteManagedObject", method: "DELETE", path: platform.ObjectsPath + "/{id}", serve: need(access.DeviceAdmin, orFromArchive(onObject(s.deleteObject))), scope: denied,
 			summary: "Delete a managed object, or a device with all its data", query: "cascade forceCascade withDeviceUser", parameters: fromArchiveParameter,
-			changesMany: true, audit: "object.removed", before: onObject(s.getObject)},
+			plans: true, changesMany: true, audit: "object.removed", before: onObject(s.getObject)},
 	})
 }
 
@@ -149,14 +148,11 @@ func (s *site) deleteObject(w http.ResponseWriter, r *http.Request, id ids.Objec
 	if err := s.checkFileRemoval(r, id); err != nil {
 		return answer{}, err
 	}
-	remove := func() error { return s.deleteAndAudit(r, id, c) }
 	m, err := s.in(r).Object(r.Context(), id)
-	isUnreadable := err != nil && !errors.Is(err, api.ErrNotFound)
-	if isUnreadable || m.Has("c8y_IsDeviceGroup") { // an unreadable object may be a group, whose removal can expire data
-		plan := api.ConfigPlan{Groups: []api.GroupChange{{ID: id, Removed: true, Cascades: c.Children}}}
-		return answer{}, s.regroupAndWarn(w, r, plan, remove)
+	if err != nil {
+		return answer{}, err
 	}
-	return answer{}, s.removeAndWarn(w, r, id, remove)
+	return s.deleteOne(r, &m, c)
 }
 
 // parseNewObject reads a request that creates a managed object in a collection, and its idempotency key.

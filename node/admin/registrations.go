@@ -34,7 +34,7 @@ func (s *site) registrationRoutes() []route {
 		{id: "updateRegistration", method: "PUT", path: platform.RegistrationsPath + "/{id...}", serve: need(access.DeviceAdmin, withInput(s.deviceNamed, s.changeRegistration)), scope: denied,
 			summary: "Change fields of a device configuration", body: change, example: `{"name":"Meter 7"}`, answer: registration,
 			audit: "device.changed", before: withInput(s.deviceNamed, s.getRegistration)},
-		{id: "deleteRegistration", method: "DELETE", path: platform.RegistrationsPath + "/{id...}", serve: need(access.DeviceAdmin, orFromArchive(withInput(s.deviceNamed, s.removeRegistration))), scope: denied,
+		{id: "deleteRegistration", method: "DELETE", path: platform.RegistrationsPath + "/{id...}", serve: need(access.DeviceAdmin, orFromArchive(withInput(s.deviceNamed, s.removeRegistration))), scope: denied, plans: true,
 			parameters: fromArchiveParameter,
 			summary:    "Delete a device with its keys, measurements, events, alarms and operations", audit: "device.removed", before: withInput(s.deviceNamed, s.getRegistration)},
 	})
@@ -159,12 +159,11 @@ func (s *site) changeRegistration(w http.ResponseWriter, r *http.Request, id ids
 	return registrationAnswer(http.StatusOK, &g), nil
 }
 
-func (s *site) removeRegistration(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
-	b := s.in(r)
-	if _, err := b.Registration(r.Context(), id); err != nil {
+func (s *site) removeRegistration(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
+	if _, err := s.in(r).Registration(r.Context(), id); err != nil {
 		return answer{}, err
 	}
-	return answer{}, s.removeAndWarn(w, r, id, func() error { return b.DeleteObject(r.Context(), id, api.Cascade{}) })
+	return s.deleteOne(r, &platform.ManagedObject{ID: id}, api.Cascade{})
 }
 
 func (s *site) registrationSchema(_ http.ResponseWriter, r *http.Request) (answer, error) {

@@ -32,13 +32,13 @@ func (s *site) relationRoutes() (routes []route) {
 			continue
 		}
 		routes = append(routes, []route{
-			{id: "add" + name, method: "POST", path: path, serve: need(access.InventoryWrite, s.addChildren(r)), scope: denied,
+			{id: "add" + name, method: "POST", path: path, serve: need(access.InventoryWrite, s.addChildren(r)), scope: denied, plans: true,
 				summary: "Add one or more existing managed objects, or a new managed object, to the " + r.String() + " of a managed object",
 				body:    shared("NewChild"), example: `{"name":"Hall 3"}`, status: http.StatusCreated, answer: shared("AddedChild"), audit: childAdded},
-			{id: "remove" + name, method: "DELETE", path: path, serve: need(access.InventoryWrite, s.removeChildren(r)), scope: denied,
+			{id: "remove" + name, method: "DELETE", path: path, serve: need(access.InventoryWrite, s.removeChildren(r)), scope: denied, plans: true,
 				summary: "Remove several managed objects from the " + r.String() + " of their parent, without deleting the objects",
 				body:    shared("ChildReferences"), example: `{"references":[{"managedObject":{"id":"1099511627777"}}]}`, audit: childRemoved},
-			{id: "remove" + strings.TrimSuffix(name, "s"), method: "DELETE", path: path + "/{child}", serve: need(access.InventoryWrite, s.removeChild(r)), scope: denied,
+			{id: "remove" + strings.TrimSuffix(name, "s"), method: "DELETE", path: path + "/{child}", serve: need(access.InventoryWrite, s.removeChild(r)), scope: denied, plans: true,
 				summary: "Remove a managed object from the " + r.String() + " of its parent, without deleting the object", audit: childRemoved},
 		}...)
 	}
@@ -83,37 +83,41 @@ func (s *site) addChildren(relation platform.Relation) handler {
 			return answer{}, err
 		}
 		if isObject(r, body) {
-			return s.createChild(r, id, relation, body)
+			return planned(api.Plan{}, func(api.Consent) (answer, error) { return s.createChild(r, id, relation, body) })
 		}
 		children, many, err := platform.ParseReferences(body)
 		if err != nil {
 			return answer{}, err
 		}
-		// A rejected addition undoes its changes. It therefore uses the original request, whose calls do not use up the key.
-		err = s.changeOnce(r, body, func(*http.Request) error {
-			add := func() error { return s.addAllOrNone(r, id, relation, children) }
-			return s.regroupAndWarn(w, r, linkPlan(id, relation, false, children...), add)
+		return s.changeGroups(r, linkPlan(id, relation, false, children...), func(consent api.Consent) (answer, error) {
+			// A rejected addition undoes its changes. It therefore uses the original request, whose calls do not use up the key.
+			err := s.changeOnce(r, body, func(*http.Request) error { return s.addAllOrNone(r, id, relation, children, consent) })
+			if err != nil {
+				return answer{}, err
+			}
+			return s.answerAdded(r, id, relation, children, many)
 		})
-		if err != nil {
-			return answer{}, err
-		}
-		objects, err := s.readChildren(r, id, relation, children)
-		if err != nil {
-			return answer{}, err
-		}
-		var shown []json.RawMessage
-		for _, child := range children {
-			shown = append(shown, objects[child].reference)
-		}
-		if !many {
-			return answer{status: http.StatusCreated, media: platform.MediaReference, body: shown[0]}, nil
-		}
-		for _, child := range distinct(children) {
-			s.audit(r, access.Record{Activity: childAdded, What: r.URL.Path, After: objects[child].reference})
-		}
-		self := baseOf(r) + platform.RelationAddress(id, relation)
-		return answer{status: http.StatusCreated, media: platform.MediaReferences, body: platform.AppendShown(nil, self, shown), signed: true}, nil
 	})
+}
+
+// answerAdded responds with the children that a request has added. The argument many is false if its body was a single reference.
+func (s *site) answerAdded(r *http.Request, id ids.Object, relation platform.Relation, children []ids.Object, many bool) (answer, error) {
+	objects, err := s.readChildren(r, id, relation, children)
+	if err != nil {
+		return answer{}, err
+	}
+	var shown []json.RawMessage
+	for _, child := range children {
+		shown = append(shown, objects[child].reference)
+	}
+	if !many {
+		return answer{status: http.StatusCreated, media: platform.MediaReference, body: shown[0]}, nil
+	}
+	for _, child := range distinct(children) {
+		s.audit(r, access.Record{Activity: childAdded, What: r.URL.Path, After: objects[child].reference})
+	}
+	self := baseOf(r) + platform.RelationAddress(id, relation)
+	return answer{status: http.StatusCreated, media: platform.MediaReferences, body: platform.AppendShown(nil, self, shown), signed: true}, nil
 }
 
 // namedChild is a managed object that a request names as a child of a parent.
@@ -158,19 +162,19 @@ func (s *site) readChildren(r *http.Request, parent ids.Object, relation platfor
 
 // addAllOrNone adds children to a parent. If one is refused, it takes back the references that
 // it has made; those that were there before stay.
-func (s *site) addAllOrNone(r *http.Request, parent ids.Object, relation platform.Relation, children []ids.Object) error {
+func (s *site) addAllOrNone(r *http.Request, parent ids.Object, relation platform.Relation, children []ids.Object, consent api.Consent) error {
 	before, err := s.readChildren(r, parent, relation, children)
 	if err != nil {
 		return err
 	}
-	err = s.in(r).AddChildren(r.Context(), parent, relation, children)
+	err = s.in(r).AddChildren(r.Context(), parent, relation, children, consent...)
 	if err == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.Timeout)
 	defer cancel()
 	added := slices.DeleteFunc(slices.Clone(children), func(child ids.Object) bool { return before[child].isChild })
-	if _, failed := s.in(r).RemoveChildren(api.WithConfirmed(ctx, api.ExpireData), parent, relation, added); failed != nil {
+	if _, failed := s.in(r).RemoveChildren(ctx, parent, relation, added, api.ExpireData); failed != nil {
 		return api.Refuse(api.ErrUnknown, "Only some of the child objects were added before an error occurred, and those additions could not all be "+
 			"undone. List the children of the managed object to see which were added.")
 	}
@@ -192,15 +196,14 @@ func (s *site) removeChildren(relation platform.Relation) handler {
 		if _, err := s.in(r).Object(r.Context(), id); err != nil {
 			return answer{}, err
 		}
-		return answer{signed: true}, s.changeOnce(r, body, func(watched *http.Request) error {
-			remove := func() error {
-				removed, err := s.in(r).RemoveChildren(watched.Context(), id, relation, children)
+		return s.changeGroups(r, linkPlan(id, relation, true, children...), func(consent api.Consent) (answer, error) {
+			return answer{signed: true}, s.changeOnce(r, body, func(watched *http.Request) error {
+				removed, err := s.in(r).RemoveChildren(watched.Context(), id, relation, children, consent...)
 				for _, child := range removed { // also if the request has failed after removing some
 					s.audit(r, access.Record{Activity: childRemoved, What: r.URL.Path + "/" + child.String()})
 				}
 				return err
-			}
-			return s.regroupAndWarn(w, r, linkPlan(id, relation, true, children...), remove)
+			})
 		})
 	})
 }
@@ -246,7 +249,8 @@ func (s *site) removeChild(relation platform.Relation) handler {
 		if err != nil {
 			return answer{}, api.Refuse(api.ErrNotFound, "There is no managed object with ID %q.", r.PathValue("child"))
 		}
-		remove := func() error { return s.in(r).RemoveChild(r.Context(), id, relation, child) }
-		return answer{}, s.regroupAndWarn(w, r, linkPlan(id, relation, true, child), remove)
+		return s.changeGroups(r, linkPlan(id, relation, true, child), func(consent api.Consent) (answer, error) {
+			return answer{}, s.in(r).RemoveChild(r.Context(), id, relation, child, consent...)
+		})
 	})
 }

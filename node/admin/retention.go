@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -26,15 +27,15 @@ func (s *site) retentionRoutes() []route {
 	return inArea("retention", []route{
 		{id: "listRetentionRules", method: "GET", path: platform.RetentionPath, serve: need(access.TenantRead, withInput(pagingOf, s.listRetention)), scope: denied,
 			summary: "List the retention rules", query: pagingParams, answer: pageSchema("retentionRules", shared("RetentionRule"))},
-		{id: "createRetentionRule", method: "POST", path: platform.RetentionPath, serve: need(access.TenantAdmin, s.createRetention), scope: denied,
+		{id: "createRetentionRule", method: "POST", path: platform.RetentionPath, serve: need(access.TenantAdmin, s.createRetention), scope: denied, plans: true,
 			summary: "Create a rule that keeps data for a number of days", body: shared("NewRetentionRule"),
 			example: `{"dataType":"MEASUREMENT","type":"c8y_Temperature","maximumAge":30}`, status: http.StatusCreated, answer: shared("RetentionRule")},
 		{id: "getRetentionRule", method: "GET", path: platform.RetentionPath + "/{id}", serve: need(access.TenantRead, s.getRetention), scope: denied,
 			summary: "Show a retention rule", answer: shared("RetentionRule")},
-		{id: "updateRetentionRule", method: "PUT", path: platform.RetentionPath + "/{id}", serve: need(access.TenantAdmin, s.updateRetention), scope: denied,
+		{id: "updateRetentionRule", method: "PUT", path: platform.RetentionPath + "/{id}", serve: need(access.TenantAdmin, s.updateRetention), scope: denied, plans: true,
 			summary: "Change a retention rule", body: shared("NewRetentionRule"),
 			example: `{"dataType":"MEASUREMENT","type":"c8y_Temperature","maximumAge":30}`, answer: shared("RetentionRule")},
-		{id: "deleteRetentionRule", method: "DELETE", path: platform.RetentionPath + "/{id}", serve: need(access.TenantAdmin, s.deleteRetention), scope: denied,
+		{id: "deleteRetentionRule", method: "DELETE", path: platform.RetentionPath + "/{id}", serve: need(access.TenantAdmin, s.deleteRetention), scope: denied, plans: true,
 			summary: "Delete a retention rule"},
 		{id: "getRetentionDefaults", method: "GET", path: platform.RetentionDefaultsPath, serve: need(access.TenantRead, s.getRetentionDefaults), scope: denied,
 			summary: "Show for how many days data is kept if no rule matches", answer: schemaOf[platform.RetentionDefaults]("RetentionDefaults", notes{
@@ -98,8 +99,7 @@ func (s *site) getRetentionDefaults(http.ResponseWriter, *http.Request) (answer,
 }
 
 func (s *site) createRetention(w http.ResponseWriter, r *http.Request) (answer, error) {
-	a, id, err := s.putRetention(w, r, nil)
-	return a.createdAt(r, platform.RetentionPath+"/"+id), err
+	return s.putRetention(w, r, nil)
 }
 
 func (s *site) updateRetention(w http.ResponseWriter, r *http.Request) (answer, error) {
@@ -107,34 +107,75 @@ func (s *site) updateRetention(w http.ResponseWriter, r *http.Request) (answer, 
 	if err != nil {
 		return answer{}, err
 	}
-	a, _, err := s.putRetention(w, r, &old)
-	return a, err
+	return s.putRetention(w, r, &old)
 }
 
-// putRetention stores the retention rule in the request body, and returns the response and the rule's
-// ID. The parameter old is the rule being updated, or nil for a new rule.
-func (s *site) putRetention(w http.ResponseWriter, r *http.Request, old *platform.RetentionRule) (a answer, id string, err error) {
+// putRetention plans to store the retention rule in the request body. The parameter old is the rule being updated, or nil
+// for a new rule.
+func (s *site) putRetention(w http.ResponseWriter, r *http.Request, old *platform.RetentionRule) (answer, error) {
 	body, err := readBody(w, r)
 	if err != nil {
-		return a, "", err
+		return answer{}, err
 	}
-	rule, err := platform.ParseRetentionRule(body, old)
+	wanted, err := platform.ParseRetentionRule(body, old)
 	if err != nil {
-		return a, "", err
+		return answer{}, err
 	}
-	if source, err := ids.ParseObject(rule.Source); rule.Source != "*" && (err != nil || source == 0) {
-		return a, "", api.Refuse(api.ErrUnprocessable, "The field \"source\" must be the ID of a managed object, or *.")
+	if source, err := ids.ParseObject(wanted.Source); wanted.Source != "*" && (err != nil || source == 0) {
+		return answer{}, api.Refuse(api.ErrUnprocessable, "The field \"source\" must be the ID of a managed object, or *.")
 	}
-	if rule, err = s.Retention.PutRule(r.Context(), callerOf(r), rule); err != nil {
-		return a, "", err
+	loss, err := s.Retention.ReviewRule(r.Context(), callerOf(r), wanted)
+	if err != nil {
+		return answer{}, err
 	}
-	warnIfSourceMissing(r.Context(), s.in(r), &rule)
-	if members, _ := platform.ParseFragments(body); string(members.Get("editable")) == "false" { // the body was parsed successfully above
-		rule.Warning = strings.TrimSpace(rule.Warning + " The field editable has no effect, because every retention rule can be changed.")
-	}
-	return retentionAnswer(r, http.StatusOK, &rule), rule.ID, nil
+	return s.changeRetention(r, loss, []*platform.RetentionRule{&wanted, cmp.Or(old, &wanted)}, func(consent api.Consent) (answer, error) {
+		rule, err := s.Retention.PutRule(r.Context(), callerOf(r), wanted, consent...)
+		if err != nil {
+			return answer{}, err
+		}
+		warnIfSourceMissing(r.Context(), s.in(r), &rule)
+		if members, _ := platform.ParseFragments(body); string(members.Get("editable")) == "false" { // the body was parsed successfully above
+			rule.Warning = strings.TrimSpace(rule.Warning + " The field editable has no effect, because every retention rule can be changed.")
+		}
+		a := retentionAnswer(r, http.StatusOK, &rule)
+		if old == nil {
+			a = a.createdAt(r, platform.RetentionPath+"/"+rule.ID)
+		}
+		return a, nil
+	})
 }
 
 func (s *site) deleteRetention(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	return answer{}, s.Retention.RemoveRule(r.Context(), callerOf(r), r.PathValue("id"))
+	rule, err := s.Retention.Rule(callerOf(r), r.PathValue("id"))
+	if err != nil {
+		return answer{}, err
+	}
+	loss, err := s.Retention.ReviewRemoval(r.Context(), callerOf(r), rule.ID)
+	if err != nil {
+		return answer{}, err
+	}
+	return s.changeRetention(r, loss, []*platform.RetentionRule{&rule}, func(consent api.Consent) (answer, error) {
+		return answer{}, s.Retention.RemoveRule(r.Context(), callerOf(r), rule.ID, consent...)
+	})
+}
+
+// changeRetention returns the plan for a change of rules that causes the given loss, if any.
+func (s *site) changeRetention(r *http.Request, loss api.ConfigEffect, rules []*platform.RetentionRule, apply func(api.Consent) (answer, error)) (answer, error) {
+	var sources []ids.Object
+	for _, rule := range rules {
+		id, err := ids.ParseObject(rule.Source)
+		if err != nil { // the source is *, so no list would be complete
+			sources = nil
+			break
+		}
+		sources = append(sources, id)
+	}
+	if s.Coverage == nil {
+		return planned(api.Plan{Effects: api.Expiring(loss)}, apply)
+	}
+	plan, err := s.Coverage.PlanExpiry(r.Context(), callerOf(r), sources, loss)
+	if err != nil {
+		return answer{}, err
+	}
+	return planned(plan, apply)
 }

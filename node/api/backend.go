@@ -93,6 +93,8 @@ type Inventory interface {
 	// UpdateObject merges c into the object, as one step: of two calls one
 	// sees what the other left.
 	UpdateObject(ctx context.Context, id ids.Object, c platform.ObjectChange) (platform.ManagedObject, error)
+	// PlanDeletion returns everything that the deletion of the objects would delete, including those of them that exist.
+	PlanDeletion(ctx context.Context, objects []ids.Object, c Cascade) ([]DeletedObject, error)
 	// DeleteObject removes a device with its registration, values and
 	// operations; the device's own requests are then those of a stranger.
 	DeleteObject(ctx context.Context, id ids.Object, c Cascade) error
@@ -218,6 +220,37 @@ type Cascade struct {
 
 	// KeepChildren is an explicit cascade=false. It rejects the deletion of a gateway that has end devices.
 	KeepChildren bool
+
+	// Planned, unless it is nil, has the only objects that may be deleted with the named one. Any other child just leaves its
+	// parent, and any other end device keeps its gateway from being deleted.
+	Planned map[ids.Object]bool
+	Consent Consent // to the expiry of data that only a deleted group has kept
+}
+
+// Spares reports whether an object must stay, because it is not part of the plan.
+func (c Cascade) Spares(id ids.Object) bool { return c.Planned != nil && !c.Planned[id] }
+
+// DeleteDevices is the code that confirms the deletion of devices that the request does not name, and of replaced devices.
+const DeleteDevices = "delete-devices"
+
+// DeletedObject is a managed object that a deletion would delete.
+type DeletedObject struct {
+	ID   ids.Object
+	Name string // the endpoint name of an LwM2M device
+
+	IsDevice, IsGroup bool
+	IsReplaced        bool // it is a device that holds the earlier readings of its successor
+}
+
+// Target returns the object as the target of a plan.
+func (o DeletedObject) Target() platform.Target {
+	switch {
+	case o.IsDevice:
+		return DeviceTarget(o.ID, o.Name)
+	case o.IsGroup:
+		return platform.Target{Kind: "group", ID: o.ID.String(), Name: o.Name}
+	}
+	return platform.Target{Kind: "object", ID: o.ID.String(), Name: o.Name}
 }
 
 // IdempotencyKey makes a POST request safe to repeat. The zero value turns this protection off.

@@ -19,11 +19,11 @@ const DecodersPath = "/service/lwm2m-agent/decoders"
 type Decoders interface {
 	Decoders(tenant string) ([]Decoder, error)
 	Decoder(ctx context.Context, tenant, name string) (Decoder, error)
-	// PutDecoder creates a decoder if create is true, and otherwise updates the decoder with the given
-	// name.
-	PutDecoder(ctx context.Context, by *access.Principal, name string, c DecoderChange, create bool) (Decoder, error)
-	// RemoveDecoder deletes a decoder. It returns ErrConflict while a mapping refers to the decoder.
-	RemoveDecoder(ctx context.Context, by *access.Principal, name string) error
+	// PlanDecoder plans to create a decoder if create is true, and otherwise to update the decoder with the given
+	// name. The function put applies the plan, and fails if the decoder has changed in between.
+	PlanDecoder(ctx context.Context, by *access.Principal, name string, c DecoderChange, create bool) (plan Plan, put func() (Decoder, error), err error)
+	// PlanRemoval is the same for the deletion of a decoder. It returns ErrConflict while a mapping refers to the decoder.
+	PlanRemoval(ctx context.Context, by *access.Principal, name string) (plan Plan, remove func() error, err error)
 	// DecoderCalls returns the most recent calls of a decoder, newest first.
 	DecoderCalls(ctx context.Context, tenant, name string) ([]DecoderCall, error)
 	// DeadValues returns up to most payloads that the decoder failed to decode. They are ordered by

@@ -31,15 +31,22 @@ type Plan struct {
 	Notices []string
 }
 
+// DeviceKind is the kind of a target that is a device.
+const DeviceKind = "device"
+
 // DeviceTarget returns the target for a device with the given endpoint name.
 func DeviceTarget(id ids.Object, name string) platform.Target {
-	return platform.Target{Kind: "device", ID: id.String(), Name: name}
+	return platform.Target{Kind: DeviceKind, ID: id.String(), Name: name}
 }
 
 // Add merges the plan of another part of the same request into p.
 func (p *Plan) Add(part Plan) {
 	p.Summary = strings.TrimSpace(p.Summary + " " + part.Summary)
-	p.Targets = append(p.Targets, part.Targets...)
+	isListed := map[platform.Target]bool{}
+	for _, t := range p.Targets {
+		isListed[t] = true
+	}
+	p.Targets = append(p.Targets, slices.DeleteFunc(slices.Clone(part.Targets), func(t platform.Target) bool { return isListed[t] })...)
 	p.Effects = append(p.Effects, part.Effects...)
 	p.Implied = append(p.Implied, part.Implied...)
 	p.Notices = append(p.Notices, part.Notices...)

@@ -33,7 +33,7 @@ func (a *App) openAccess(given Options) error {
 	if err := a.newDecoders(group); err != nil {
 		return err
 	}
-	a.protocols.CreateDecodersWith(a.decoders.PutDecoder)
+	a.protocols.CreateDecodersWith(a.decoders.PutWithoutHarm)
 	o := login.Options{Group: group, Log: a.logger, ClearTenantName: a.clearTenantName, Cost: given.PasswordCost}
 	o.Sealer = func() nodeenv.Sealer { return a.env.Seal }
 	o.SignOn = a.signOnSettings()

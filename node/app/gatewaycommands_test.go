@@ -67,7 +67,10 @@ func TestCommandsFindEndDevices(t *testing.T) {
 	}))
 	says(cli.Done, "prefix: none, it has left", "devices", "show", "urn:dev:yard:1")
 	says(cli.Done, `urn:dev:yard:1 was deleted.\n$`, "devices", "remove", "urn:dev:yard:1")
-	says(cli.Done, "The same applies to its end device", "devices", "remove", "yard")
+	if _, told := run(cli.Failed, "", "devices", "remove", "yard"); !strings.Contains(told, "This concerns urn:dev:yard:0. To go ahead") {
+		t.Errorf("the deletion of a gateway without consent says %q", told)
+	}
+	says(cli.Done, "The same applies to its end device", "devices", "remove", "yard", "--confirm", "delete-devices")
 	await(http.StatusNotFound, "yard/urn:dev:yard:0")
 
 	_, err := n.api.Expect(http.StatusCreated, http.MethodPost, platform.TenantsPath, `{"id":"harbour","company":"Harbour works"}`)

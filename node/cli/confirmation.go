@@ -15,6 +15,7 @@ import (
 // sendConfirmed sends a request with the codes of --confirm. If the node rejects it for a further harmful effect, and the
 // user accepts its plan at the terminal, it repeats the request with the plan's token.
 func (a *nodeAPI) sendConfirmed(request *http.Request, send func(*http.Request) (*http.Response, error)) (*http.Response, error) {
+	request.Header.Add(platform.ConfirmHeader, platform.OnlyExplicit)
 	for _, code := range a.confirmed {
 		request.Header.Add(platform.ConfirmHeader, code)
 	}

@@ -17,19 +17,23 @@ func (Backend) CreateObject(context.Context, platform.ObjectChange, api.Idempote
 	return none, ErrDenied
 }
 
+func (Backend) PlanDeletion(context.Context, []ids.Object, api.Cascade) ([]api.DeletedObject, error) {
+	return nil, ErrDenied
+}
+
 func (Backend) DeleteObject(context.Context, ids.Object, api.Cascade) error {
 	return ErrDenied
 }
 
-func (Backend) AddChild(context.Context, ids.Object, platform.Relation, ids.Object) error {
+func (Backend) AddChild(context.Context, ids.Object, platform.Relation, ids.Object, ...string) error {
 	return ErrDenied
 }
 
-func (Backend) AddChildren(context.Context, ids.Object, platform.Relation, []ids.Object) error {
+func (Backend) AddChildren(context.Context, ids.Object, platform.Relation, []ids.Object, ...string) error {
 	return ErrDenied
 }
 
-func (Backend) RemoveChildren(context.Context, ids.Object, platform.Relation, []ids.Object) (none []ids.Object, err error) {
+func (Backend) RemoveChildren(context.Context, ids.Object, platform.Relation, []ids.Object, ...string) (none []ids.Object, err error) {
 	return none, ErrDenied
 }
 
@@ -49,7 +53,7 @@ func (Backend) EnsureGroup(context.Context, string) (none ids.Object, err error)
 	return none, ErrDenied
 }
 
-func (Backend) RemoveChild(context.Context, ids.Object, platform.Relation, ids.Object) error {
+func (Backend) RemoveChild(context.Context, ids.Object, platform.Relation, ids.Object, ...string) error {
 	return ErrDenied
 }
 

@@ -7,44 +7,74 @@ import (
 	"slices"
 
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 )
 
-// Confirm returns an error if a plan would delete data, and the sender of the request has not confirmed that.
-func (s *Service) Confirm(ctx context.Context, by *access.Principal, plan api.ConfigPlan) error {
-	if api.IsConfirmed(ctx, api.ExpireData) {
-		return nil
-	}
-	effects, err := s.reviewData(ctx, by.Tenant, plan)
+// PlanRegrouping returns the loss of data that changes of groups would cause.
+func (s *Service) PlanRegrouping(ctx context.Context, by *access.Principal, changes api.ConfigPlan) (api.Plan, error) {
+	expiries, retentionErr := s.Retention.Review(ctx, by.Tenant, changes)
+	histories, err := s.reviewHistories(ctx, by.Tenant, changes)
+	err = cmp.Or(retentionErr, err)
 	if err != nil {
-		return err
+		return api.Plan{}, err
 	}
-	return api.ConfirmConfigEffects(ctx, effects...)
+	var causes []ids.Object
+	for _, e := range expiries {
+		id, err := ids.ParseObject(e.Name)
+		if err == nil && e.Kind == api.ConfigGroups {
+			causes = append(causes, id)
+		}
+	}
+	return s.PlanExpiry(ctx, by, causes, slices.Concat(expiries, histories)...)
 }
 
-// confirmMove is like Confirm for the move of devices to another tenant. It returns the erasures that the move causes.
-func (s *Service) confirmMove(ctx context.Context, from, to string, devices []ids.Object) ([]api.ErasureEntry, error) {
-	if from == to {
-		return nil, nil
+// PlanExpiry returns the plan for losses of data that concern the given sources, which may be groups. Consent to it ends when a
+// retention rule changes, or when another device joins those groups. The plan is empty if nothing is lost.
+func (s *Service) PlanExpiry(ctx context.Context, by *access.Principal, sources []ids.Object, losses ...api.ConfigEffect) (plan api.Plan, err error) {
+	plan.Effects = api.Expiring(losses...)
+	if len(plan.Effects) == 0 {
+		return plan, nil
 	}
-	loss, lossErr := s.Retention.ReviewMove(ctx, from, to, devices)
-	erased, erasures, erasedErr := s.Erasures.ReviewMove(ctx, from, to, devices)
-	undecoded, err := s.Fleet(from).CountUndecoded(devices)
-	err = cmp.Or(lossErr, erasedErr, err)
+	rules, err := s.Retention.Rules(by)
+	if err != nil {
+		return plan, err
+	}
+	plan.Versions = map[string]string{"retention": string(platform.Encode(rules))}
+	plan.Targets, err = withMembers(ctx, s.Fleet(by.Tenant), sources)
+	for _, t := range plan.Targets {
+		if t.Kind == api.DeviceKind {
+			plan.Effects[0].Devices = append(plan.Effects[0].Devices, t.Name)
+		}
+	}
+	return plan, err
+}
+
+// withMembers returns objects, and everything that is below the groups among them.
+func withMembers(ctx context.Context, fleet Fleet, objects []ids.Object) ([]platform.Target, error) {
+	tree, err := fleet.GroupTree(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return erasures, api.RequireConfirmation(ctx, slices.Concat(api.Expiring(loss), api.Discarding(undecoded, "the device"), erased)...)
+	all := slices.Clone(objects)
+	isVisited := map[ids.Object]bool{}
+	for i := 0; i < len(all); i++ {
+		if !tree.Has(all[i]) || isVisited[all[i]] {
+			continue
+		}
+		isVisited[all[i]] = true
+		members, err := fleet.MembersOf(all[i])
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, members...)
+	}
+	return fleet.DescribeTargets(ctx, all)
 }
 
-// reviewData returns what a plan does to retention, and finds the removed groups that have a history of their own, which
-// is deleted with them.
-func (s *Service) reviewData(ctx context.Context, tenant string, plan api.ConfigPlan) ([]api.ConfigEffect, error) {
-	effects, err := s.Retention.Review(ctx, tenant, plan)
-	if err != nil {
-		return nil, err
-	}
+// reviewHistories finds the removed groups that have a history of their own, which is deleted with them.
+func (s *Service) reviewHistories(ctx context.Context, tenant string, plan api.ConfigPlan) (effects []api.ConfigEffect, err error) {
 	for _, g := range plan.Groups {
 		if !g.Removed {
 			continue

@@ -1,6 +1,7 @@
 package coverage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -300,9 +301,10 @@ func (p *preview) reviewNames(it item, s selection) error {
 }
 
 func (p *preview) reviewData() error {
-	effects, err := p.Service.reviewData(p.ctx, p.by.Tenant, p.plan)
-	p.effects = append(p.effects, effects...)
-	return err
+	expiries, retentionErr := p.Retention.Review(p.ctx, p.by.Tenant, p.plan)
+	histories, err := p.reviewHistories(p.ctx, p.by.Tenant, p.plan)
+	p.effects = slices.Concat(p.effects, expiries, histories)
+	return cmp.Or(retentionErr, err)
 }
 
 // reviewMembers finds the items that lose devices which join or leave groups.

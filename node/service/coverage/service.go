@@ -29,6 +29,8 @@ type Fleet interface {
 	Find(context.Context, search.Search, api.Page) (api.Found, error)
 	CountResolved(context.Context, search.Search, search.Groups) (api.FoundCount, error)
 	DescribeDevice(id ids.Object, withoutInherited bool) (Device, error)
+	DescribeTargets(ctx context.Context, objects []ids.Object) ([]platform.Target, error)
+	MembersOf(group ids.Object) ([]ids.Object, error)
 	CountUndecoded(devices []ids.Object) (int, error)
 	EndDeviceIDs(gateway ids.Object) ([]ids.Object, error)
 	TenantOfDevice(id ids.Object) (string, error)
@@ -37,7 +39,7 @@ type Fleet interface {
 // Retention holds the retention rules. Package node/service/retention documents the methods.
 type Retention interface {
 	Rules(*access.Principal) ([]platform.RetentionRule, error)
-	PutRule(context.Context, *access.Principal, platform.RetentionRule) (platform.RetentionRule, error)
+	PutRule(context.Context, *access.Principal, platform.RetentionRule, ...string) (platform.RetentionRule, error)
 	MayShorten(*access.Principal, platform.RetentionRule) (bool, error)
 	Review(ctx context.Context, tenant string, plan api.ConfigPlan) ([]api.ConfigEffect, error)
 	ReviewMove(ctx context.Context, from, to string, devices []ids.Object) (api.ConfigEffect, error)
@@ -64,8 +66,9 @@ type API interface {
 	CheckReplacement(ctx context.Context, by *access.Principal, old, successor ids.Object) error
 	Follow(ctx context.Context, by *access.Principal, old, successor ids.Object) (followed, warnings []string, err error)
 	Watch(*access.Principal) *Watch
-	Move(ctx context.Context, id ids.Object, to string, move func([]api.ErasureEntry) error) (warnings []string, err error)
-	Confirm(context.Context, *access.Principal, api.ConfigPlan) error
+	PlanMove(ctx context.Context, devices []ids.Object, to string) (MovePlan, error)
+	PlanExpiry(ctx context.Context, by *access.Principal, sources []ids.Object, losses ...api.ConfigEffect) (api.Plan, error)
+	PlanRegrouping(context.Context, *access.Principal, api.ConfigPlan) (api.Plan, error)
 }
 
 // review holds the state of one request.

@@ -70,7 +70,7 @@ func (w *Watch) Edit(ctx context.Context, id ids.Object, change func() error) er
 	return result
 }
 
-// Remove is Edit for a change that deletes or moves a device, together with its end devices.
+// Remove is Edit for a change that deletes a device, together with its end devices.
 func (w *Watch) Remove(ctx context.Context, id ids.Object, change func() error) error {
 	if w == nil {
 		return change()
@@ -97,27 +97,29 @@ func (w *Watch) MayLoseBy(ctx context.Context, plan api.ConfigPlan) bool {
 	})
 }
 
-// Move calls move, which gives a device of any tenant to another one, and returns the warnings about that. If data
-// of the device would be lost, the move needs a confirmation. The argument of move lists the erasures that the move causes.
-func (s *Service) Move(ctx context.Context, id ids.Object, to string, move func([]api.ErasureEntry) error) (warnings []string, err error) {
-	from, err := s.Fleet(to).TenantOfDevice(id)
-	if errors.Is(err, api.ErrNotFound) { // it has no inventory entry, or the move will fail as well
-		return nil, move(nil)
+// PreviewRemoval returns the warnings that the deletion or the move of devices would cause. The list must include their end
+// devices. The Watch must not be used for anything else.
+func (w *Watch) PreviewRemoval(ctx context.Context, devices []ids.Object) []string {
+	if w == nil || len(devices) == 0 {
+		return nil
 	}
-	if err != nil {
-		return nil, err
+	stored, err := w.service.storedItems(ctx, w.by, isWatched)
+	if err == nil && len(stored) == 0 {
+		return nil
 	}
-	endDevices, err := s.Fleet(from).EndDeviceIDs(id)
-	if err != nil {
-		return nil, err
+	fleet := w.service.Fleet(w.by.Tenant)
+	for _, id := range devices {
+		before, err := fleet.DescribeDevice(id, false)
+		if err == nil {
+			w.pending = append(w.pending, edit{before: Device{Device: before.Device}, isGone: true})
+		} else if !errors.Is(err, api.ErrNotFound) {
+			w.hasGaps = true
+		}
+		if len(w.pending) == maxPendingEdits {
+			w.flush(ctx)
+		}
 	}
-	erasures, err := s.confirmMove(ctx, from, to, append(endDevices, id))
-	if err != nil {
-		return nil, err
-	}
-	watch := s.Watch(&access.Principal{Tenant: from, Permissions: access.InventoryRead})
-	err = watch.Remove(ctx, id, func() error { return move(erasures) })
-	return watch.Warnings(ctx), err
+	return w.Warnings(ctx)
 }
 
 // Warnings returns a sentence for each item that has lost devices.

@@ -1,14 +1,12 @@
 package decoders
 
 import (
-	"context"
 	"errors"
 	"net/url"
 	"regexp"
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/node/api"
 	"dormouse/node/core/outbound"
 )
 
@@ -59,16 +57,16 @@ func (r *record) exposesAuthorization() bool {
 	return r.Authorization != nil && err == nil && u.Scheme != "https" && !outbound.IsLoopback(u.Hostname())
 }
 
-// confirmExposure asks for consent if a change makes the decoder send its Authorization header to a server unencrypted.
-func (r *record) confirmExposure(ctx context.Context, old *record) error {
+// exposure returns an effect if a change makes the decoder send its Authorization header to a server unencrypted.
+func (r *record) exposure(old *record) []platform.Effect {
 	isKnown := old.exposesAuthorization() && originOf(old.URL) == originOf(r.URL)
 	if isKnown || !r.exposesAuthorization() {
 		return nil
 	}
-	return api.RequireConfirmation(ctx, platform.Effect{
+	return []platform.Effect{{
 		Code:    UnencryptedEffect,
 		Message: "The decoder's Authorization header would cross the network unencrypted, because its URL does not begin with https://.",
-	})
+	}}
 }
 
 // originOf returns the scheme, host and port of a URL.

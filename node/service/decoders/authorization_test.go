@@ -37,9 +37,9 @@ func TestAnUnencryptedAuthorizationNeedsAConfirmation(t *testing.T) {
 		{changed: withHeader("http://127.0.0.1:8000")},
 		{changed: record{URL: "http://a.test"}},
 	} {
-		err := c.changed.confirmExposure(t.Context(), &c.old)
-		if (err != nil) != c.asks {
-			t.Errorf("from %q to %q: %v", c.old.URL, c.changed.URL, err)
+		effects := c.changed.exposure(&c.old)
+		if (len(effects) > 0) != c.asks {
+			t.Errorf("from %q to %q: %v", c.old.URL, c.changed.URL, effects)
 		}
 	}
 }

@@ -77,30 +77,3 @@ func (s *Service) CheckRemoval(ctx context.Context, by *access.Principal, name s
 	r.DataLoss = strings.Join(losses, ", and ")
 	return r, err
 }
-
-// confirmRemoval returns an error if the removal of a decoder would lose payloads, and the sender of the request has not
-// confirmed that.
-func (s *Service) confirmRemoval(ctx context.Context, tenant, name string) error {
-	if api.IsConfirmed(ctx, api.DiscardPayloads) && api.IsConfirmed(ctx, api.ExpireData) {
-		return nil
-	}
-	discarded, expiry, err := s.removalLoss(ctx, tenant, name)
-	if err != nil {
-		return err
-	}
-	effects := append(api.Discarding(discarded, "the decoder "+name), api.Expiring(expiry)...)
-	return api.RequireConfirmation(ctx, effects...)
-}
-
-// confirmReplacement returns an error if a new definition of a decoder would let kept payloads expire, and the sender of
-// the request has not confirmed that.
-func (s *Service) confirmReplacement(ctx context.Context, r replacement) error {
-	if api.IsConfirmed(ctx, api.ExpireData) {
-		return nil
-	}
-	expiry, err := s.expiryBy(ctx, r)
-	if err != nil {
-		return err
-	}
-	return api.ConfirmConfigEffects(ctx, expiry)
-}

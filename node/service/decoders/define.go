@@ -8,12 +8,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
 
 	"dormouse/actors/decoding"
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 	"dormouse/internal/domain/decoder"
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
@@ -183,49 +185,66 @@ func (s *Service) Decoder(ctx context.Context, tenant, name string) (api.Decoder
 	return shown, err
 }
 
-// PutDecoder implements api.Decoders. It creates a decoder if create is true, and otherwise applies
+// PlanDecoder implements api.Decoders. It plans to create a decoder if create is true, and otherwise to apply
 // the change to an existing decoder of the tenant.
-func (s *Service) PutDecoder(ctx context.Context, by *access.Principal, name string, c api.DecoderChange, create bool) (api.Decoder, error) {
-	var none api.Decoder
+func (s *Service) PlanDecoder(ctx context.Context, by *access.Principal, name string, c api.DecoderChange, create bool) (plan api.Plan, put func() (api.Decoder, error), err error) {
 	if err := checkName(name); err != nil {
-		return none, err
+		return plan, nil, err
 	}
 	d, found, err := kind.Get(s.o.Group, by.Tenant, name)
 	switch {
 	case err != nil:
-		return none, err
+		return plan, nil, err
 	case found && create:
-		return none, api.Refuse(api.ErrConflict, "There is a decoder %q already.", name)
+		return plan, nil, api.Refuse(api.ErrConflict, "There is a decoder %q already.", name)
 	case !found && !create && s.checkExists(by.Tenant, name) == nil:
-		return none, api.Refuse(api.ErrNotFound, "The decoder %q is inherited and cannot be changed here. To override it, "+
+		return plan, nil, api.Refuse(api.ErrNotFound, "The decoder %q is inherited and cannot be changed here. To override it, "+
 			"add a decoder with the same name and its own \"url\", \"script\" or \"builtin\" field.", name)
 	case !found && !create:
-		return none, noDecoder(name)
+		return plan, nil, noDecoder(name)
 	}
 	old := d.Record
 	inForce, _, _, err := s.findDefinition(access.Stored(by.Tenant), name) // it may be inherited
 	if err != nil {
-		return none, err
+		return plan, nil, err
 	}
 	d.Name = name
 	if err := s.changeRecord(ctx, by.Tenant, &d, found, &c); err != nil {
-		return none, err
-	}
-	err = d.Record.confirmExposure(ctx, &old)
-	if err != nil {
-		return none, err
+		return plan, nil, err
 	}
 	change := replacement{tenant: by.Tenant, name: name, before: &inForce.Record, after: &d.Record, setsPeriod: c.KeepDays != nil}
-	err = s.confirmReplacement(ctx, change)
+	expiry, err := s.expiryBy(ctx, change)
+	plan = planFor(name, inForce.Revision, slices.Concat(d.Record.exposure(&old), api.Expiring(expiry)))
+	return plan, func() (api.Decoder, error) { return s.put(ctx, by, d, change) }, err
+}
+
+// PutWithoutHarm applies the change of [Service.PlanDecoder] at once, unless it needs consent.
+func (s *Service) PutWithoutHarm(ctx context.Context, by *access.Principal, name string, c api.DecoderChange, create bool) (api.Decoder, error) {
+	plan, put, err := s.PlanDecoder(ctx, by, name, c, create)
+	err = cmp.Or(err, api.Consent{}.Require(plan.Effects...))
 	if err != nil {
-		return none, err
+		return api.Decoder{}, err
 	}
-	inheritors, err := s.findInheritors(by.Tenant, name)
+	return put()
+}
+
+// planFor returns a plan that is bound to a revision of a decoder.
+func planFor(name string, revision uint64, effects []platform.Effect) api.Plan {
+	return api.Plan{
+		Targets:  []platform.Target{{Kind: "decoder", ID: name}},
+		Versions: map[string]string{"decoder/" + name: strconv.FormatUint(revision, 10)},
+		Effects:  effects,
+	}
+}
+
+// put stores a definition, unless the decoder has changed since d was read.
+func (s *Service) put(ctx context.Context, by *access.Principal, d system.Defined[record], change replacement) (api.Decoder, error) {
+	inheritors, err := s.findInheritors(by.Tenant, d.Name)
 	if err != nil {
-		return none, err
+		return api.Decoder{}, err
 	}
-	if _, err := s.o.Group.Define(ctx, by, kind.Storing(name, d.Record, d.Revision).InheritedBy(inheritors)); err != nil {
-		return none, err
+	if _, err := s.o.Group.Define(ctx, by, kind.Storing(d.Name, d.Record, d.Revision).InheritedBy(inheritors)); err != nil {
+		return api.Decoder{}, err
 	}
 	if change.shortensPeriod() {
 		s.expiry.WakeAll()
@@ -311,20 +330,20 @@ func parseTimeout(raw string) (d time.Duration, err error) {
 	return d, nil
 }
 
-// RemoveDecoder deletes a tenant's payload decoder, and implements api.Decoders. It fails if that would
+// PlanRemoval plans to delete a tenant's payload decoder, and implements api.Decoders. It fails if that would
 // leave a resource mapping of any tenant without a decoder; an inherited decoder of the same name counts as a
 // replacement. Values still queued for the decoder are deleted later by [Service.dropIfAbandoned].
-func (s *Service) RemoveDecoder(ctx context.Context, by *access.Principal, name string) error {
-	if _, found, err := kind.Get(s.o.Group, by.Tenant, name); err != nil || !found {
-		return errors.Join(err, noDecoder(name))
+func (s *Service) PlanRemoval(ctx context.Context, by *access.Principal, name string) (plan api.Plan, remove func() error, err error) {
+	d, found, err := kind.Get(s.o.Group, by.Tenant, name)
+	if err != nil || !found {
+		return plan, nil, errors.Join(err, noDecoder(name))
 	}
 	if err := s.checkUnused(by.Tenant, name); err != nil {
-		return err
+		return plan, nil, err
 	}
-	if err := s.confirmRemoval(ctx, by.Tenant, name); err != nil {
-		return err
-	}
-	return kind.Remove(ctx, s.o.Group, by, name, 0)
+	discarded, expiry, err := s.removalLoss(ctx, by.Tenant, name)
+	plan = planFor(name, d.Revision, slices.Concat(api.Discarding(discarded, "the decoder "+name), api.Expiring(expiry)))
+	return plan, func() error { return kind.Remove(ctx, s.o.Group, by, name, d.Revision) }, err
 }
 
 // Reseal re-encrypts, with the current key, all decoder secrets of the given tenants that are encrypted

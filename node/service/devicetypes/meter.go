@@ -11,8 +11,7 @@ import (
 	"dormouse/node/api/access"
 )
 
-// PutDecoder is a function that creates or changes a decoder, like the method of the same name in
-// api.Decoders.
+// PutDecoder is a function that creates or changes a decoder.
 type PutDecoder func(ctx context.Context, by *access.Principal, name string, c api.DecoderChange, create bool) (api.Decoder, error)
 
 // CreateDecodersWith sets the function with which Record creates the decoder for meter objects. It must

@@ -88,7 +88,7 @@ func (f *Fleet) deleteChildren(ctx context.Context, parent ids.Object, r platfor
 		if c.Children {
 			err = f.changeAll(ctx, children, func(child ids.Object) error { return unlessGone(f.cascadeTo(ctx, parent, r, child, c, depth)) })
 		} else {
-			_, err = f.RemoveChildren(ctx, parent, r, children)
+			_, err = f.RemoveChildren(ctx, parent, r, children, c.Consent...)
 		}
 		if err != nil {
 			return err
@@ -120,8 +120,8 @@ func (f *Fleet) cascadeTo(ctx context.Context, parent ids.Object, r platform.Rel
 	if err != nil {
 		return err
 	}
-	if isLast := len(above) == 1 && above[0].Other == parent; !isLast && !c.Force {
-		return f.RemoveChild(ctx, parent, r, child)
+	if isLast := len(above) == 1 && above[0].Other == parent; !isLast && !c.Force || c.Spares(child) {
+		return f.RemoveChild(ctx, parent, r, child, c.Consent...)
 	}
 	unlock()
 	return f.deleteTree(ctx, child, c, depth-1)

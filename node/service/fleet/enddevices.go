@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -73,7 +74,7 @@ func (f *Fleet) deleteEndDevices(ctx context.Context, id ids.Object, c api.Casca
 		return api.Refuse(api.ErrConflict, "Cannot delete the gateway %s with cascade=false: its end devices (%d) cannot exist without it. "+
 			"Use cascade=true to delete them too, with their measurements, events and alarms.", id, len(list))
 	}
-	if err := f.checkMoveComplete(id); err != nil {
+	if err := cmp.Or(f.checkMoveComplete(id), f.checkPlanned(id, list, c)); err != nil {
 		return err
 	}
 	if err := suspendDevice.Do(ctx, f, suspendArgs{ID: id, Suspended: true, IsForDeletion: true}); err != nil {
@@ -82,10 +83,28 @@ func (f *Fleet) deleteEndDevices(ctx context.Context, id ids.Object, c api.Casca
 	if list, err = f.request().endDevicesOf(id); err != nil {
 		return err
 	}
+	if err := f.checkPlanned(id, list, c); err != nil {
+		return err
+	}
 	for _, x := range list {
 		// An end device that has been moved since the check is not found, and the gateway then rejects its own deletion.
 		if err := f.deleteTree(ctx, x.ID.Object(), c, depth); err != nil && !errors.Is(err, api.ErrNotFound) {
 			return err
+		}
+	}
+	return nil
+}
+
+// checkPlanned returns api.ErrConflict if a gateway has gained an end device since its deletion was planned.
+func (f *Fleet) checkPlanned(id ids.Object, endDevices []gateway.Entry, c api.Cascade) error {
+	for _, x := range endDevices {
+		if !c.Spares(x.ID.Object()) {
+			continue
+		}
+		exists, err := f.request().exists(x.ID.Object())
+		if err != nil || exists {
+			return cmp.Or(err, api.Refuse(api.ErrConflict,
+				"The gateway %s was not deleted, because it has just reported another end device. Repeat the request.", id))
 		}
 	}
 	return nil

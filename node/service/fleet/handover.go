@@ -36,7 +36,7 @@ func (f *Fleet) handOver(ctx context.Context, device, group ids.Object, with han
 	if with.Leaves != 0 {
 		links = append(links, api.ConfigLink{Group: with.Leaves, Member: device, Removed: true})
 	}
-	return f.protectData(ctx, platform.ChildAssets, links, func(ctx context.Context) error {
+	return f.protectData(ctx, platform.ChildAssets, links, nil, func(ctx context.Context) error {
 		old := groups.Link{Object: device, Relation: platform.AssetParents, Other: with.Leaves}
 		stamp, err := f.request().graph().Stamp(old)
 		if err == nil {

@@ -45,7 +45,7 @@ func (f *Fleet) FirstLoss(ctx context.Context, links ...api.ConfigLink) (loss ap
 
 // protectData calls change, which changes memberships in one group or moves one device, unless that would let data expire. The routes for groups ask for a confirmation
 // beforehand, so a rejection concerns concurrent changes, and larger tasks, such as an import, in which nobody can be asked.
-func (f *Fleet) protectData(ctx context.Context, r platform.Relation, links []api.ConfigLink, change func(context.Context) error) error {
+func (f *Fleet) protectData(ctx context.Context, r platform.Relation, links []api.ConfigLink, consent api.Consent, change func(context.Context) error) error {
 	if r != platform.ChildAssets || f.retention == nil {
 		return runToEnd(ctx, change)
 	}
@@ -54,7 +54,7 @@ func (f *Fleet) protectData(ctx context.Context, r platform.Relation, links []ap
 		return err
 	}
 	defer end()
-	if !hasGroupRules {
+	if !hasGroupRules || consent.Covers(api.ExpireData) {
 		return runToEnd(ctx, change)
 	}
 	loss, err := f.unconfirmedLoss(ctx, links...)

@@ -20,22 +20,22 @@ import (
 // AddChild implements api.Relations: the parent's end first, then the child's, then a
 // look whether that closed a circle or the parent went meanwhile. Of two calls that
 // close one together at least one sees what the other wrote.
-func (f *Fleet) AddChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error {
-	return f.AddChildren(ctx, parent, r, []ids.Object{child})
+func (f *Fleet) AddChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object, consent ...string) error {
+	return f.AddChildren(ctx, parent, r, []ids.Object{child}, consent...)
 }
 
 // AddChildren implements api.Relations.
-func (f *Fleet) AddChildren(ctx context.Context, parent ids.Object, r platform.Relation, children []ids.Object) error {
-	return f.changeChildren(ctx, parent, r, children, true, func(ctx context.Context, child ids.Object) error {
+func (f *Fleet) AddChildren(ctx context.Context, parent ids.Object, r platform.Relation, children []ids.Object, consent ...string) error {
+	return f.changeChildren(ctx, parent, r, children, true, consent, func(ctx context.Context, child ids.Object) error {
 		return f.changeParent(ctx, parent, r, child, true, func() error { return f.addChild(ctx, parent, r, child) })
 	})
 }
 
 // AddMembers is like AddChildren for a group, but passes each failure to onFailure, and continues if that returns nil.
 // It calls onFailure concurrently.
-func (f *Fleet) AddMembers(ctx context.Context, group ids.Object, members []ids.Object, onFailure func(ids.Object, error) error) error {
+func (f *Fleet) AddMembers(ctx context.Context, group ids.Object, members []ids.Object, onFailure func(ids.Object, error) error, consent ...string) error {
 	const relation = platform.ChildAssets
-	return f.changeChildren(ctx, group, relation, members, true, func(ctx context.Context, member ids.Object) error {
+	return f.changeChildren(ctx, group, relation, members, true, consent, func(ctx context.Context, member ids.Object) error {
 		err := f.changeParent(ctx, group, relation, member, true, func() error { return f.addChild(ctx, group, relation, member) })
 		if err != nil {
 			return onFailure(member, err)
@@ -46,13 +46,13 @@ func (f *Fleet) AddMembers(ctx context.Context, group ids.Object, members []ids.
 
 // changeChildren calls change once for each child that joins or leaves a parent, unless that would let data expire.
 func (f *Fleet) changeChildren(ctx context.Context, parent ids.Object, r platform.Relation, children []ids.Object, joins bool,
-	change func(context.Context, ids.Object) error) error {
+	consent api.Consent, change func(context.Context, ids.Object) error) error {
 	children = slices.Compact(slices.Sorted(slices.Values(children)))
 	links := make([]api.ConfigLink, len(children))
 	for i, child := range children {
 		links[i] = api.ConfigLink{Group: parent, Member: child, Removed: !joins}
 	}
-	return f.protectData(ctx, r, links, func(ctx context.Context) error {
+	return f.protectData(ctx, r, links, consent, func(ctx context.Context) error {
 		return f.changeAll(ctx, children, func(child ids.Object) error { return change(ctx, child) })
 	})
 }
@@ -60,7 +60,7 @@ func (f *Fleet) changeChildren(ctx context.Context, parent ids.Object, r platfor
 // AssignNewDevice is AddChild for a group and a device that has just been registered. Such a device is no group and no
 // ancestor, so the checks before the writes are unnecessary.
 func (f *Fleet) AssignNewDevice(ctx context.Context, group, device ids.Object) error {
-	return f.changeChildren(ctx, group, platform.ChildAssets, []ids.Object{device}, true, func(ctx context.Context, device ids.Object) error {
+	return f.changeChildren(ctx, group, platform.ChildAssets, []ids.Object{device}, true, nil, func(ctx context.Context, device ids.Object) error {
 		return f.link(ctx, group, platform.ChildAssets, device, handover{})
 	})
 }
@@ -122,16 +122,16 @@ func (f *Fleet) noCircle(parent, child ids.Object) error {
 }
 
 // RemoveChild implements api.Relations.
-func (f *Fleet) RemoveChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error {
-	return f.changeChildren(ctx, parent, r, []ids.Object{child}, false, func(ctx context.Context, child ids.Object) error {
+func (f *Fleet) RemoveChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object, consent ...string) error {
+	return f.changeChildren(ctx, parent, r, []ids.Object{child}, false, consent, func(ctx context.Context, child ids.Object) error {
 		return f.changeParent(ctx, parent, r, child, false, func() error { return f.removeChild(ctx, parent, r, child) })
 	})
 }
 
 // RemoveChildren implements api.Relations.
-func (f *Fleet) RemoveChildren(ctx context.Context, parent ids.Object, r platform.Relation, children []ids.Object) (removed []ids.Object, err error) {
+func (f *Fleet) RemoveChildren(ctx context.Context, parent ids.Object, r platform.Relation, children []ids.Object, consent ...string) (removed []ids.Object, err error) {
 	var mu sync.Mutex // guards removed
-	err = f.changeChildren(ctx, parent, r, children, false, func(ctx context.Context, child ids.Object) error {
+	err = f.changeChildren(ctx, parent, r, children, false, consent, func(ctx context.Context, child ids.Object) error {
 		stamp, err := f.request().graph().Stamp(groups.Link{Object: child, Relation: r.Reverse(), Other: parent})
 		if err != nil || stamp == 0 {
 			return err

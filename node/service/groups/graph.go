@@ -54,6 +54,17 @@ func (g Graph) Parents(o ids.Object) (list []Link, err error) {
 	return list, err
 }
 
+// Children returns an object's children of all kinds.
+func (g Graph) Children(o ids.Object) (children []ids.Object, err error) {
+	err = g.each(o, platform.ChildDevices, func(l Link) bool {
+		if !l.Relation.Parents() { // the relations to children are stored first
+			children = append(children, l.Other)
+		}
+		return !l.Relation.Parents()
+	})
+	return children, err
+}
+
 // HasChildren reports whether an object has a child of any kind.
 func (g Graph) HasChildren(o ids.Object) (found bool, err error) {
 	err = g.each(o, platform.ChildDevices, func(l Link) bool {

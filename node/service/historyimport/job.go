@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"dormouse/codec/ids"
 	readingtime "dormouse/internal/domain/reading"
 	"dormouse/node/api"
 	"dormouse/node/service/historyimport/source"
@@ -38,13 +39,23 @@ type job struct {
 	causes   CauseTally
 	began    time.Time
 
+	// replaced has the devices whose values are replaced, with the numbers of those values. A dry run fills it, and any other
+	// run only reads it.
+	replaced map[ids.Object]int
+
 	sorted  int // the number of readings in the sorter
 	handled int // the number of those that have been stored, recognized or refused
 }
 
 // run reads a file and stores its readings.
-func (s *Service) run(ctx context.Context, to Tenant, file *tempFile, r Request, o Observer) (Report, error) {
-	reader, err := source.Open(ctx, file.file, file.size, r.Source)
+func (i *Import) run(ctx context.Context, r Request, o Observer) (Report, error) {
+	s, to := i.service, i.to
+	release, err := s.running.Take(ctx, to.ID)
+	if err != nil {
+		return Report{}, err
+	}
+	defer release()
+	reader, err := source.Open(ctx, i.file.file, i.file.size, r.Source)
 	if err != nil {
 		return Report{}, err
 	}
@@ -54,7 +65,7 @@ func (s *Service) run(ctx context.Context, to Tenant, file *tempFile, r Request,
 	}
 	defer runs.discard()
 	j := job{
-		Service: s, Request: r, tenant: to, observer: o,
+		Service: s, Request: r, tenant: to, observer: o, replaced: i.replaced,
 		catalog: newCatalog(to.Directory, s.o.Door.Env.Shards, r.Source.ExternalIDType),
 		sorter:  sorter{file: runs, runLength: s.runLength},
 		report:  Report{DryRun: r.DryRun, FirstProblems: []source.Problem{}, File: reader.Describe()},

@@ -3,7 +3,6 @@ package historyimport
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"time"
 
@@ -71,39 +70,10 @@ func New(o Options) *Service {
 
 // Observer follows an import. Its functions are never called concurrently.
 type Observer struct {
-	// Event receives progress and problems. An error ends the import. It is not called before a required confirmation is given.
+	// Event receives progress and problems. An error ends the import.
 	Event func(Event) error
 	// Storing is called once before the first reading is stored, and never in a dry run.
 	Storing func(Totals)
-}
-
-// Import receives a file and stores its readings for a tenant. The caller has checked the user's permissions.
-//
-// After an error, the report counts what has been stored so far. Nothing is stored unless the whole file can be read.
-func (s *Service) Import(ctx context.Context, to Tenant, body io.Reader, r Request, o Observer) (Report, error) {
-	if err := checkQuota(ctx, to, r); err != nil { // a tenant whose quota is used up need not send the file
-		return Report{}, err
-	}
-	file, err := s.newTempFile()
-	if err != nil {
-		return Report{}, err
-	}
-	defer file.discard()
-	if err := receive(file, body); err != nil {
-		return Report{}, err
-	}
-	release, err := s.running.Take(ctx, to.ID)
-	if err != nil {
-		return Report{}, err
-	}
-	defer release()
-	if r.Replace && !r.DryRun && !api.IsConfirmed(ctx, EffectReplace) {
-		if err := s.confirmReplacing(ctx, to, file, r); err != nil {
-			return Report{}, err
-		}
-		r.Replace = false // nobody has agreed to replace a value that arrives from now on
-	}
-	return s.run(ctx, to, file, r, o)
 }
 
 // checkQuota refuses an import, and also its dry run, if the tenant's storage quota is used up.
@@ -141,22 +111,4 @@ func (u uploadReader) Read(b []byte) (int, error) {
 		err = api.Refuse(api.ErrBadRequest, "The file could not be received completely.")
 	}
 	return n, err
-}
-
-// confirmReplacing returns the error that asks for a confirmation, or nil if the file would replace nothing.
-func (s *Service) confirmReplacing(ctx context.Context, to Tenant, file *tempFile, r Request) error {
-	r.DryRun = true
-	report, err := s.run(ctx, to, file, r, Observer{Event: func(Event) error { return nil }})
-	if err != nil || report.Replaced == 0 {
-		return err
-	}
-	values := "values that differ"
-	if report.Replaced == 1 {
-		values = "value that differs"
-	}
-	return api.RequireConfirmation(ctx, platform.Effect{
-		Code:    EffectReplace,
-		Message: fmt.Sprintf("The import would replace %d stored %s from the file, also in archives. This cannot be undone.", report.Replaced, values),
-		Counts:  map[string]int64{"values": int64(report.Replaced)},
-	})
 }

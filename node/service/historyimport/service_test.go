@@ -89,9 +89,17 @@ func (w *world) tenant(id string) Tenant {
 	return Tenant{id, w.node.Backend(id), mortalStore{w.node.Telemetry(id).(Store), w}, w.storage}
 }
 
-func (w *world) try(ctx context.Context, tenant, file string, r Request) (Report, error) {
+func (w *world) try(ctx context.Context, tenant, file string, r Request, consent ...string) (Report, error) {
+	received, err := w.Receive(ctx, w.tenant(tenant), strings.NewReader(file), r)
+	if err != nil {
+		return Report{}, err
+	}
+	if err := api.Consent(consent).Require(received.Plan.Effects...); err != nil {
+		received.Discard()
+		return Report{}, err
+	}
 	problems := 0
-	report, err := w.Import(ctx, w.tenant(tenant), strings.NewReader(file), r, Observer{Storing: func(Totals) {}, Event: func(e Event) error {
+	report, err := received.Run(ctx, Observer{Storing: func(Totals) {}, Event: func(e Event) error {
 		if e.Problem != nil {
 			problems++
 		}
@@ -105,7 +113,7 @@ func (w *world) try(ctx context.Context, tenant, file string, r Request) (Report
 
 func (w *world) load(file string, r Request) Report {
 	w.t.Helper()
-	report, err := w.try(api.WithConfirmed(w.t.Context(), EffectReplace), "management", file, r)
+	report, err := w.try(w.t.Context(), "management", file, r, EffectReplace)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -329,10 +337,24 @@ func TestOnlyAnActualReplacementNeedsAConfirmation(t *testing.T) {
 	}
 }
 
+func TestAnImportReplacesOnlyValuesOfThePlannedDevices(t *testing.T) {
+	w := newWorld(t)
+	w.load(csvOf(false, "a 1 w.v 1"), Request{})
+	received, err := w.Receive(t.Context(), w.tenant("management"), strings.NewReader(csvOf(false, "a 1 w.v 2, b 1 w.v 3")), Request{Replace: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.load(csvOf(false, "b 1 w.v 4"), Request{})
+	report, err := received.Run(t.Context(), Observer{Storing: func(Totals) {}, Event: func(Event) error { return nil }})
+	if err != nil || len(received.Plan.Targets) != 1 || report.Replaced != 1 || report.Problems != 1 {
+		t.Errorf("the plan %+v has led to %+v: %v", received.Plan, report.Totals, err)
+	}
+}
+
 func TestAFailedUploadStoresNothingAndLeavesNoFile(t *testing.T) {
 	w := newWorld(t)
 	file := csvOf(false, "a 1 w.v 1")
-	_, cut := w.Import(t.Context(), w.tenant("management"), io.MultiReader(strings.NewReader(file), iotest.ErrReader(io.ErrUnexpectedEOF)), Request{}, Observer{})
+	_, cut := w.Receive(t.Context(), w.tenant("management"), io.MultiReader(strings.NewReader(file), iotest.ErrReader(io.ErrUnexpectedEOF)), Request{})
 	w.o.HasRoom = func(int64) bool { return false }
 	_, full := w.try(t.Context(), "management", file, Request{})
 	left, err := os.ReadDir(w.o.Dir)

@@ -121,7 +121,7 @@ func (j *job) establishUnits(ctx context.Context, length int) error {
 	return j.storeWaves(ctx, waveCutter{length: length, keepsDevices: true}, firstOfKinds, func(w *wave) error {
 		for _, p := range w.parts { // the problems are reported when all readings are stored
 			j.report.Added += p.counts.Added
-			j.report.Replaced += p.counts.Replaced
+			j.countReplaced(p)
 		}
 		return nil
 	})
@@ -182,7 +182,7 @@ func (j *job) account(w *wave) error {
 	for _, p := range w.parts {
 		j.report.Added += p.counts.Added
 		j.report.Present += p.counts.Present
-		j.report.Replaced += p.counts.Replaced
+		j.countReplaced(p)
 	}
 	for _, p := range w.parts {
 		for _, problem := range p.problems {
@@ -193,6 +193,13 @@ func (j *job) account(w *wave) error {
 	}
 	j.handled += len(w.readings)
 	return j.observer.Event(Event{Progress: &Progress{IsStoring: true, Done: j.handled, Total: j.sorted}})
+}
+
+func (j *job) countReplaced(p *part) {
+	j.report.Replaced += p.counts.Replaced
+	if j.DryRun && p.counts.Replaced > 0 {
+		j.replaced[p.device.id] += p.counts.Replaced
+	}
 }
 
 // waveCutter divides sorted readings into waves.

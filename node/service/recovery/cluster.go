@@ -22,11 +22,11 @@ type Inventory interface {
 	EnsureObject(ctx context.Context, id ids.Object, c platform.ObjectChange) (platform.ManagedObject, error)
 	UpdateObject(ctx context.Context, id ids.Object, c platform.ObjectChange) (platform.ManagedObject, error)
 	EnsureExternalID(ctx context.Context, e platform.ExternalID) error
-	AddChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error
+	AddChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object, consent ...string) error
 
 	CoordinatorShard() ids.Shard
 	RecreateGroup(ctx context.Context, g fleet.FormerGroup) (m platform.ManagedObject, wasMissing bool, err error)
-	AddMembers(ctx context.Context, group ids.Object, members []ids.Object, onFailure func(ids.Object, error) error) error
+	AddMembers(ctx context.Context, group ids.Object, members []ids.Object, onFailure func(ids.Object, error) error, consent ...string) error
 	FirstLoss(ctx context.Context, links ...api.ConfigLink) (api.ConfigEffect, error)
 
 	ApplyReplacementStep(ctx context.Context, id ids.Object, step replacement.Step) error

@@ -147,34 +147,46 @@ func (s *Service) prepare(tenant string, given platform.RetentionRule) (r rule, 
 	return r, nil
 }
 
-// PutRule stores a retention rule and returns the stored rule. A rule without an ID is created with a
-// new ID. The result also warns about the rules that it overrides. If stored data would expire, the change needs a
-// confirmation. The method implements api.Retention.
-func (s *Service) PutRule(ctx context.Context, by *access.Principal, given platform.RetentionRule) (platform.RetentionRule, error) {
-	r, err := s.prepare(by.Tenant, given)
+// ReviewRule returns the stored data that would expire if PutRule were called. It implements api.Retention.
+func (s *Service) ReviewRule(ctx context.Context, by *access.Principal, given platform.RetentionRule) (api.ConfigEffect, error) {
+	_, c, err := s.planPut(by.Tenant, given)
 	if err != nil {
-		return given, err
+		return api.ConfigEffect{}, err
+	}
+	return s.findLoss(ctx, by.Tenant, c, expose(c.before, c.after))
+}
+
+// planPut returns the form in which a rule is stored, and the change that storing it makes.
+func (s *Service) planPut(tenant string, given platform.RetentionRule) (r rule, c change, err error) {
+	r, err = s.prepare(tenant, given)
+	if err != nil {
+		return r, c, err
 	}
 	if r.ID == "" { // generate a number below 2^53 that increases with the time of creation
 		r.ID = strconv.FormatInt(time.Now().UnixMilli()*1000+rand.Int64N(1000), 10)
 	}
+	c.before, err = s.resolvedPolicyOf(tenant)
+	c.after = c.before.without(func(old rule) bool { return old.ID == r.ID }).with(r)
+	if slices.ContainsFunc(c.before.rules, func(old rule) bool { return old.ID == r.ID && !SelectSameData(&old.RetentionRule, &r.RetentionRule) }) {
+		c.intended = new(c.after.only(r))
+	}
+	return r, c, err
+}
+
+// PutRule stores a retention rule and returns the stored rule. A rule without an ID is created with a
+// new ID. The result also warns about the rules that it overrides. The method implements api.Retention.
+func (s *Service) PutRule(ctx context.Context, by *access.Principal, given platform.RetentionRule, consent ...string) (platform.RetentionRule, error) {
 	defer s.beginEdit(by.Tenant)()
-	before, err := s.resolvedPolicyOf(by.Tenant)
-	if err != nil {
-		return given, err
+	r, c, err := s.planPut(by.Tenant, given)
+	if err == nil {
+		err = s.protectData(ctx, by, c, consent)
 	}
-	after := before.without(func(old rule) bool { return old.ID == r.ID }).with(r)
-	c := change{before: before, after: after}
-	if slices.ContainsFunc(before.rules, func(old rule) bool { return old.ID == r.ID && !SelectSameData(&old.RetentionRule, &r.RetentionRule) }) {
-		c.intended = new(after.only(r))
-	}
-	err = s.confirmEdit(ctx, by, c)
 	if err != nil {
 		return given, err
 	}
 	_, err = kind.Put(ctx, s.group, by, r.ID, r, 0)
-	r.Warning = after.warning(&r)
-	for _, overridden := range newWarnings(before, after) {
+	r.Warning = c.after.warning(&r)
+	for _, overridden := range newWarnings(c.before, c.after) {
 		if overridden.Name != r.ID {
 			r.Warning = strings.TrimSpace(r.Warning + " " + overridden.Warning)
 		}
@@ -182,16 +194,31 @@ func (s *Service) PutRule(ctx context.Context, by *access.Principal, given platf
 	return r.RetentionRule, err
 }
 
-// RemoveRule deletes the retention rule with the given ID. If stored data would expire, the change needs a confirmation.
-// The method implements api.Retention.
-func (s *Service) RemoveRule(ctx context.Context, by *access.Principal, id string) error {
-	defer s.beginEdit(by.Tenant)()
-	before, err := s.resolvedPolicyOf(by.Tenant)
+// ReviewRemoval returns the stored data that would expire if RemoveRule were called. It implements api.Retention.
+func (s *Service) ReviewRemoval(ctx context.Context, by *access.Principal, id string) (api.ConfigEffect, error) {
+	c, err := s.planRemoval(by.Tenant, id)
+	if err != nil {
+		return api.ConfigEffect{}, err
+	}
+	return s.findLoss(ctx, by.Tenant, c, expose(c.before, c.after))
+}
+
+func (s *Service) planRemoval(tenant, id string) (change, error) {
+	before, err := s.resolvedPolicyOf(tenant)
 	after := before.without(func(r rule) bool { return r.ID == id })
 	if err != nil || len(after.rules) == len(before.rules) {
-		return cmp.Or(err, noRule(id))
+		return change{}, cmp.Or(err, noRule(id))
 	}
-	err = s.confirmEdit(ctx, by, change{before: before, after: after, intended: &before})
+	return change{before: before, after: after, intended: &before}, nil
+}
+
+// RemoveRule deletes the retention rule with the given ID. It implements api.Retention.
+func (s *Service) RemoveRule(ctx context.Context, by *access.Principal, id string, consent ...string) error {
+	defer s.beginEdit(by.Tenant)()
+	c, err := s.planRemoval(by.Tenant, id)
+	if err == nil {
+		err = s.protectData(ctx, by, c, consent)
+	}
 	if err != nil {
 		return err
 	}
@@ -225,15 +252,16 @@ func (s *Service) BeginRegrouping(tenant string) (end func(), hasGroupRules bool
 	return s.lock(tenant), true, nil
 }
 
-func (s *Service) confirmEdit(ctx context.Context, by *access.Principal, c change) error {
-	if api.IsConfirmed(ctx, api.ExpireData) {
+// protectData rejects an edit without consent that lets data expire. A concurrent change can make an edit harmful after its review.
+func (s *Service) protectData(ctx context.Context, by *access.Principal, c change, consent api.Consent) error {
+	if consent.Covers(api.ExpireData) {
 		return nil
 	}
 	loss, err := s.findLoss(ctx, by.Tenant, c, expose(c.before, c.after))
 	if err != nil {
 		return err
 	}
-	return api.ConfirmConfigEffects(ctx, loss)
+	return consent.Require(api.Expiring(loss)...)
 }
 
 // NoteWritten tells the service about batches that this node has stored, so that a rule that was changed through any

@@ -32,7 +32,7 @@ func TestARuleFromAnotherNodeHoldsOnceItIsStored(t *testing.T) {
 
 	ann := &access.Principal{Tenant: "acme", Home: "acme", User: "ann", Permissions: access.AllPermissions}
 	longer := platform.RetentionRule{DataType: "MEASUREMENT", Type: "*", Fragment: "*", Source: "*", MaximumAge: 3000}
-	_, err := there.PutRule(api.WithConfirmed(t.Context(), api.ExpireData), ann, longer)
+	_, err := there.PutRule(t.Context(), ann, longer, api.ExpireData)
 	here.NoteWritten([]wire.ShardBatch{{Shard: ids.System}})
 	if after := keptDays(); err != nil || before != Days || after != longer.MaximumAge {
 		t.Errorf("measurements are kept for %d and then for %d days: %v", before, after, err)

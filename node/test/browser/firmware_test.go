@@ -102,7 +102,7 @@ func TestFirmwareUpdate(t *testing.T) {
 	got := good.download("0-99999")
 	w.see("100 kB of 200 kB")
 	w.visit(packagePage + "/delete")
-	w.see("Still in use: 1 update under way.")
+	w.see("Updates of single devices: 1.")
 	w.visit(good.tab)
 	if got += good.download("100000-"); got != image {
 		t.Error("the device gets other bytes than were uploaded")
@@ -150,7 +150,7 @@ func TestFirmwareUpdate(t *testing.T) {
 	w.lacks("/meter.bin")
 	w.press("Delete the package…")
 	w.see("This cannot be undone")
-	w.lacks("Still in use")
+	w.lacks("The package is in use")
 	w.press("Delete the package")
 	w.see("No firmware packages yet")
 	var files struct{ ManagedObjects []any }

@@ -97,7 +97,7 @@ func TestGatewayAndItsEndDevices(t *testing.T) {
 	w.see("If its gateway still lists it, it will reappear as a new device.")
 
 	w.visit(gateway + "/delete")
-	w.see("This also deletes its 52 end devices.")
+	w.see("This also deletes 52 devices")
 	shoot("delete")
 
 	w.visit("/ui/bulk/change?kind=suspend&q=hall")

@@ -52,6 +52,9 @@ func TestImportReadings(t *testing.T) {
 	ask[bool](w, `document.querySelector("[name=replace]").checked = true`)
 	w.press("Import")
 	w.see("Nothing has been stored yet")
+	w.drop("file", "other.csv", table("1300"))
+	w.press("Go ahead")
+	w.see("What this would do has changed since it was shown")
 	w.press("Go ahead")
 	w.see("1 stored value was replaced.")
 }

@@ -136,7 +136,11 @@ func (w *world) importFile() {
 		send: func(ctx context.Context) (err error) {
 			to := historyimport.Tenant{ID: c.tenant, Directory: w.node.fleetOf(c.tenant), Store: w.node.dataOf(c.tenant)}
 			observer := historyimport.Observer{Storing: func(historyimport.Totals) {}, Event: func(historyimport.Event) error { return nil }}
-			report, err = w.node.importer.Import(ctx, to, strings.NewReader(file), options, observer)
+			report = historyimport.Report{}
+			received, err := w.node.importer.Receive(ctx, to, strings.NewReader(file), options)
+			if err == nil {
+				report, err = received.Run(ctx, observer)
+			}
 			return err
 		},
 		apply: func(m *model) {

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/codec/platform"
 	"dormouse/node/api/access"
 	"dormouse/node/client"
 	"dormouse/node/service/historyimport"
@@ -32,8 +31,8 @@ type importPage struct {
 	Summary string
 	File    []string // sentences about the file
 	Causes  []importCause
-	Effects []platform.Effect // that the user must confirm before anything is stored
-	Confirm string            // the address to which the form is posted to confirm them
+	Plan    *web.ShownPlan // which the user must confirm before anything is stored
+	Confirm string         // the address to which the form is posted to confirm it
 }
 
 // importCause is the first problem of a cause, with a sentence about the others.
@@ -95,11 +94,13 @@ func (p *importPage) takeResult(v *web.Visit, err error) {
 	}
 	failure := *web.AsError(err)
 	failure.Message = withImportLabels(failure.Message)
-	p.Effects = failure.Unconfirmed()
-	p.Confirm = v.URL.Path + "?" + url.Values{"confirm": {platform.ConfirmationOf(p.Effects)}}.Encode()
-	if len(p.Effects) == 0 {
+	plan := failure.Plan()
+	if plan == nil {
 		v.FormError = &failure
+		return
 	}
+	p.Plan = web.ShowPlan(v, plan)
+	p.Confirm = v.URL.Path + "?" + url.Values{"confirm": {p.Plan.Confirmation}}.Encode()
 }
 
 // withImportLabels names the fields of the form in a message that names options.

@@ -3,6 +3,7 @@ package devices
 import (
 	"net/http"
 
+	"dormouse/codec/platform"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
@@ -14,7 +15,7 @@ type deletionPage struct {
 	Back    string
 	Command string // the dormouse command that deletes the device
 
-	EndDevices string // the end devices that are deleted with it, such as "3 end devices"; "" for none
+	Plan *web.ShownPlan
 }
 
 func showDeletion(v *web.Visit) (web.View, error) {
@@ -26,9 +27,7 @@ func showDeletion(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	p := deletionPage{Device: d, Back: web.DeviceURL(d.ID, ""), Command: v.CliCommand("devices remove " + d.ID)}
-	if p.EndDevices, err = countEndDevices(v, d.ID); err != nil {
-		return web.View{}, err
-	}
+	p.Plan = web.PreviewPlan(v, http.MethodDelete, platform.ObjectsPath+"/"+d.ID)
 	return web.View{Template: "deletion", Title: "Delete " + d.Name, Section: "devices", Data: p}, nil
 }
 

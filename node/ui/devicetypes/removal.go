@@ -54,6 +54,7 @@ func confirmDecoderRemoval(v *web.Visit) (web.View, error) {
 		Back:    web.Link{Name: d.Name, Address: decoderAddress(d.Name)},
 		Effect:  "This deletes the decoder's settings, including its script or secrets, and cannot be undone.",
 		Command: web.CurlCommand(v, http.MethodDelete, decoderPath(d.Name), nil),
+		Plan:    web.PreviewPlan(v, http.MethodDelete, decoderPath(d.Name)),
 	}
 	if len(d.Mappings) > 0 {
 		c.Obstacle = "A decoder cannot be removed while a mapping uses it. The decoder's page links to its mappings."

@@ -110,12 +110,12 @@ type packageDeletion struct {
 	Repository campaignview.Repository
 	Package    web.Link
 	Name, What string
-	UnderWay   string // how many updates use it, or "" for none
+	Plan       *web.ShownPlan
 
 	object, next string // ID of the object to delete, and the URL to redirect to
 }
 
-// loadPackageDeletion finds out what the URL asks to delete, and how many updates use it.
+// loadPackageDeletion finds out what the URL asks to delete.
 func loadPackageDeletion(v *web.Visit) (d packageDeletion, err error) {
 	p, err := campaignview.RequestedPackage(v)
 	if err != nil {
@@ -138,14 +138,11 @@ func loadPackageDeletion(v *web.Visit) (d packageDeletion, err error) {
 		d.object = id
 		d.next = d.Package.Address
 	}
-	var updates int64
-	for _, version := range p.Versions {
-		updates += version.Updates
-	}
-	if updates > 0 {
-		d.UnderWay = words.Count(updates, "update")
-	}
 	return d, nil
+}
+
+func (d *packageDeletion) path() string {
+	return platform.ObjectsPath + "/" + d.object + "?cascade=true"
 }
 
 func showPackageDeletion(v *web.Visit) (web.View, error) {
@@ -154,7 +151,11 @@ func showPackageDeletion(v *web.Visit) (web.View, error) {
 			"You do not have permission to delete "+campaignview.RequestedRepository(v).Noun+". Ask a device admin.")
 	}
 	d, err := loadPackageDeletion(v)
-	return web.View{Template: "package-deletion", Title: "Delete " + d.Name, Section: "firmware", Data: d}, err
+	if err != nil {
+		return web.View{}, err
+	}
+	d.Plan = web.PreviewPlan(v, http.MethodDelete, d.path())
+	return web.View{Template: "package-deletion", Title: "Delete " + d.Name, Section: "firmware", Data: d}, nil
 }
 
 // deletePackage deletes a package or a version with its files. A file is kept if another version also uses it.
@@ -163,5 +164,5 @@ func deletePackage(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return d.next, v.Do(http.MethodDelete, platform.ObjectsPath+"/"+d.object+"?cascade=true", nil, nil)
+	return d.next, v.Do(http.MethodDelete, d.path(), nil, nil)
 }

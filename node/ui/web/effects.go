@@ -81,3 +81,13 @@ func (s *Site) askAboutEffects(w http.ResponseWriter, v *Visit, p Page) bool {
 	s.Render(w, v, View{Template: "confirm-effects", Title: "Confirm this change", Data: page, Status: http.StatusConflict})
 	return true
 }
+
+// PreviewPlan returns the plan of a request without a body, for a page that asks before it sends that request. The result is
+// nil if the plan has nothing to show, or cannot be made. The request itself then reports the reason.
+func PreviewPlan(v *Visit, method, path string) *ShownPlan {
+	plan, err := v.API().Preview(v.Context(), method, path, nil)
+	if err != nil || len(plan.Paragraphs()) == 0 {
+		return nil
+	}
+	return ShowPlan(v, plan)
+}

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"sync"
 
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/client"
 )
@@ -33,7 +34,7 @@ type headerWarningsKey struct{}
 // runAction runs the action of a form, and adds the API's Warning headers to the warnings of the visit.
 func runAction(v *Visit, do FormAction) (next string, err error) {
 	collected := new(headerWarnings)
-	ctx := client.Confirm(v.Context(), v.PostForm[confirmedField]...)
+	ctx := client.Confirm(client.Confirm(v.Context(), platform.OnlyExplicit), v.PostForm[confirmedField]...)
 	v.Request = v.WithContext(context.WithValue(ctx, headerWarningsKey{}, collected))
 	next, err = do(v)
 	v.Warnings = append(v.Warnings, collected.texts...)

@@ -1,0 +1,84 @@
+package coverage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"dormouse/codec/ids"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+)
+
+// MovePlan is what the move of devices to another tenant would do.
+type MovePlan struct {
+	api.Plan
+	// Erasures has the erasures that the move causes, by the named device. Those of end devices are with their gateway.
+	Erasures map[ids.Object][]api.ErasureEntry
+}
+
+// PlanMove returns what would happen if devices of any tenants were given to the tenant to, together with their end devices.
+// It skips the devices that have no inventory entry, and those that belong to that tenant already.
+func (s *Service) PlanMove(ctx context.Context, devices []ids.Object, to string) (MovePlan, error) {
+	plan := MovePlan{Erasures: map[ids.Object][]api.ErasureEntry{}}
+	byTenant := map[string][]ids.Object{}
+	movesWith := map[ids.Object]ids.Object{}
+	for _, id := range devices {
+		from, err := s.Fleet(to).TenantOfDevice(id)
+		if errors.Is(err, api.ErrNotFound) || from == to {
+			continue
+		}
+		if err != nil {
+			return plan, err
+		}
+		endDevices, err := s.Fleet(from).EndDeviceIDs(id)
+		if err != nil {
+			return plan, err
+		}
+		for _, member := range append(endDevices, id) {
+			if movesWith[member] == 0 {
+				byTenant[from] = append(byTenant[from], member)
+			}
+			if movesWith[member] == 0 || member != id {
+				movesWith[member] = id
+			}
+		}
+	}
+	for _, from := range slices.Sorted(maps.Keys(byTenant)) {
+		part, erasures, err := s.planMoveFrom(ctx, from, to, byTenant[from])
+		if err != nil {
+			return plan, err
+		}
+		plan.Add(part)
+		for _, e := range erasures {
+			plan.Erasures[movesWith[e.Device]] = append(plan.Erasures[movesWith[e.Device]], e)
+		}
+	}
+	return plan, nil
+}
+
+// planMoveFrom is PlanMove for the complete list of one tenant's moving devices.
+func (s *Service) planMoveFrom(ctx context.Context, from, to string, devices []ids.Object) (plan api.Plan, erasures []api.ErasureEntry, err error) {
+	plan.Targets, err = s.Fleet(from).DescribeTargets(ctx, devices)
+	loss, lossErr := s.Retention.ReviewMove(ctx, from, to, slices.Clone(devices))
+	erased, erasures, erasedErr := s.Erasures.ReviewMove(ctx, from, to, devices)
+	undecoded, countErr := s.Fleet(from).CountUndecoded(devices)
+	err = cmp.Or(err, lossErr, erasedErr, countErr)
+	if err != nil {
+		return plan, nil, err
+	}
+	for i := range erased {
+		for _, e := range erasures {
+			erased[i].Devices = append(erased[i].Devices, e.Endpoint)
+		}
+	}
+	whose := "the device"
+	if len(devices) > 1 {
+		whose = "the devices"
+	}
+	plan.Effects = slices.Concat(api.Expiring(loss), api.Discarding(undecoded, whose), erased)
+	plan.Notices = s.Watch(&access.Principal{Tenant: from, Permissions: access.InventoryRead}).PreviewRemoval(ctx, devices)
+	return plan, erasures, nil
+}
