@@ -18,8 +18,8 @@ import (
 
 // The entity tag of an editable resource is a hash of those fields of its GET response that users edit. Every request
 // that changes the resource holds the resource's lock in the cluster, so the comparison with If-Match and the write are
-// one step. Requests without If-Match share the lock. The table editableResources lists the resources; their handlers
-// know nothing of this.
+// one step. Requests without If-Match share the lock. The table editableResources lists the resources, and
+// definitionRoutes adds its own; their handlers know nothing of this.
 
 // editable describes a resource with an entity tag.
 type editable struct {
@@ -47,7 +47,7 @@ type versioning struct {
 	reader *route
 }
 
-// markEditable connects the routes in the table to their entries of editableResources.
+// markEditable connects the routes in the table to their editable resources.
 func (s *site) markEditable() {
 	byID := map[string]*route{}
 	for _, res := range s.table {
@@ -55,8 +55,8 @@ func (s *site) markEditable() {
 			byID[r.id] = r
 		}
 	}
-	for i := range editableResources {
-		e := &editableResources[i]
+	for i := range s.editables {
+		e := &s.editables[i]
 		for id := range strings.FieldsSeq(e.read + " " + e.writes) {
 			if byID[id] != nil && byID[e.read] != nil { // a node may lack a feature
 				byID[id].version = &versioning{e, byID[e.read]}

@@ -12,7 +12,7 @@ import (
 	"dormouse/node/core/present"
 )
 
-// editableResources lists the resources that have an entity tag; see conditional.go.
+// editableResources lists the resources that have an entity tag, apart from those of definitionRoutes; see conditional.go.
 var editableResources = []editable{
 	{read: "getUser", writes: "updateUser deleteUser", lockKey: usersLock},
 	{
@@ -36,8 +36,6 @@ var editableResources = []editable{
 	{read: "getProtocol", writes: "deleteProtocol setMapping deleteMapping", lockKey: lockOfAll("device types")},
 	{read: "getDecoder", writes: "updateDecoder deleteDecoder", except: "waiting dead redecoding lastRedecode mappings"},
 	{read: "getAlarmRule", writes: "replaceAlarmRule deleteAlarmRule", except: "status"},
-	{read: "getReport", writes: "updateReport deleteReport", only: "name type query every after timeZone format to paused"},
-	{read: "getSchedule", writes: "updateSchedule deleteSchedule", except: "state reason editor nextRuns lastRun warnings"},
 	{read: "getSubscription", writes: "updateSubscription deleteSubscription", except: "status"},
 	{read: "getProfile", writes: "saveProfile deleteProfile", locate: locateProfile, lockKey: lockOfAll("profiles")},
 	{

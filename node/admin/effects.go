@@ -12,6 +12,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/coverage"
+	"dormouse/node/service/definitions"
 )
 
 // maxPlanBytes is enough for a plan that replaces all groups of a tenant. A plan cannot be divided among several
@@ -39,13 +40,14 @@ func EffectRoutes(service coverage.API) RouteSet {
 			id: "previewEffects", method: "POST", path: api.EffectsPath,
 			serve: need(access.InventoryRead, preview), scope: denied, quotaFree: true,
 			summary: "Show which devices stored selections would lose through planned changes, and which data would be deleted",
-			body:    plannedChangesSchema, example: example, answer: effectsSchema,
+			body:    plannedChangesSchema(), example: example, answer: effectsSchema,
 		}})
 	}}
 }
 
-var (
-	plannedChangesSchema = schemaOf[api.ConfigPlan]("PlannedChanges", notes{
+func plannedChangesSchema() *schema {
+	declared := declaredKinds(func(kind *definitions.Description) bool { return kind.Selects })
+	return schemaOf[api.ConfigPlan]("PlannedChanges", notes{
 		"items.selector": "The filter of an alarm rule, a schedule or a subscription, or the query of a report.",
 		"items.filters":  "The filters of a mapping's decoders.",
 		"show":           "Asks only how a search filter, which is given as the selector, would be shown once it was saved in this item.",
@@ -53,14 +55,15 @@ var (
 		"groups":         "The groups to remove, and the groups to create, with any unused IDs.",
 		"links":          "The devices and groups that join or leave groups.",
 		"undo":           "The new device of a replacement that is to be undone.",
-	}).enum("items.kind", "rules reports subscriptions retention schedules mappings")
-	effectsSchema = schemaOf[api.ConfigEffects]("Effects", notes{
-		"shown":            "The filter of the request's field show, with the current names of the groups to which it would be bound.",
-		"effects.lost":     "The number of devices that the item stops covering.",
-		"effects.dataLoss": "Describes the data that the change would delete.",
-		"effects.counts":   "The estimated number of measurements, events, alarms and operations that would expire.",
-	})
-)
+	}).enum("items.kind", "rules subscriptions retention mappings "+declared)
+}
+
+var effectsSchema = schemaOf[api.ConfigEffects]("Effects", notes{
+	"shown":            "The filter of the request's field show, with the current names of the groups to which it would be bound.",
+	"effects.lost":     "The number of devices that the item stops covering.",
+	"effects.dataLoss": "Describes the data that the change would delete.",
+	"effects.counts":   "The estimated number of measurements, events, alarms and operations that would expire.",
+})
 
 // reviewSelector returns warnings if a new selector takes devices away from an item, or selects less than it seems to. It must
 // be called before the item is saved. The selector is nil if it does not change.

@@ -166,6 +166,9 @@ type site struct {
 	slots   slots
 	table   map[string]resource // by pattern: all that there is
 	filters filterNames
+
+	editables   []editable
+	configKinds map[string]api.ConfigKind // the kinds that configuration files can have, by name
 }
 
 // NewHandler is the whole face without a listener.
@@ -177,6 +180,8 @@ func NewHandler(o Options) http.Handler {
 func newSite(o Options) (*site, *http.ServeMux) {
 	o = o.withDefaults()
 	s := &site{Options: o, slots: newSlots(o.InFlight), table: map[string]resource{}}
+	s.editables = slices.Clone(editableResources)
+	s.configKinds = map[string]api.ConfigKind{}
 	mux := http.NewServeMux()
 	if o.BulkOperations != nil {
 		o.Routes = append(slices.Clone(o.Routes), BulkOperationRoutes(o.BulkOperations))

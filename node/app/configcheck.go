@@ -9,12 +9,12 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/coverage"
-	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/wakeup"
 )
 
 // newConfigurationCheck connects the route that checks changes of a configuration to the services that store it.
-func (a *App) newConfigurationCheck(scheduled *mail.Reports) serviceEntry {
+// The kinds of package definitions need no row here.
+func (a *App) newConfigurationCheck() serviceEntry {
 	roomFor := func(kind string) func(context.Context, *access.Principal, int) error {
 		return func(_ context.Context, by *access.Principal, added int) error {
 			return a.access.System().CheckRoom(by, kind, added)
@@ -42,8 +42,6 @@ func (a *App) newConfigurationCheck(scheduled *mail.Reports) serviceEntry {
 		"device-defaults": {Room: roomFor("deviceDefault")},
 		"post-operations": {Room: mayOverwrite, Save: admin.CheckItemAs(a.postOperations().CheckSave)},
 		"subscriptions":   {Room: roomFor("subscription"), Save: admin.CheckItemAs(a.subscriptions.CheckSave), Remove: a.subscriptions.CheckRemoval},
-		"reports":         {Room: roomFor("report"), Save: admin.CheckItemAs(scheduled.CheckSave)},
-		"schedules":       {Room: roomFor("schedule"), Save: admin.CheckItemAs(a.schedules.CheckSave)},
 		"retention":       {Room: roomFor("retention rule")},
 		"waking":          {Room: roomFor(wakeup.KindName), Save: admin.CheckItemAs(a.waking.CheckSave)},
 	}

@@ -18,7 +18,7 @@ import (
 
 // newReports creates the service that sends reports by email, and returns it with its entry in the list of services.
 // The service's records are definitions in the system group, which are deleted together with their tenant.
-func (a *App) newReports() (*mail.Reports, serviceEntry) {
+func (a *App) newReports() serviceEntry {
 	message, _ := a.mailServer() // openSubscriptions has checked the server's files
 	s := mail.NewReports(mail.ReportOptions{
 		Group: a.access.System(), Mail: message, BaseURL: a.config.PublicURL,
@@ -58,7 +58,7 @@ func (a *App) newReports() (*mail.Reports, serviceEntry) {
 			},
 		},
 	})
-	return s, serviceEntry{
+	return serviceEntry{
 		Name: "reports by email", Methods: s, Run: s.Run, Routes: admin.ScheduledReportRoutes(s),
 		Caches: caches{"definitions of reports": ofTenant},
 	}

@@ -48,14 +48,8 @@ func (a *App) resealAll(ctx context.Context) (count int, first error) {
 	if err != nil {
 		return count, err
 	}
-	add(a.postOperations().Reseal(ctx, tenants))
-	add(a.decoders.Reseal(ctx, tenants))
 	add(a.access.Reseal(ctx, tenants))
-	add(a.subscriptions.Reseal(ctx))
-	add(a.waking.Reseal(ctx, tenants))
 	add(a.access.System().Reseal(ctx))
-	add(a.serverCertificates.Reseal(ctx))
-	add(a.authorities().Reseal(ctx, tenants))
 	return count, first
 }
 

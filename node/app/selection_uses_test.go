@@ -202,7 +202,7 @@ func casesOf(t *testing.T, registry *selections.Registry) (cases []*useCase) {
 	for _, use := range registry.Uses() {
 		i := slices.IndexFunc(useCases, func(c *useCase) bool { return c.kind == use.Kind })
 		if i < 0 {
-			t.Errorf("the use %q needs an entry in useCases", use.Kind)
+			t.Errorf("the use %q needs an entry in useCases, which says how to store it and which devices it reaches", use.Kind)
 		} else if useCases[i].exempt == "" {
 			cases = append(cases, useCases[i])
 		}

@@ -74,7 +74,7 @@ func (a *App) listServices() serviceList {
 	waking := a.newWaking()
 	bulkService, bulkOperations, campaigns := a.newBulkOperations()
 	alarmRules := a.newAlarmRules()
-	reportService, scheduledReports := a.newReports()
+	scheduledReports := a.newReports()
 	typeUpkeep := devicetypes.Upkeep{Service: a.protocols, Door: a.door, Logger: a.logger}
 	eraser := erasure.New(a.door, a.allShards(), a.telemetry, a.changes)
 	return serviceList{
@@ -179,7 +179,7 @@ func (a *App) listServices() serviceList {
 		{Name: "consumption", Routes: admin.ConsumptionRoutes(a.consumption)},
 		a.subscriptionsEntry(),
 		scheduledReports,
-		a.newConfigurationCheck(reportService),
+		a.newConfigurationCheck(),
 		a.newCoverage(eraser),
 		{Name: "streams", Run: hub.Run, Routes: admin.StreamRoutes(hub), Caches: caches{"recent pages of changes": ofHint}},
 		a.newRealtime(hub),

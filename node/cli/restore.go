@@ -17,6 +17,7 @@ import (
 	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/human"
 	"dormouse/node/config"
+	"dormouse/node/core/system"
 	"dormouse/node/ops/backup"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
@@ -242,17 +243,8 @@ func (s System) printAdjustments(done backup.Restored, when string) {
 		fmt.Fprintf(s.Out, ".\nCampaigns: %d paused; you can continue each with dormouse campaigns resume, which needs "+
 			"--rerun-operations if the campaign's operation has a side effect", done.CampaignsPaused)
 	}
-	if done.SubscriptionsPaused > 0 {
-		fmt.Fprintf(s.Out, ".\nSubscriptions: %d paused; you can continue each with dormouse subscriptions resume", done.SubscriptionsPaused)
-	}
-	if done.SchedulesPaused > 0 {
-		fmt.Fprintf(s.Out, ".\nSchedules: %d paused; you can continue each with dormouse schedules resume", done.SchedulesPaused)
-	}
-	if done.ReportsPaused > 0 {
-		fmt.Fprintf(s.Out, ".\nReports: %d paused; you can continue each with dormouse reports resume", done.ReportsPaused)
-	}
-	if done.WakingPaused > 0 {
-		fmt.Fprintf(s.Out, ".\nWaking devices: paused in %s; you can continue it with dormouse waking resume", human.Count(int64(done.WakingPaused), "tenant"))
+	for _, line := range system.SummarizePauses(done.DefinitionsPaused) {
+		fmt.Fprint(s.Out, ".\n", line)
 	}
 	if done.PlainBootstrapsClosed > 0 {
 		fmt.Fprintf(s.Out, ".\nUnencrypted bootstrap: closed for %s whose key may have come into use%s; for devices that are not "+

@@ -140,7 +140,7 @@ func (s *session) permittedRemovals(step []*change, allowLoss bool) []*change {
 }
 
 func (p *Plan) checkAllowed(allowLoss bool) error {
-	for _, k := range kinds {
+	for _, k := range kinds() {
 		changes := p.changesOf(k)
 		if len(changes) == 0 {
 			continue

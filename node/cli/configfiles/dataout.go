@@ -3,7 +3,6 @@ package configfiles
 import (
 	"cmp"
 	"encoding/json"
-	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -104,24 +103,6 @@ func parseHeaders(text string) (headers map[string]string, err error) {
 		headers[strings.TrimSpace(name)] = strings.TrimSpace(value)
 	}
 	return headers, nil
-}
-
-func prepareReport(s *session, wanted, stored *item) error {
-	wanted.request = wanted.body
-	if err := s.checkSave(wanted); err != nil {
-		return err
-	}
-	maps.Copy(wanted.request, toObject(wanted.body)) // an omitted field would keep its old value
-	resetIncludeUnknown(wanted, stored)
-	return nil
-}
-
-// resetIncludeUnknown turns that field off if a file omits it. The field is sent only if it is stored, because the last release
-// does not know it.
-func resetIncludeUnknown(wanted, stored *item) {
-	if stored != nil && stored.get("includeUnknown") != nil {
-		setDefault(wanted.request, "includeUnknown", false)
-	}
 }
 
 // requireGroups checks the groups of reports and subscriptions, which must exist, unlike those in other filters.

@@ -71,7 +71,7 @@ func (s *session) plannedItems(c *change) ([]api.ConfigItem, error) {
 		return plannedMappings(c, body), err
 	case it.kind.name == api.ConfigRetention:
 		planned.Rule = new(parseRetention(body))
-	case it.kind.name == api.ConfigSchedules && textOf(body["group"]) != "":
+	case textOf(body["group"]) != "":
 		planned.Selector = search.GroupIDKey + ":" + textOf(body["group"])
 	default:
 		planned.Selector = textOf(body[it.kind.selector])

@@ -24,7 +24,7 @@ func Export(ctx context.Context, o Options, overwrite bool) (items int, err erro
 	s := newSession(ctx, o)
 	files := map[string][]byte{}
 	variables := []string{}
-	for _, k := range kinds {
+	for _, k := range kinds() {
 		if err := s.load(k); err != nil {
 			return 0, err
 		}

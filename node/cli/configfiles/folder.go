@@ -51,7 +51,7 @@ func kindOf(file string) *kind {
 	if !inFolder {
 		name, _, _ = strings.Cut(name, ".")
 	}
-	for _, k := range kinds {
+	for _, k := range kinds() {
 		if k.name == name && k.single != inFolder {
 			return k
 		}
@@ -97,7 +97,7 @@ func (s *session) readFolder(root fs.FS) (map[*kind][]*item, error) {
 
 func explainPlace(file string) string {
 	var places []string
-	for _, k := range kinds {
+	for _, k := range kinds() {
 		places = append(places, k.name)
 		if k.single {
 			places[len(places)-1] += ".yaml"

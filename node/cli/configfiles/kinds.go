@@ -7,16 +7,16 @@
 package configfiles
 
 import (
+	"slices"
 	"strings"
+	"sync"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/service/alarmrules"
-	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/dataout/subscriptions"
-	"dormouse/node/service/schedules"
 	"dormouse/node/service/wakeup"
 )
 
@@ -74,7 +74,9 @@ type attachment struct {
 }
 
 // kinds lists every kind after those to which it can refer. Items are saved in this order, and removed in reverse.
-var kinds = []*kind{
+var kinds = sync.OnceValue(func() []*kind { return slices.Concat(firstKinds, declaredKinds(), lastKinds) })
+
+var firstKinds = []*kind{
 	{
 		name: "groups", noun: "group", basic: true, fields: "path sameAs", texts: "path sameAs",
 		identify: identifyGroup, load: loadGroups, arrange: arrangeGroups,
@@ -132,20 +134,9 @@ var kinds = []*kind{
 		status: "status", texts: "name filter text field",
 		references: translateRule, prepare: prepareRule, review: reviewRules,
 	},
-	{
-		name: "reports", noun: "report", path: mail.ReportsPath, list: "reports", selector: "query",
-		fields:  "name type query every after timeZone format to includeUnknown paused",
-		status:  "pauseReason state lastPeriod lastSent lastError nextPeriod nextTime warnings",
-		texts:   "name after timeZone",
-		fromAPI: omitNotPaused, references: translateQuery, prepare: prepareReport, review: reviewReports,
-	},
-	{
-		name: "schedules", noun: "schedule", path: schedules.Path, list: "schedules", selector: "filter",
-		fields: "name command group filter includeUnknown cron timeZone maxDelay expiresAfter spacing paused",
-		status: "state reason groupPath editor nextRuns lastRun warnings",
-		texts:  "name command group filter cron timeZone maxDelay expiresAfter spacing",
-		load:   loadSchedules, fromAPI: omitNotPaused, references: translateSchedule, prepare: prepareSchedule, review: reviewSchedules,
-	},
+}
+
+var lastKinds = []*kind{
 	{
 		name: "retention", noun: "retention rule", path: platform.RetentionPath, list: platform.RetentionList, selector: "source",
 		fields: "dataType type fragmentType source maximumAge", status: "id self warning editable",

@@ -16,9 +16,7 @@ import (
 	"dormouse/internal/util/yamlfile"
 	"dormouse/node/api"
 	"dormouse/node/service/alarmrules"
-	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/dataout/subscriptions"
-	"dormouse/node/service/schedules"
 	"dormouse/node/service/wakeup"
 )
 
@@ -28,8 +26,6 @@ func TestTheTableKnowsEveryField(t *testing.T) {
 		"profiles":      jsonFields[profile.Profile](),
 		"subscriptions": append(jsonFields[subscriptions.Subscription](), jsonFields[subscriptions.Change]()...),
 		"rules":         jsonFields[alarmrules.Rule](),
-		"reports":       append(jsonFields[mail.Report](), jsonFields[mail.ReportChange]()...),
-		"schedules":     append(jsonFields[schedules.Schedule](), jsonFields[schedules.Change]()...),
 		"retention":     jsonFields[platform.RetentionRule](),
 		"waking":        append(jsonFields[wakeup.Settings](), jsonFields[wakeup.Change]()...),
 	} {

@@ -41,7 +41,7 @@ func NewPlan(ctx context.Context, o Options, prune bool) (*Plan, error) {
 		return nil, err
 	}
 	p := &Plan{s: s, prune: prune}
-	for _, k := range kinds {
+	for _, k := range kinds() {
 		err := s.load(k)
 		if statusOf(err) == http.StatusForbidden && !k.basic && !prune && len(wanted[k]) == 0 {
 			continue
@@ -65,7 +65,7 @@ func NewPlan(ctx context.Context, o Options, prune bool) (*Plan, error) {
 	case len(surplus) > 0:
 		s.notef("The server has items without a file (%d), such as the %s. Only --prune removes them.", len(surplus), surplus[0])
 	}
-	for _, k := range kinds {
+	for _, k := range kinds() {
 		if changes := p.changesOf(k); err == nil && k.review != nil && len(changes) > 0 {
 			err = k.review(s, changes)
 		}
@@ -173,7 +173,7 @@ func (s *session) noteChange(it, stored *item) {
 
 // listSurplus returns the server's items that have no file. Each comes before the items to which it can refer.
 func (s *session) listSurplus() (surplus []*item) {
-	for _, k := range kinds {
+	for _, k := range kinds() {
 		hasFile := map[string]bool{}
 		for _, it := range s.remaining[k.name] {
 			hasFile[it.name] = true

@@ -1,46 +1,9 @@
 package configfiles
 
 import (
-	"maps"
-	"net/http"
-	"strings"
-
 	"dormouse/internal/domain/search"
 	"dormouse/node/view"
 )
-
-// loadSchedules finds none on a node of a release that has no schedules, as happens during a rolling upgrade.
-func loadSchedules(s *session, k *kind) ([]object, error) {
-	list, err := s.list(k.path, k.list, nil)
-	if statusOf(err) == http.StatusNotFound {
-		return nil, nil
-	}
-	return list, err
-}
-
-func translateSchedule(body object, t *translator) {
-	translateRule(body, t) // both have the field "filter"
-	group := strings.TrimSpace(textOf(body["group"]))
-	if group == "" {
-		return
-	}
-	if t.to == toIDs && !strings.HasPrefix(group, unnamedPrefix) {
-		group = "/" + strings.TrimPrefix(group, "/")
-	}
-	body["group"] = t.convert("group", group)
-}
-
-func prepareSchedule(s *session, wanted, stored *item) error {
-	wanted.request = wanted.body
-	if err := s.checkSave(wanted); err != nil {
-		return err
-	}
-	maps.Copy(wanted.request, toObject(wanted.body)) // an omitted field would keep its old value
-	setDefault(wanted.request, "expiresAfter", "")
-	setDefault(wanted.request, "spacing", "")
-	resetIncludeUnknown(wanted, stored)
-	return nil
-}
 
 // reviewSchedules checks the groups of schedules, all of which must exist, and points out hazardous commands.
 func reviewSchedules(s *session, changes []*change) error {

@@ -46,22 +46,3 @@ func TestCacheFollowsDefinitionsAndSurvivesAFailure(t *testing.T) {
 	expect(api.ErrBusy, "old", api.ErrBusy)
 	expect(nil, "new", nil)
 }
-
-func TestResealReportsAConcurrentEdit(t *testing.T) {
-	g, put := newGroupWithSign(t)
-	_, err := signs.Reseal(t.Context(), g, []string{"acme"}, func(string, *Defined[string]) (bool, error) {
-		put("edited")
-		return true, nil
-	})
-	if !errors.Is(err, api.ErrConflict) {
-		t.Errorf("got %v, want a conflict", err)
-	}
-	count, err := signs.Reseal(t.Context(), g, []string{"acme"}, func(_ string, d *Defined[string]) (bool, error) {
-		d.Record += " and resealed"
-		return true, nil
-	})
-	d, _, _ := signs.Get(g, "acme", "exit")
-	if count != 1 || err != nil || d.Record != "edited and resealed" {
-		t.Errorf("got %d, %v and the record %q", count, err, d.Record)
-	}
-}

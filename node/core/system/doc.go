@@ -11,6 +11,7 @@
 //     replica has reached that position ([Group.Await]).
 //
 // To store a new type of definition, declare a [Kind] with its record type, a function that validates a
-// record, and the permission required for changes. The Kind provides Put, Remove, Get, Find and List, and
-// [Kind.Reseal] for records with encrypted fields. A [Cache] holds what a service derives from its definitions.
+// record, and the permission required for changes. The Kind provides Put, Remove, Get, Find and List.
+// It also declares what a restore does with the records, and which of their fields are encrypted. A [Cache] holds
+// what a service derives from its definitions. Package node/service/definitions adds routes and configuration files.
 package system

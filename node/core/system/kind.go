@@ -3,11 +3,14 @@ package system
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
+	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 
+	"dormouse/actors/nodeenv"
 	"dormouse/codec/format"
-	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -28,7 +31,15 @@ type kindRules struct {
 	earlyLimit int          // see Kind.LimitedBefore
 	fullFrom   format.Level // the level from which limit applies
 
+	record reflect.Type
+
 	redact func(quoted string) string // see Kind.Sealing; may be nil
+	// resealFields returns a record whose sealed fields have the current key, or nil if they had it already. It may be nil.
+	resealFields func(s nodeenv.Sealer, tenant, name string, value []byte) (json.RawMessage, error)
+
+	declaresRestore bool
+	pause           Pause
+	pauseStored     func(name string, stored []byte) ([]byte, error) // see Kind.PausedByRestore; may be nil
 }
 
 // MaxDefinition is the maximum size of a definition's JSON record, in bytes.
@@ -47,11 +58,13 @@ var kinds = map[string]*kindRules{}
 //   - most: the maximum number of definitions per tenant.
 //   - check: a function that validates a record. It must have no side effects. It is nil if the service
 //     validates its records before it stores them.
+//
+// Each kind must also declare what a restore does, with [Kind.PausedByRestore] or [Kind.KeptByRestore].
 func NewKind[T any](name string, needs access.Permissions, most int, check func(*T) error) *Kind[T] {
 	if kinds[name] != nil {
 		panic("system: there are two kinds " + name)
 	}
-	k := &Kind[T]{&kindRules{name: name, needs: needs, limit: most, check: func(record json.RawMessage) error {
+	k := &Kind[T]{&kindRules{name: name, needs: needs, limit: most, record: reflect.TypeFor[T](), check: func(record json.RawMessage) error {
 		var t T
 		err := json.Unmarshal(record, &t)
 		if err == nil && check != nil {
@@ -61,6 +74,30 @@ func NewKind[T any](name string, needs access.Permissions, most int, check func(
 	}}}
 	kinds[name] = k.kindRules
 	return k
+}
+
+// Name returns the name that stored keys and audit entries have.
+func (k *kindRules) Name() string { return k.name }
+
+// Needs returns the permissions required to change a definition.
+func (k *kindRules) Needs() access.Permissions { return k.needs }
+
+// Declaration says which life cycles a kind has declared, so that a test can find those that are missing.
+type Declaration struct {
+	Name            string
+	Record          reflect.Type
+	DeclaresRestore bool
+	IsPaused        bool // by a restore
+	HasSealedFields bool
+}
+
+// Declarations describes the kinds of all packages in the program, sorted by name.
+func Declarations() (list []Declaration) {
+	for _, name := range slices.Sorted(maps.Keys(kinds)) {
+		k := kinds[name]
+		list = append(list, Declaration{name, k.record, k.declaresRestore, k.pauseStored != nil, k.resealFields != nil})
+	}
+	return list
 }
 
 // LimitedBefore sets a lower limit for the definitions of a tenant, which applies below the given format level. It returns k.
@@ -120,6 +157,13 @@ func definitionPrefix(tenant, kind string) []byte {
 	return []byte(tenant + "\x00" + kind + "\x00")
 }
 
+// splitKey takes the key of a definition apart. The kind is nil for the other records of the class.
+func splitKey(key string) (tenant string, k *kindRules, name string) {
+	tenant, rest, _ := strings.Cut(key, "\x00")
+	kind, name, _ := strings.Cut(rest, "\x00")
+	return tenant, kinds[kind], name
+}
+
 const definitionVersion = 1
 
 // parse decodes a stored definition: a version byte, the revision as a varint, and the JSON.
@@ -141,25 +185,6 @@ func (k *Kind[T]) parse(name string, value []byte) (d Defined[T], err error) {
 func (k *Kind[T]) read(g *Group, tenant, name string, stored []byte) (Defined[T], error) {
 	value, _ := g.open(append(definitionPrefix(tenant, k.name), name...), stored) // see open
 	return k.parse(name, value)
-}
-
-// Rewrite edits a stored definition during the restore of a backup, when no [Group] is available. It decodes
-// the raw record (of wire.ClassDefinition), passes it to the function change, and returns the re-encoded
-// value with the same revision. It returns nil if the record is of another kind, or if that function returns
-// false.
-func (k *Kind[T]) Rewrite(key, value []byte, change func(*T) bool) ([]byte, error) {
-	_, rest, _ := strings.Cut(string(key), "\x00")
-	name, isOfKind := strings.CutPrefix(rest, k.name+"\x00")
-	if !isOfKind {
-		return nil, nil
-	}
-	sealed, value := sealedrecord.Cut(value)
-	d, err := k.parse(name, value)
-	if err != nil || !change(&d.Record) {
-		return nil, err
-	}
-	record, err := json.Marshal(d.Record)
-	return appendDefinition(sealedrecord.AppendHead(nil, sealed), d.Revision, record), err
 }
 
 // Get reads one definition of a tenant from this node's replica of the system group. found is false if

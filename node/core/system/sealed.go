@@ -1,11 +1,8 @@
 package system
 
 import (
-	"context"
 	"encoding/binary"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"regexp"
 	"strings"
 
@@ -13,8 +10,6 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
-	"dormouse/node/api"
-	"dormouse/node/api/access"
 )
 
 // A definition can have secrets in its strings, such as a token in a URL. It is then stored with these strings redacted,
@@ -106,61 +101,4 @@ func cutRevision(stored []byte) (revision uint64, record json.RawMessage) {
 	f.Byte()
 	revision = f.Uvarint()
 	return revision, f.Rest()
-}
-
-// Reseal encrypts the definitions of all tenants with the current seal key, and returns how many of them had an older key.
-func (g *Group) Reseal(ctx context.Context) (count int, err error) {
-	outdated := map[string]string{}
-	err = g.Scan(wire.ClassDefinition, nil, nil, false, func(key, value []byte) (bool, error) {
-		sealed, _ := sealedrecord.Cut(value)
-		if sealed != nil && !g.o.Door.Env.Seal.Current(sealed) {
-			outdated[string(key)] = string(value)
-		}
-		return true, nil
-	})
-	for key, stored := range outdated {
-		err = errors.Join(err, g.reseal(ctx, key, []byte(stored)))
-	}
-	return len(outdated), err
-}
-
-func (g *Group) reseal(ctx context.Context, key string, stored []byte) error {
-	tenant, rest, _ := strings.Cut(key, "\x00")
-	kind, name, _ := strings.Cut(rest, "\x00")
-	value, err := g.open([]byte(key), stored)
-	if err == nil {
-		revision, record := cutRevision(value)
-		_, err = g.Define(ctx, NodeIn(tenant), Edit{request: editRequest{Kind: kind, Name: name, Revision: revision, Record: record}})
-	}
-	hasChanged := errors.Is(err, api.ErrConflict) || errors.Is(err, api.ErrNotFound)
-	if err == nil || hasChanged {
-		return nil
-	}
-	return fmt.Errorf("system: cannot re-encrypt the URLs of the %s %q of tenant %s: %w", kind, name, tenant, err)
-}
-
-// Reseal re-encrypts the fields that a service has encrypted itself in the given tenants' definitions of this kind, and
-// returns the number of definitions that it changed. The function reseal encrypts the fields of one definition with the
-// current seal key, and reports whether any of them had an older key. It gets the tenant's name as the API shows it.
-//
-// A concurrent edit is an error, because that edit may have kept a field with the older key.
-func (k *Kind[T]) Reseal(ctx context.Context, g *Group, tenants []string, reseal func(tenant string, d *Defined[T]) (bool, error)) (count int, err error) {
-	for _, stored := range tenants {
-		tenant := access.Named(stored)
-		all, _, err := k.All(g, tenant, nil)
-		if err != nil {
-			return count, err
-		}
-		for name, d := range all {
-			changed, err := reseal(tenant, &d)
-			if err == nil && changed {
-				_, err = k.Put(ctx, g, NodeIn(tenant), name, d.Record, d.Revision)
-				count++
-			}
-			if err != nil && !errors.Is(err, api.ErrNotFound) {
-				return count, fmt.Errorf("system: cannot re-encrypt the secrets of the %s %q of tenant %s: %w", k.name, name, tenant, err)
-			}
-		}
-	}
-	return count, nil
 }

@@ -13,11 +13,9 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/traffic"
+	"dormouse/node/core/system"
 	"dormouse/node/ops/peers"
-	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/dataout/streams"
-	"dormouse/node/service/dataout/subscriptions"
-	"dormouse/node/service/schedules"
 )
 
 // adjustment is a function that a restore applies to every stored record of one type, for example to pause all
@@ -39,10 +37,7 @@ var adjustments = []adjustment{
 	{wire.ClassActive, (*restore).adjustOperation},
 	{wire.ClassJob, (*restore).adjustConnectorJob},
 	{wire.ClassBulk, (*restore).adjustBulkOperation},
-	{wire.ClassDefinition, (*restore).pauseSubscription},
-	{wire.ClassDefinition, (*restore).pauseReport},
-	{wire.ClassDefinition, (*restore).pauseSchedule},
-	{wire.ClassDefinition, (*restore).pauseWaking},
+	{wire.ClassDefinition, (*restore).pauseDefinition},
 	{wire.ClassWake, (*restore).endWakeRequest},
 	{wire.ClassRealtime, (*restore).adjustRealtimeSession},
 	{wire.ClassFirmware, (*restore).adjustFirmwareJob},
@@ -104,36 +99,18 @@ func (r *restore) forgetNodes(shard ids.Shard, key, value []byte) error {
 	return err
 }
 
-// pauseSubscription pauses a restored data forwarding subscription, so that a copy of a cluster does
-// not publish to the same targets as the original.
-func (r *restore) pauseSubscription(shard ids.Shard, key, value []byte) error {
-	paused, err := subscriptions.PauseRestored(key, value)
-	if paused != nil && err == nil {
-		r.batch(shard).Put(wire.ClassDefinition, key, paused)
-		r.counts.SubscriptionsPaused++
+// pauseDefinition pauses a restored definition, such as a subscription or a schedule, if its kind declares that.
+func (r *restore) pauseDefinition(shard ids.Shard, key, value []byte) error {
+	paused, counter, err := system.PauseRestored(key, value)
+	if paused == nil || err != nil {
+		return err
 	}
-	return err
-}
-
-// pauseReport pauses a restored report, so that a copy of a cluster sends no emails to the recipients of the
-// original.
-func (r *restore) pauseReport(shard ids.Shard, key, value []byte) error {
-	paused, err := mail.PauseRestored(key, value)
-	if paused != nil && err == nil {
-		r.batch(shard).Put(wire.ClassDefinition, key, paused)
-		r.counts.ReportsPaused++
+	r.batch(shard).Put(wire.ClassDefinition, key, paused)
+	if r.counts.DefinitionsPaused == nil {
+		r.counts.DefinitionsPaused = map[string]int{}
 	}
-	return err
-}
-
-// pauseSchedule pauses a restored schedule, so that a copy of a cluster does not repeat the commands of the original.
-func (r *restore) pauseSchedule(shard ids.Shard, key, value []byte) error {
-	paused, err := schedules.PauseRestored(key, value)
-	if paused != nil && err == nil {
-		r.batch(shard).Put(wire.ClassDefinition, key, paused)
-		r.counts.SchedulesPaused++
-	}
-	return err
+	r.counts.DefinitionsPaused[counter]++
+	return nil
 }
 
 // adjustRealtimeSession keeps a restored real-time session available to its client, regardless of the

@@ -3,6 +3,7 @@ package backup
 import (
 	"fmt"
 	"maps"
+	"reflect"
 	"testing"
 	"time"
 
@@ -80,7 +81,7 @@ func TestPartsAddUpToTheWhole(t *testing.T) {
 		maps.Copy(got, records)
 		gotCounts = gotCounts.withPart(counts)
 	}
-	if !maps.Equal(got, want) || gotCounts != wantCounts || gotCounts != (Restored{Sessions: 40, SessionsDropped: 20}) {
+	if !maps.Equal(got, want) || !reflect.DeepEqual(gotCounts, wantCounts) || !reflect.DeepEqual(gotCounts, Restored{Sessions: 40, SessionsDropped: 20}) {
 		t.Errorf("the parts have %d records and %+v; the whole has %d records and %+v", len(got), gotCounts, len(want), wantCounts)
 	}
 }

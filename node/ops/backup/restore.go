@@ -46,11 +46,9 @@ type Restored struct {
 	OperationsFailed int `json:"operationsFailed"`
 	BulkStopped      int `json:"bulkOperationsStopped"`
 
-	SubscriptionsPaused int `json:"subscriptionsPaused,omitempty"`
-	CampaignsPaused     int `json:"campaignsPaused,omitempty"`
-	ReportsPaused       int `json:"reportsPaused,omitempty"`
-	SchedulesPaused     int `json:"schedulesPaused,omitempty"`
-	WakingPaused        int `json:"wakingPaused,omitempty"` // the number of tenants
+	CampaignsPaused int `json:"campaignsPaused,omitempty"`
+	// DefinitionsPaused has a count for each system.Pause.Counter, which is a field of its own in JSON.
+	DefinitionsPaused map[string]int `json:",embed"`
 
 	TokensEnded               int `json:"tokensEnded,omitempty"` // API tokens, without sessions
 	UsersWithoutRecoveryCodes int `json:"usersWithoutRecoveryCodes,omitempty"`

@@ -3,20 +3,8 @@ package backup
 import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/codec/wire"
 	"dormouse/internal/domain/waking"
-	"dormouse/node/service/wakeup"
 )
-
-// pauseWaking pauses a restored webhook for waking, so that a copy of a cluster causes no costs.
-func (r *restore) pauseWaking(shard ids.Shard, key, value []byte) error {
-	paused, err := wakeup.PauseRestored(key, value)
-	if paused != nil && err == nil {
-		r.batch(shard).Put(wire.ClassDefinition, key, paused)
-		r.counts.WakingPaused++
-	}
-	return err
-}
 
 // endWakeRequest ends a restored request to wake a device, because the old cluster may have made the call after the backup.
 func (r *restore) endWakeRequest(shard ids.Shard, key, value []byte) error {

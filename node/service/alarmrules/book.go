@@ -21,9 +21,9 @@ import (
 // shelving periods (temporary alarm suppressions) and its floods (mass outages of devices). They are separate
 // records because they have different writers. See docs/formats/alarm-rules.md.
 var (
-	ruleKind  = system.NewKind[ruleRecord]("alarmRule", access.ProtocolWrite, alarmrule.MaxRules, nil).Showing(func(r *ruleRecord) any { return r.Rule })
-	shelfKind = system.NewKind[shelfRecord]("alarmRuleShelf", access.DataWrite, 2*alarmrule.MaxRules, nil)
-	floodKind = system.NewKind[floodRecord]("alarmRuleFlood", access.ProtocolWrite, 2*alarmrule.MaxRules, nil)
+	ruleKind  = system.NewKind[ruleRecord]("alarmRule", access.ProtocolWrite, alarmrule.MaxRules, nil).Showing(func(r *ruleRecord) any { return r.Rule }).KeptByRestore()
+	shelfKind = system.NewKind[shelfRecord]("alarmRuleShelf", access.DataWrite, 2*alarmrule.MaxRules, nil).KeptByRestore()
+	floodKind = system.NewKind[floodRecord]("alarmRuleFlood", access.ProtocolWrite, 2*alarmrule.MaxRules, nil).KeptByRestore()
 )
 
 type ruleRecord struct {

@@ -49,7 +49,7 @@ func (r *FilterResult) doubt(code, format string, args ...any) {
 
 // RequireConfirmation returns an error unless the request has confirmed all doubts.
 func (r FilterResult) RequireConfirmation(ctx context.Context) error {
-	return api.RequireConfirmation(ctx, r.effects()...)
+	return api.RequireConfirmation(ctx, r.Effects()...)
 }
 
 // Redacted returns the result for a user who may not search with the filters. It needs the same confirmations, but
@@ -61,7 +61,8 @@ func (r FilterResult) Redacted() (redacted FilterResult) {
 	return redacted
 }
 
-func (r FilterResult) effects() (list []platform.Effect) {
+// Effects returns the doubts as effects that need consent.
+func (r FilterResult) Effects() (list []platform.Effect) {
 	for _, code := range slices.Sorted(maps.Keys(r.doubts)) {
 		list = append(list, platform.Effect{
 			Code:    code,
@@ -81,7 +82,7 @@ func ConfirmFilter(ctx context.Context, find FilterFinder, filter string) (warni
 	}
 	c := checker{ctx: ctx, find: find, isCurrent: true}
 	found, err := c.search(1, validTerms(filter)...)
-	effects := result.effects()
+	effects := result.Effects()
 	switch {
 	case isRejected(err):
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
@@ -65,8 +66,8 @@ func (s *Service) checkPlan(by *access.Principal, plan api.ConfigPlan) error {
 	for _, it := range items {
 		use := s.useOf(it.Kind)
 		if use == nil || (use == retentionRules) != (it.Rule != nil) {
-			return api.RefuseField(api.ErrUnprocessable, "items", "the kind must be rules, mappings, schedules, reports, subscriptions "+
-				"or retention, and only the last has a rule.")
+			return api.RefuseField(api.ErrUnprocessable, "items", "the kind must be %s or retention, and only the last has a rule.",
+				strings.Join(s.plannedKinds(), ", "))
 		}
 		needs |= use.Needs
 	}
@@ -100,6 +101,16 @@ func relink(parents []ids.Object, l api.ConfigLink) []ids.Object {
 		return parents
 	}
 	return append(parents, l.Group)
+}
+
+// plannedKinds returns the kinds of the uses that a plan can have.
+func (s *Service) plannedKinds() (kinds []string) {
+	for _, u := range s.Selections.Uses() {
+		if u.Plan != nil {
+			kinds = append(kinds, u.Kind)
+		}
+	}
+	return kinds
 }
 
 // useOf returns the use that a plan calls by the given kind, or nil.

@@ -68,7 +68,7 @@ func checkRecord(r *record) error {
 }
 
 var kind = system.NewKind("decoder", access.ProtocolWrite, maxDecoders, checkRecord).Showing((*record).auditView).
-	Sealing(system.RedactHTTPPath)
+	Sealing(system.RedactHTTPPath).KeptByRestore().WithSealedFields(sealedFields)
 
 // checkName returns an error if a decoder name cannot be used as one segment of a URL path. Letters of
 // any alphabet are allowed.
@@ -346,34 +346,11 @@ func (s *Service) PlanRemoval(ctx context.Context, by *access.Principal, name st
 	return plan, func() error { return kind.Remove(ctx, s.o.Group, by, name, d.Revision) }, err
 }
 
-// Reseal re-encrypts, with the current key, all decoder secrets of the given tenants that are encrypted
-// with an old key. It returns the number of decoders that had such a secret.
-func (s *Service) Reseal(ctx context.Context, tenants []string) (count int, err error) {
-	return kind.Reseal(ctx, s.o.Group, tenants, func(tenant string, d *system.Defined[record]) (bool, error) {
-		isOld := s.hasOldSeal(d.Record.Secret) || s.hasOldSeal(d.Record.Authorization)
-		secretErr := s.sealAgain(&d.Record.Secret, secretAssociatedData(tenant, d.Name))
-		authorizationErr := s.sealAgain(&d.Record.Authorization, authorizationAssociatedData(tenant, d.Name))
-		return isOld, errors.Join(secretErr, authorizationErr)
-	})
-}
-
-// hasOldSeal reports whether a secret is present and is encrypted with a key other than the current
-// one.
-func (s *Service) hasOldSeal(sealed []byte) bool {
-	return sealed != nil && !s.o.Env.Seal.Current(sealed)
-}
-
-// sealAgain replaces *sealed by the same secret encrypted with the current key, if the secret is encrypted
-// with an old key. The argument place is the associated data for the authenticated encryption.
-func (s *Service) sealAgain(sealed *[]byte, place []byte) error {
-	if !s.hasOldSeal(*sealed) {
-		return nil
+func sealedFields(tenant string, d *system.Defined[record]) []system.SealedField {
+	return []system.SealedField{
+		{Value: &d.Record.Secret, Place: secretAssociatedData(tenant, d.Name)},
+		{Value: &d.Record.Authorization, Place: authorizationAssociatedData(tenant, d.Name)},
 	}
-	secret, err := s.o.Env.Seal.Open(nil, *sealed, place)
-	if err == nil {
-		*sealed = s.o.Env.Seal.Seal(nil, secret, place)
-	}
-	return err
 }
 
 // queueOf returns the identifier of the queue in which this tenant's values wait for the named decoder.

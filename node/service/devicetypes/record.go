@@ -65,8 +65,8 @@ func (m *mapping) UnmarshalJSON(b []byte) (err error) {
 // These variables declare the two kinds of stored records: object definitions and resource mappings. They
 // need no validation function, because the records are validated when they are decoded.
 var (
-	definitions = system.NewKind[definition]("deviceProtocol", access.ProtocolWrite, maxDefinitions, nil).Showing((*definition).shown)
-	mappings    = system.NewKind[mapping]("resourceMapping", access.ProtocolWrite, maxMappings, nil)
+	definitions = system.NewKind[definition]("deviceProtocol", access.ProtocolWrite, maxDefinitions, nil).Showing((*definition).shown).KeptByRestore()
+	mappings    = system.NewKind[mapping]("resourceMapping", access.ProtocolWrite, maxMappings, nil).KeptByRestore()
 )
 
 // mappingName returns the record name of a resource's mapping, which consists of object ID, object

@@ -29,7 +29,7 @@ type keptSecrets struct {
 	Resources []uint16 `json:"resources"`
 }
 
-var secretsKind = system.NewKind[keptSecrets]("secretResources", access.ProtocolWrite, maxDefinitions, nil)
+var secretsKind = system.NewKind[keptSecrets]("secretResources", access.ProtocolWrite, maxDefinitions, nil).KeptByRestore()
 
 func secretsName(object uint16) string { return strconv.Itoa(int(object)) }
 

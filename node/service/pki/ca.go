@@ -1,7 +1,6 @@
 package pki
 
 import (
-	"context"
 	"crypto"
 	"crypto/rand"
 	"crypto/x509"
@@ -35,7 +34,8 @@ const backdate = 24 * time.Hour
 var authorityKind = system.NewKind("certificate authority", access.TenantAdmin, 2, func(p *KeyPair) error {
 	_, err := p.Certificates()
 	return err
-}).Showing(func(p *KeyPair) any { return p.AuditView() })
+}).Showing(func(p *KeyPair) any { return p.AuditView() }).KeptByRestore().
+	WithSealedFields(func(_ string, d *system.Defined[KeyPair]) []system.SealedField { return d.Record.sealedFields() })
 
 // Authority is a certificate authority that the cluster operates, with its certificate and its
 // encrypted private key.
@@ -157,13 +157,4 @@ func sign(template, issuer *x509.Certificate, public crypto.PublicKey, key crypt
 		return nil, fmt.Errorf("ca: cannot sign a certificate for %q: %w", template.Subject, err)
 	}
 	return x509.ParseCertificate(der)
-}
-
-// Reseal re-encrypts the private keys of the given tenants' CAs with the current seal key, the key that
-// protects stored secrets. It returns the number of private keys that still used an old seal key. Tenant
-// names may be given in their stored form or as the API shows them.
-func (s AuthorityStore) Reseal(ctx context.Context, tenants []string) (count int, err error) {
-	return authorityKind.Reseal(ctx, s.Group, tenants, func(_ string, d *system.Defined[KeyPair]) (bool, error) {
-		return d.Record.Reseal(s.Env.Seal)
-	})
 }

@@ -14,7 +14,7 @@ import (
 	"dormouse/actors/nodeenv"
 	"dormouse/internal/util/pemfile"
 	"dormouse/node/api"
-	"dormouse/persistence/seal"
+	"dormouse/node/core/system"
 )
 
 // KeyPair is the stored form of a certificate chain that the cluster owns, together with its encrypted
@@ -76,22 +76,9 @@ func (p *KeyPair) OpenKey(s nodeenv.Sealer) (crypto.Signer, error) {
 	return pemfile.PrivateKey(der)
 }
 
-// Reseal re-encrypts the private key with the current seal key, the key that protects stored secrets. The
-// result changed is false if the private key was already encrypted with that seal key. It is also false if the
-// private key's own seal key is lost, so that an unusable key does not hold up a rotation of the seal keys.
-func (p *KeyPair) Reseal(s nodeenv.Sealer) (changed bool, err error) {
-	if s.Current(p.Key) {
-		return false, nil
-	}
-	der, err := s.Open(nil, p.Key, p.associatedData())
-	if errors.Is(err, seal.ErrKey) {
-		return false, nil
-	}
-	if err != nil {
-		return false, errOtherSealKey
-	}
-	p.Key = s.Seal(nil, der, p.associatedData())
-	return true, nil
+// sealedFields returns the private key. An unusable key does not hold up a rotation of the seal keys.
+func (p *KeyPair) sealedFields() []system.SealedField {
+	return []system.SealedField{{Value: &p.Key, Place: p.associatedData(), MayBeLost: true}}
 }
 
 // AuditView describes the certificate for the audit log, without the key.

@@ -53,7 +53,7 @@ var revocationKind = system.NewKind("certificateRevocation", access.TenantAdmin,
 		newest = append(newest, e.Serial)
 	}
 	return map[string]any{"entries": len(c.Entries), "newestSerials": newest}
-})
+}).KeptByRestore()
 
 var serialPattern = regexp.MustCompile(`^([0-9a-f]{1,64}|[0-9a-f]{1,2}(:[0-9a-f]{2}){1,31})$`)
 

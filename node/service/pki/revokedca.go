@@ -26,7 +26,7 @@ var revokedCAKind = system.NewKind("certificateOfRevokedCA", access.TenantAdmin,
 		return nil
 	}
 	return map[string]any{"subject": c.Subject.String()}
-})
+}).KeptByRestore()
 
 // revokedCAName returns the name of the revokedCA record for a certificate. All certificates of a CA share one record.
 func revokedCAName(c *x509.Certificate) string {

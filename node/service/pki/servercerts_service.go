@@ -37,7 +37,8 @@ var serverCertificatesKind = system.NewKind("server certificate", access.Platfor
 	view["server"] = r.Server
 	view["default"] = r.Default
 	return view
-})
+}).KeptByRestore().
+	WithSealedFields(func(_ string, d *system.Defined[serverRecord]) []system.SealedField { return d.Record.sealedFields() })
 
 // ServerCertificates reads and changes the server certificates. It is safe for concurrent use.
 type ServerCertificates struct {
@@ -176,12 +177,4 @@ func (s *ServerCertificates) ForHandshake(server Server, sni string) (*tls.Certi
 	}
 	c := set.Choose(server, sni, time.Now())
 	return c.tls, c.keyErr
-}
-
-// Reseal re-encrypts the server certificates' private keys with the current seal key, the key that protects
-// stored secrets. It returns the number of private keys that still used an old seal key.
-func (s *ServerCertificates) Reseal(ctx context.Context) (int, error) {
-	return serverCertificatesKind.Reseal(ctx, s.store.Group, []string{access.Management}, func(_ string, d *system.Defined[serverRecord]) (bool, error) {
-		return d.Record.Reseal(s.store.Env.Seal)
-	})
 }

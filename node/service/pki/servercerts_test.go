@@ -181,7 +181,7 @@ func TestKeysSurviveANewSealKey(t *testing.T) {
 		t.Error("a key opens without its seal key")
 	}
 	store.Env.Seal = catest.Ring(t, 2, 1)
-	if n := must(newService(store).Reseal(t.Context())) + must(store.Reseal(t.Context(), []string{access.Management})); n != 3 {
+	if n := must(store.Group.Reseal(t.Context())); n != 3 {
 		t.Errorf("%d keys are sealed again, want those of two servers and their CA", n)
 	}
 	store.Env.Seal = catest.Ring(t, 2)

@@ -57,7 +57,7 @@ var certificateKind = system.NewKind("trustedCertificate", access.TenantAdmin, m
 		shown["subject"] = c.Subject.String()
 	}
 	return shown
-})
+}).KeptByRestore()
 
 // Options configure a Service. All fields are required.
 type Options struct {

@@ -14,7 +14,7 @@ const maxProfiles = 100
 
 var kind = system.NewKind("device profile", access.InventoryWrite, maxProfiles, (*profile.Profile).Check).
 	Sealing(changelog.BlankURLs).
-	Showing(func(p *profile.Profile) any { return map[string]any{"source": p.Source, "values": len(p.Values)} })
+	Showing(func(p *profile.Profile) any { return map[string]any{"source": p.Source, "values": len(p.Values)} }).KeptByRestore()
 
 // Store implements api.Profiles. It is safe for concurrent use.
 type Store struct{ group *system.Group }

@@ -30,7 +30,7 @@ const (
 
 var revisionKind = system.NewKind("profile revision", access.OperationCreate, maxRevisions, (*desired.Revision).Check).
 	Sealing(changelog.BlankURLs).
-	Showing(func(r *desired.Revision) any { return map[string]any{"profile": r.Profile, "values": len(r.Values)} })
+	Showing(func(r *desired.Revision) any { return map[string]any{"profile": r.Profile, "values": len(r.Values)} }).KeptByRestore()
 
 // recordName returns the name under which a revision is stored. The number is padded with zeros, so
 // that the names sort in numeric order.

@@ -32,7 +32,7 @@ const (
 	ruleCacheTTL = 5 * time.Second
 )
 
-var kind = system.NewKind("retention rule", access.TenantAdmin, maxRules, func(r *rule) error { return r.Check() })
+var kind = system.NewKind("retention rule", access.TenantAdmin, maxRules, func(r *rule) error { return r.Check() }).KeptByRestore()
 
 // Stores gives access to the data that a change of retention can affect. Its functions take and return the names of
 // tenants, rather than their stored form.

@@ -1,7 +1,6 @@
 package schedules
 
 import (
-	"net/url"
 	"time"
 )
 
@@ -9,7 +8,7 @@ import (
 const Path = "/service/lwm2m-agent/schedules"
 
 // Address returns the address of one schedule in the API.
-func Address(name string) string { return Path + "/" + url.PathEscape(name) }
+func Address(name string) string { return Kind.Address(name) }
 
 // RunsAddress returns the address of a schedule's runs in the API.
 func RunsAddress(name string) string { return Address(name) + "/runs" }

@@ -11,7 +11,6 @@ import (
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/core/system"
 	"dormouse/node/service/campaigns"
 )
 
@@ -23,8 +22,6 @@ const (
 
 // ChangePermissions are those that a user needs to change or run any schedule. They are those of a bulk operation.
 const ChangePermissions = access.InventoryRead | access.OperationCreate
-
-var kind = system.NewKind[record]("schedule", ChangePermissions, maxSchedules, nil).Showing((*record).auditView)
 
 // record is the stored definition of a schedule.
 type record struct {
@@ -56,17 +53,13 @@ type restoreMark struct {
 
 const pausedByRestore = "The server was restored from a backup."
 
-// PauseRestored takes a wire.ClassDefinition record from a backup, and returns its value with the schedule paused. It
-// returns nil if the record is not a schedule or is already paused.
-func PauseRestored(key, value []byte) ([]byte, error) {
-	return kind.Rewrite(key, value, func(r *record) bool {
-		if r.isPaused() {
-			return false
-		}
-		r.PauseReason = pausedByRestore
-		r.Restore = restoreMark{r.Restore.Number + 1, r.Since}
-		return true
-	})
+func (r *record) pauseAfterRestore() bool {
+	if r.isPaused() {
+		return false
+	}
+	r.PauseReason = pausedByRestore
+	r.Restore = restoreMark{r.Restore.Number + 1, r.Since}
+	return true
 }
 
 func (r *record) isPaused() bool { return r.PauseReason != "" }

@@ -3,7 +3,6 @@ package schedules
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"math"
 	mathrand "math/rand/v2"
 
@@ -12,78 +11,43 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/core/system"
 	"dormouse/node/service/campaigns"
 	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/service/definitions"
 	"dormouse/node/service/groups"
 )
 
-// Review examines a valid definition whose command or devices are new, before it is stored. It returns warnings, or an
-// error if the request lacks a confirmation.
-type Review func(*Definition) (warnings []string, err error)
-
-// Create adds a schedule to the caller's tenant.
-func (s *Service) Create(ctx context.Context, by *access.Principal, c Change, review Review) (Schedule, error) {
-	if err := system.CheckName(c.Name); err != nil {
-		return Schedule{}, err
+// edit applies a request to a schedule. The caller becomes its editor, unless the request only pauses or resumes it.
+func (s *Service) edit(ctx context.Context, by *access.Principal, d *definition, c *Change) (none definitions.Review, err error) {
+	if d.IsNew() {
+		d.Record.ID = 1 + mathrand.Int64N(math.MaxInt64)
 	}
-	d := definition{tenant: by.Tenant}
-	d.Name = c.Name
-	d.Record.ID = 1 + mathrand.Int64N(math.MaxInt64)
-	warnings, err := s.edit(ctx, by, &d, &c, review)
-	if err == nil {
-		d.Revision, err = s.o.Group.Define(ctx, by, kind.Creating(d.Name, d.Record))
+	if d.IsNew() || !c.onlyPauses() {
+		return s.redefine(ctx, by, d, c)
 	}
-	if err != nil {
-		return Schedule{}, err
-	}
-	return s.showSaved(ctx, &d, warnings)
-}
-
-// Update changes the named schedule. The caller becomes its editor, unless the request only pauses or resumes it.
-func (s *Service) Update(ctx context.Context, by *access.Principal, name string, c Change, review Review) (Schedule, error) {
-	if c.Name != "" && c.Name != name {
-		return Schedule{}, invalid("name", "a schedule cannot be renamed. Create a new schedule instead.")
-	}
-	d, err := s.find(by.Tenant, name)
-	if err != nil {
-		return Schedule{}, err
-	}
-	var warnings []string
-	switch {
-	case !c.onlyPauses():
-		warnings, err = s.edit(ctx, by, &d, &c, review)
-	case *c.Paused:
-		d.Record.apply(&c, by.Actor(), s.now())
-	default: // resuming starts runs, so it needs the same permissions as RunNow
+	if !*c.Paused { // resuming starts runs, so it needs the same permissions as RunNow
 		err = by.Must(d.Record.permissions())
-		d.Record.apply(&c, by.Actor(), s.now())
 	}
-	if err == nil {
-		d.Revision, err = kind.Put(ctx, s.o.Group, by, name, d.Record, d.Revision)
-	}
-	if err != nil {
-		return Schedule{}, err
-	}
-	return s.showSaved(ctx, &d, warnings)
+	d.Record.apply(c, by.Actor(), s.now())
+	return none, err
 }
 
-// edit applies a request to d, validates the result, and makes the caller the editor. It checks the command against the
+// redefine applies a request to d, validates the result, and makes the caller the editor. It checks the command against the
 // devices only if one of the two changes. The times of a schedule can be changed although its group is gone.
-func (s *Service) edit(ctx context.Context, by *access.Principal, d *definition, c *Change, review Review) (warnings []string, err error) {
+func (s *Service) redefine(ctx context.Context, by *access.Principal, d *definition, c *Change) (none definitions.Review, err error) {
 	r := &d.Record
 	before := *r
 	r.apply(c, by.Actor(), s.now())
 	p, err := s.validate(by, &r.Definition, &before.Definition)
 	if err != nil {
-		return nil, err
+		return none, err
 	}
 	user, err := s.o.Users.Self(inspectorOf(by.Home, by.User))
 	if err != nil {
-		return nil, err
+		return none, err
 	}
 	r.Editor = editor{by.Home, by.User, user.Created}
-	names := s.binder(ctx, d.tenant)
+	names := s.Binder(ctx, d.Tenant)
 	omitsFilter := c.Filter == nil && r.Filter != ""
 	if omitsFilter { // another group may have taken a name that the stored text has
 		r.Filter = before.shown(names).Filter
@@ -97,34 +61,34 @@ func (s *Service) edit(ctx context.Context, by *access.Principal, d *definition,
 	obstacle, err := asObstacle(err)
 	switch {
 	case err != nil:
-		return nil, err
+		return none, err
 	case obstacle != "" && r.Group != "":
-		return nil, invalid("group", "The group %s does not exist.", r.Group)
+		return none, invalid("group", "The group %s does not exist.", r.Group)
 	case obstacle != "":
-		return nil, invalid("filter", "%s", obstacle)
+		return none, invalid("filter", "%s", obstacle)
 	}
 	obstacle, err = groupObstacle(names, r)
 	if err == nil && obstacle == "" && r.Groups == nil && !s.o.Selections.StoresBindings() {
-		err = r.saveGroups(ctx, names, s.bulk(d.tenant).Store())
+		err = r.saveGroups(ctx, names, s.bulk(d.Tenant).Store())
 	}
 	switch {
 	case err != nil, obstacle != "" && r.Command == before.Command:
-		return nil, err
+		return none, err
 	case obstacle != "":
-		return nil, invalid("command", "cannot be changed while the schedule is blocked. %s", obstacle)
+		return none, invalid("command", "cannot be changed while the schedule is blocked. %s", obstacle)
 	}
 	shown := r.shown(names)
 	p.selection.Filter = shown.Filter
-	err = s.checkSpacing(ctx, d.tenant, &p)
+	err = s.checkSpacing(ctx, d.Tenant, &p)
 	if err != nil || isSame && r.Command == before.Command && r.IncludeUnknown == before.IncludeUnknown {
-		return nil, err
+		return none, err
 	}
 	prototype := p.request(d.Name, s.now()).Prototype
-	_, err = s.bulk(d.tenant).Store().CheckOperation(ctx, prototype, func(sample campaigns.Selector) error { return sample.Run(ctx, &p.selection) })
+	_, err = s.bulk(d.Tenant).Store().CheckOperation(ctx, prototype, func(sample campaigns.Selector) error { return sample.Run(ctx, &p.selection) })
 	if err != nil {
-		return nil, err
+		return none, err
 	}
-	return review(&shown)
+	return definitions.Review{Operation: shown.Prototype(), Filter: shown.Filter, IncludeUnknown: shown.IncludeUnknown}, nil
 }
 
 // validate checks everything about a definition that does not depend on the tenant's devices and groups. The
@@ -182,37 +146,22 @@ func (s *Service) checkCommand(tenant, text string) error {
 	return nil
 }
 
-// CheckSave validates the complete definition of a schedule, and stores nothing. Its groups need not exist yet.
-func (s *Service) CheckSave(_ context.Context, by *access.Principal, name string, c Change) (result api.ConfigResult, err error) {
-	if err := system.CheckName(name); err != nil {
-		return result, err
-	}
-	stored, _, err := kind.Get(s.o.Group, by.Tenant, name)
+// check implements definitions.Rules.Check.
+func (s *Service) check(_ context.Context, by *access.Principal, name string, c *Change) (Schedule, error) {
+	stored, _, err := Kind.Stored.Get(s.o.Group, by.Tenant, name)
 	if err != nil {
-		return result, err
+		return Schedule{}, err
 	}
 	var r record
-	r.apply(&c, by.Actor(), s.now())
+	r.apply(c, by.Actor(), s.now())
 	_, err = s.validate(by, &r.Definition, &stored.Record.Definition)
-	if err == nil {
-		result.Item, err = json.Marshal(Schedule{Name: name, Definition: r.Definition, Paused: r.isPaused()})
-	}
-	return result, err
-}
-
-// Remove deletes the named schedule. Soon afterwards, its waiting commands are cancelled and its history is deleted.
-func (s *Service) Remove(ctx context.Context, by *access.Principal, name string) error {
-	d, err := s.find(by.Tenant, name)
-	if err != nil {
-		return err
-	}
-	return kind.Remove(ctx, s.o.Group, by, name, d.Revision)
+	return Schedule{Name: name, Definition: r.Definition, Paused: r.isPaused()}, err
 }
 
 // RunNow starts a run in addition to those of the calendar, even if the schedule is paused. A second call with the same
 // idempotency key returns the run of the first.
 func (s *Service) RunNow(ctx context.Context, by *access.Principal, name string, key api.IdempotencyKey) (Run, error) {
-	d, err := s.find(by.Tenant, name)
+	d, err := s.Find(by.Tenant, name)
 	if err == nil {
 		err = by.Must(d.Record.permissions())
 	}
@@ -222,11 +171,11 @@ func (s *Service) RunNow(ctx context.Context, by *access.Principal, name string,
 	if key.IsZero() { // the call between nodes may be repeated
 		key = api.NewIdempotencyKey(Path, rand.Text(), nil)
 	}
-	run, err := startRun.Call(ctx, s, startArgs{s.addressOf(d.tenant, name), by.Actor(), key})
+	run, err := startRun.Call(ctx, s, startArgs{s.addressOf(d.Tenant, name), by.Actor(), key})
 	if err != nil {
 		return Run{}, err
 	}
-	jobs := s.bulk(d.tenant).Store()
+	jobs := s.bulk(d.Tenant).Store()
 	j, err := jobs.ReadJob(jobs.State, run.BulkOperation)
 	if err == nil { // the run has started in any case
 		j = jobs.Await(ctx, j, func(j *campaigns.Job) bool { return j.Step() == campaigns.Selecting })

@@ -26,7 +26,7 @@ func (s *Service) editorObstacle(d *definition) (string, error) {
 	home, homeErr := s.o.Users.Tenant(inspector, e.Home)
 	err := errors.Join(userErr, homeErr)
 	grantErr := s.o.Users.CheckGrants(&user)
-	rights, actErr := access.Act(&user, d.tenant, access.AllPermissions)
+	rights, actErr := access.Act(&user, d.Tenant, access.AllPermissions)
 	var problem string
 	switch missing := d.Record.permissions() &^ rights.Permissions; {
 	case errors.Is(err, api.ErrNotFound), err == nil && !user.Created.Equal(e.Created):
@@ -74,10 +74,10 @@ func (s *Service) obstacleOf(d *definition, names *selections.Binder) (string, e
 // reach all devices. It leaves out a schedule that it cannot check, because the overview must work while a part of the
 // cluster does not.
 func (s *Service) Blocked(ctx context.Context, tenant string) (blocked []api.BlockedSchedule, err error) {
-	list, err := s.definitions(tenant)
+	list, err := s.Entries(tenant)
 	ctx, cancel := context.WithTimeout(ctx, showTimeout)
 	defer cancel()
-	names := s.binder(ctx, tenant)
+	names := s.Binder(ctx, tenant)
 	for _, d := range list {
 		_, parseErr := d.Record.parse()
 		if d.Record.PauseReason == pausedByRestore {

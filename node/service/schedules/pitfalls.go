@@ -36,11 +36,11 @@ type Misleading struct{ Tenant, Name, Advice string }
 func (s *Service) Misleading() (found []Misleading, err error) {
 	tenants, err := s.o.Tenants()
 	for _, tenant := range tenants {
-		list, listErr := s.definitions(access.Named(tenant))
+		list, listErr := s.Entries(access.Named(tenant))
 		err = cmp.Or(err, listErr)
 		for _, d := range list {
 			if advice := cronPitfall(d.Record.Cron); advice != "" {
-				found = append(found, Misleading{d.tenant, d.Name, advice})
+				found = append(found, Misleading{d.Tenant, d.Name, advice})
 			}
 		}
 	}

@@ -53,7 +53,7 @@ func (s *Service) loadDefinitions() error {
 	}
 	byHome := map[ids.Shard][]definition{}
 	for _, tenant := range tenants {
-		list, err := s.definitions(access.Named(tenant))
+		list, err := s.Entries(access.Named(tenant))
 		if err != nil {
 			return err
 		}
@@ -74,7 +74,7 @@ func (s *Service) runDue(ctx context.Context, at owner.Here) (next time.Time, fa
 	list := (*byHome)[at.Shard()]
 	failed = s.forgetRemoved(ctx, at, list)
 	for _, d := range list {
-		if s.o.Suspended()[access.Stored(d.tenant)] {
+		if s.o.Suspended()[access.Stored(d.Tenant)] {
 			continue
 		}
 		due, err := s.catchUp(ctx, at, &d)
@@ -94,7 +94,7 @@ func (s *Service) runDue(ctx context.Context, at owner.Here) (next time.Time, fa
 func (s *Service) catchUp(ctx context.Context, at owner.Here, cached *definition) (next time.Time, err error) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	h := s.localHistory(cached.tenant, cached.Record.ID)
+	h := s.localHistory(cached.Tenant, cached.Record.ID)
 	when, err := cached.Record.parse()
 	if err == nil {
 		err = s.rewind(ctx, at, h)
@@ -124,7 +124,7 @@ func (s *Service) advance(ctx context.Context, at owner.Here, h history, cached 
 	if err != nil {
 		return p, err
 	}
-	c, err := s.readCurrent(ctx, cached.tenant, cached.Name)
+	c, err := s.readCurrent(ctx, cached.Tenant, cached.Name)
 	if errors.Is(err, api.ErrNotFound) || err == nil && c.Record.ID != h.id {
 		return p, nil
 	}

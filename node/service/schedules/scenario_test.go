@@ -192,9 +192,9 @@ func TestResumingNeedsThePermissionsOfTheFilter(t *testing.T) {
 	scenario(t, func(w *world) {
 		w.create(nightly("/3/0/9:<20"))
 		bob := &access.Principal{Tenant: tenant, Home: tenant, User: "bob", Permissions: schedules.ChangePermissions}
-		_, err := w.schedules.Update(w.Context(), bob, "night", schedules.Change{Paused: new(true)}, accept)
+		err := w.tryUpdate(bob, schedules.Change{Paused: new(true)})
 		w.ok(err)
-		_, err = w.schedules.Update(w.Context(), bob, "night", schedules.Change{Paused: new(false)}, accept)
+		err = w.tryUpdate(bob, schedules.Change{Paused: new(false)})
 		if !errors.Is(err, access.ErrForbidden) || !w.get().Paused {
 			t.Errorf("resuming without the permission to read data returns %v", err)
 		}
@@ -279,7 +279,7 @@ func TestRunsThatEndBeforeTheirLastDevice(t *testing.T) {
 			c.ExpiresAfter = &expiresAfter
 			w.create(c)
 			w.addMeter("c")
-			_, err := w.schedules.Update(w.Context(), ann, "night", c, accept)
+			err := w.tryUpdate(ann, c)
 			if !errors.Is(err, api.ErrUnprocessable) || !strings.Contains(err.Error(), "only 2 devices") {
 				t.Errorf("saving the schedule for three devices returns %v", err)
 			}
@@ -326,7 +326,7 @@ func TestRejectedDefinitions(t *testing.T) {
 		} {
 			c := nightly("*")
 			change(&c)
-			_, err := w.schedules.Create(w.Context(), ann, c, accept)
+			err := w.tryCreate(ann, c)
 			if !errors.Is(err, api.ErrUnprocessable) || !strings.Contains(err.Error(), want) {
 				t.Errorf("%q is not in the error %v", want, err)
 			}
@@ -349,7 +349,7 @@ func TestAStoredScheduleKeepsItsMisleadingTimes(t *testing.T) {
 	scenario(t, func(w *world) {
 		c := nightly("*")
 		c.Cron = new("0 */48 * * *")
-		_, err := w.schedules.Create(w.Context(), ann, c, accept)
+		err := w.tryCreate(ann, c)
 		if !errors.Is(err, api.ErrUnprocessable) || !strings.Contains(err.Error(), "selects only 0") {
 			t.Errorf("a new schedule gets the error %v", err)
 		}
@@ -371,7 +371,7 @@ func TestAStoredScheduleKeepsItsMisleadingTimes(t *testing.T) {
 		if err != nil || len(found) != 1 || found[0].Name != "night" || found[0].Tenant != tenant {
 			t.Errorf("the misleading schedules are %+v: %v", found, err)
 		}
-		_, err = w.schedules.Update(w.Context(), ann, "night", schedules.Change{Cron: new("*/90 * * * *")}, accept)
+		err = w.tryUpdate(ann, schedules.Change{Cron: new("*/90 * * * *")})
 		if !errors.Is(err, api.ErrUnprocessable) {
 			t.Errorf("other misleading times get the error %v", err)
 		}
@@ -388,7 +388,7 @@ func TestSevenForSundayWaitsForTheUpgrade(t *testing.T) {
 		w.start()
 		c := nightly("*")
 		c.Cron = new("0 3 * * 7")
-		if _, err := w.schedules.Create(w.Context(), ann, c, accept); !errors.Is(err, format.ErrUpgrade) {
+		if err := w.tryCreate(ann, c); !errors.Is(err, format.ErrUpgrade) {
 			t.Errorf("the error is %v", err)
 		}
 		isFinalized.Store(true)

@@ -9,35 +9,9 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
-	"dormouse/node/api/access"
-	"dormouse/node/core/system"
 	"dormouse/node/service/campaigns"
 	"dormouse/node/service/selections"
 )
-
-func (s *Service) declareSelections() *selections.Use {
-	return s.o.Selections.Declare(selections.Use{
-		Kind: api.ConfigSchedules, Noun: "schedule", Needs: access.OperationRead, List: s.listSelections,
-		Plan: func(it api.ConfigItem) selections.Item {
-			return selections.Item{Selections: search.Selections{{Text: it.Selector, Mode: search.Act}}}
-		},
-	})
-}
-
-func (s *Service) listSelections(_ context.Context, tenant string) (items []selections.Item, err error) {
-	list, err := s.definitions(access.Named(tenant))
-	for _, d := range list {
-		items = append(items, selections.Item{
-			Name: d.Name, Selections: search.Selections{d.Record.selection()},
-			Store: func(ctx context.Context, b selections.Binding) error {
-				d.Record.setBinding(b)
-				_, err := kind.Put(ctx, s.o.Group, system.NodeIn(tenant), d.Name, d.Record, d.Revision)
-				return err
-			},
-		})
-	}
-	return items, err
-}
 
 // savedGroup is how a schedule of format level 8 stores a group that must still exist for it to run.
 type savedGroup struct {
@@ -66,10 +40,6 @@ func (r *record) selection() search.Selection {
 func (r *record) setBinding(b selections.Binding) {
 	r.Selections = b.Selections
 	r.Groups = nil
-}
-
-func (s *Service) binder(ctx context.Context, tenant string) *selections.Binder {
-	return s.use.In(ctx, access.Stored(tenant))
 }
 
 // bind binds the selection of a schedule that is being saved in place of the record before. The result isSame is true if the

@@ -10,6 +10,7 @@ import (
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
 	"dormouse/node/service/campaigns"
+	"dormouse/node/service/definitions"
 	"dormouse/node/service/selections"
 )
 
@@ -33,25 +34,21 @@ type Options struct {
 
 // Service manages and runs the schedules of all tenants. Its methods are safe for concurrent use.
 type Service struct {
+	*definitions.Collection[record, Change, Schedule]
 	o      Options
 	door   *owner.Door
 	runner *owner.Runner
-	use    *selections.Use
 	// byHome holds the schedules of all tenants by their home shards, as they were at most watchEvery ago.
 	byHome atomic.Pointer[map[ids.Shard][]definition]
 }
 
-// definition is a stored schedule with the name of its tenant, as the API shows it.
-type definition struct {
-	system.Defined[record]
-	tenant string
-}
+type definition = definitions.Entry[record]
 
 // New returns a Service. It starts no run on schedule until Run is called.
 func New(o Options) *Service {
 	s := &Service{o: o}
 	s.door, _ = o.Bulk.Door()
-	s.use = s.declareSelections()
+	s.Collection = Kind.Open(o.Group, o.Selections, definitions.Rules[record, Change, Schedule]{Edit: s.edit, Check: s.check, Show: s.show})
 	s.runner = s.door.NewRunner("cannot yet start or record the runs of schedules that are due", s.runDue)
 	return s
 }
@@ -73,27 +70,13 @@ func (s *Service) bulk(tenant string) *campaigns.Service { return s.o.Bulk.In(ac
 
 // historyOf returns the history of a schedule for reading on any node.
 func (s *Service) historyOf(d *definition) history {
-	jobs := s.bulk(d.tenant).Store()
+	jobs := s.bulk(d.Tenant).Store()
 	return history{jobs, jobs.State, d.Record.ID}
 }
 
 // localHistory returns the history of a schedule for the leader of its home shard.
 func (s *Service) localHistory(tenant string, id int64) history {
 	return history{s.bulk(tenant).Store(), s.door.Env.State, id}
-}
-
-func (s *Service) find(tenant, name string) (definition, error) {
-	d, err := kind.Find(s.o.Group, tenant, name, "The schedule %.80q does not exist.")
-	return definition{d, tenant}, err
-}
-
-// definitions returns a tenant's schedules, sorted by name.
-func (s *Service) definitions(tenant string) (list []definition, err error) {
-	defined, err := kind.List(s.o.Group, tenant, "", maxSchedules)
-	for _, d := range defined {
-		list = append(list, definition{d, tenant})
-	}
-	return list, err
 }
 
 // RemoveTenant deletes the progress and the runs of a tenant's schedules. It takes the stored form of the tenant's name.

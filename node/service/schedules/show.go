@@ -23,38 +23,11 @@ const (
 	showTimeout = 2 * time.Second
 )
 
-// Get returns a tenant's schedule with its state.
-func (s *Service) Get(ctx context.Context, tenant, name string) (Schedule, error) {
-	d, err := s.find(tenant, name)
-	if err != nil {
-		return Schedule{}, err
-	}
-	return s.showSaved(ctx, &d, nil)
-}
-
-// List returns a tenant's schedules with their states, sorted by name.
-func (s *Service) List(ctx context.Context, tenant string) ([]Schedule, error) {
-	defined, err := s.definitions(tenant)
-	if err != nil {
-		return nil, err
-	}
-	return s.show(ctx, tenant, defined...)
-}
-
-func (s *Service) showSaved(ctx context.Context, d *definition, warnings []string) (Schedule, error) {
-	list, err := s.show(ctx, d.tenant, *d)
-	if err != nil {
-		return Schedule{}, err
-	}
-	list[0].Warnings = append(warnings, list[0].Warnings...)
-	return list[0], nil
-}
-
 // show turns a failure to read the state into a warning, so that a schedule can be paused while shards are unavailable.
-func (s *Service) show(ctx context.Context, tenant string, defined ...definition) ([]Schedule, error) {
+func (s *Service) show(ctx context.Context, tenant string, defined []definition) ([]Schedule, error) {
 	ctx, cancel := context.WithTimeout(ctx, showTimeout)
 	defer cancel()
-	names := s.binder(ctx, tenant)
+	names := s.Binder(ctx, tenant)
 	list := make([]Schedule, len(defined))
 	for i, d := range defined {
 		when, err := d.Record.parse()
@@ -134,7 +107,7 @@ func (s *Service) addRuns(ctx context.Context, one *Schedule, d *definition, whe
 
 // Runs returns one page of a schedule's runs, newest first. It supports paging only by cursor.
 func (s *Service) Runs(ctx context.Context, tenant, name string, page api.Page) (list api.List[Run], err error) {
-	d, err := s.find(tenant, name)
+	d, err := s.Find(tenant, name)
 	if err != nil {
 		return list, err
 	}

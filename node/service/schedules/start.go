@@ -44,7 +44,7 @@ type checkedRecord struct {
 
 func (s *Service) readAtLeader(ctx context.Context, at owner.Here, _ *access.Principal, a *address) (got checkedRecord, err error) {
 	err = s.o.Group.Turn(ctx, at, nil, func(*system.Change) error {
-		d, err := s.find(a.Tenant, a.Name)
+		d, err := s.Find(a.Tenant, a.Name)
 		if err == nil {
 			got.Record = d.Record
 			got.Obstacle, err = s.editorObstacle(&d)
@@ -56,7 +56,7 @@ func (s *Service) readAtLeader(ctx context.Context, at owner.Here, _ *access.Pri
 
 func (s *Service) listAtLeader(ctx context.Context, at owner.Here, _ *access.Principal, tenant *string) (existing []int64, err error) {
 	err = s.o.Group.Turn(ctx, at, nil, func(*system.Change) error {
-		list, err := s.definitions(*tenant)
+		list, err := s.Entries(*tenant)
 		for _, d := range list {
 			existing = append(existing, d.Record.ID)
 		}
@@ -77,7 +77,7 @@ func (s *Service) readCurrent(ctx context.Context, tenant, name string) (*curren
 	if err != nil {
 		return nil, err
 	}
-	c := &current{definition: definition{system.Defined[record]{Name: name, Record: got.Record}, tenant}, obstacle: got.Obstacle}
+	c := &current{definition: definition{Name: name, Record: got.Record, Tenant: tenant}, obstacle: got.Obstacle}
 	c.plan, err = c.Record.parse()
 	return c, err
 }
@@ -85,7 +85,7 @@ func (s *Service) readCurrent(ctx context.Context, tenant, name string) (*curren
 // checkGroups sets the obstacle of a schedule that has lost a group, unless it has another obstacle. It also gives the filter of
 // the next run the current names of its groups.
 func (s *Service) checkGroups(ctx context.Context, c *current) (err error) {
-	names := s.binder(ctx, c.tenant)
+	names := s.Binder(ctx, c.Tenant)
 	if c.obstacle == "" {
 		c.obstacle, err = groupObstacle(names, &c.Record)
 	}

@@ -19,6 +19,7 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
 	"dormouse/node/service/campaigns"
+	"dormouse/node/service/definitions"
 	"dormouse/node/service/fleet/fleettest"
 	"dormouse/node/service/schedules"
 	"dormouse/node/service/selections/selectionstest"
@@ -80,7 +81,7 @@ func (w *world) install(backup *storetest.Store) {
 				if class != wire.ClassDefinition {
 					return nil
 				}
-				paused, err := schedules.PauseRestored(key, value)
+				paused, _, err := system.PauseRestored(key, value)
 				if paused != nil {
 					w.node.Store.Put(shard, class, key, paused)
 				}
@@ -217,7 +218,20 @@ func (w *world) removeGroup(id ids.Object) {
 	w.ok(w.node.Fleet.DeleteObject(w.Context(), id, keepMembers))
 }
 
-func accept(*schedules.Definition) ([]string, error) { return nil, nil }
+func (w *world) tryCreate(by *access.Principal, c schedules.Change) error {
+	return w.save(w.schedules.DraftNew(w.Context(), by, c))
+}
+
+func (w *world) tryUpdate(by *access.Principal, c schedules.Change) error {
+	return w.save(w.schedules.DraftChange(w.Context(), by, "night", c))
+}
+
+func (w *world) save(draft definitions.Draft[schedules.Schedule], err error) error {
+	if err == nil {
+		_, err = draft.Save(w.Context(), nil)
+	}
+	return err
+}
 
 // nightly returns the schedule "night", which runs at 02:30 in Berlin. Its commands outlast the next run.
 func nightly(filter string) schedules.Change {
@@ -228,14 +242,12 @@ func nightly(filter string) schedules.Change {
 
 func (w *world) create(c schedules.Change) {
 	w.Helper()
-	_, err := w.schedules.Create(w.Context(), ann, c, accept)
-	w.ok(err)
+	w.ok(w.tryCreate(ann, c))
 }
 
 func (w *world) update(c schedules.Change) {
 	w.Helper()
-	_, err := w.schedules.Update(w.Context(), ann, "night", c, accept)
-	w.ok(err)
+	w.ok(w.tryUpdate(ann, c))
 }
 
 func (w *world) get() schedules.Schedule {

@@ -27,7 +27,7 @@ type record struct {
 var defaultsKind = system.NewKind("deviceDefault", access.TenantAdmin, len(endpoint.Defaultable), func(r *record) error {
 	_, err := Canonical(r.Name, r.Value)
 	return err
-})
+}).KeptByRestore()
 
 // Canonical validates the default value of a device setting, by the same rules as a value entered for a
 // single device. It returns the value as it would appear in the device's inventory JSON. It returns nil for

@@ -15,7 +15,7 @@ const (
 	maxValue   = 16 << 10 // bytes
 )
 
-var optionKind = system.NewKind("tenant option", access.TenantAdmin, maxOptions, check)
+var optionKind = system.NewKind("tenant option", access.TenantAdmin, maxOptions, check).KeptByRestore()
 
 func check(o *api.Option) error {
 	switch {

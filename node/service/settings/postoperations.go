@@ -40,7 +40,7 @@ const postOperationsName = "all" // the name of a tenant's only record
 var postOperationsKind = system.NewKind("postOperations", access.DeviceAdmin|access.OperationCreate, 1, checkPostOperations).
 	Showing(func(r *postOperationsRecord) any {
 		return postOperationsRecord{Text: command.Blank(r.Text, model.Core().WithSecrets(r.Secrets))}
-	})
+	}).KeptByRestore().WithSealedFields(sealedCommands)
 
 func checkPostOperations(r *postOperationsRecord) error {
 	switch {

@@ -1,7 +1,6 @@
 package settings
 
 import (
-	"context"
 	"fmt"
 
 	"dormouse/actors/changelog"
@@ -40,18 +39,6 @@ func (p PostOperations) textOf(tenant string, r *postOperationsRecord) (string, 
 	return string(text), nil
 }
 
-// Reseal encrypts the post-registration commands of the given tenants with the current seal key. It returns the number of
-// tenants whose commands had an older key.
-func (p PostOperations) Reseal(ctx context.Context, tenants []string) (count int, err error) {
-	return postOperationsKind.Reseal(ctx, p.Group, tenants, func(tenant string, d *system.Defined[postOperationsRecord]) (bool, error) {
-		if d.Record.Sealed == nil || p.Env.Seal.Current(d.Record.Sealed) {
-			return false, nil
-		}
-		text, err := p.textOf(tenant, &d.Record)
-		if err != nil {
-			return false, err
-		}
-		d.Record.Sealed = p.Env.Seal.Seal(nil, []byte(text), postOperationsPlace(tenant))
-		return true, nil
-	})
+func sealedCommands(tenant string, d *system.Defined[postOperationsRecord]) []system.SealedField {
+	return []system.SealedField{{Value: &d.Record.Sealed, Place: postOperationsPlace(tenant)}}
 }

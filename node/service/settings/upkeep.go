@@ -31,8 +31,8 @@ const (
 )
 
 var (
-	sweepKind = system.NewKind[sweepRecord]("operationSweep", access.DeviceAdmin, 1, nil)
-	asideKind = system.NewKind[api.Aside]("problemAside", access.InventoryWrite, maxAsides, nil)
+	sweepKind = system.NewKind[sweepRecord]("operationSweep", access.DeviceAdmin, 1, nil).KeptByRestore()
+	asideKind = system.NewKind[api.Aside]("problemAside", access.InventoryWrite, maxAsides, nil).KeptByRestore()
 )
 
 // FailsStarvedOperations reports whether a tenant's starved operations, which have been EXECUTING for too long, are

@@ -41,7 +41,9 @@ var kind = system.NewKind[record](KindName, access.TenantAdmin, 1, nil).Showing(
 		Webhook
 		SecretsVersion string `json:"secretsVersion"`
 	}{r.Webhook, api.SecretsVersion(r.Sealed)}
-})
+}).WithSealedFields(sealedFields).PausedByRestore(system.Pause{
+	Counter: "wakingPaused", Summary: "Waking devices: paused in %s; you can continue it with dormouse waking resume",
+}, (*record).pauseAfterRestore)
 
 // load returns a tenant's webhook. If the tenant has none, the revision is 0 and the record has the defaults.
 func (s *Service) load(tenant string) (system.Defined[record], error) {
@@ -284,28 +286,13 @@ func (s *Service) openSecrets(tenant string, r *record) (secrets map[string]stri
 	return secrets, nil
 }
 
-// Reseal encrypts the secrets of the tenants' webhooks with the current seal key, and returns how many webhooks had an
-// older key.
-func (s *Service) Reseal(ctx context.Context, tenants []string) (int, error) {
-	return kind.Reseal(ctx, s.o.Group, tenants, func(tenant string, d *system.Defined[record]) (bool, error) {
-		if d.Record.Sealed == nil || s.env.Seal.Current(d.Record.Sealed) {
-			return false, nil
-		}
-		secrets, err := s.openSecrets(tenant, &d.Record)
-		if err == nil {
-			d.Record.Sealed = s.sealSecrets(tenant, secrets)
-		}
-		return err == nil, err
-	})
+func sealedFields(tenant string, d *system.Defined[record]) []system.SealedField {
+	return []system.SealedField{{Value: &d.Record.Sealed, Place: associatedData(tenant)}}
 }
 
-// PauseRestored returns the paused form of a restored record of wire.ClassDefinition. It returns nil unless the record is
-// a webhook that is turned on.
-func PauseRestored(key, value []byte) ([]byte, error) {
-	return kind.Rewrite(key, value, func(r *record) bool {
-		wasOn := !r.Paused
-		r.Paused = true
-		r.IsRestored = true
-		return wasOn
-	})
+func (r *record) pauseAfterRestore() bool {
+	wasOn := !r.Paused
+	r.Paused = true
+	r.IsRestored = true
+	return wasOn
 }

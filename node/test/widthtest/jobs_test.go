@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"os"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,6 +13,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"dormouse/node/admin"
+	"dormouse/node/service/definitions"
 	"dormouse/node/ui"
 )
 
@@ -67,9 +70,14 @@ func readYAML[T any](tb testing.TB, name string) (content T) {
 }
 
 // readUntimed returns the routes, commands and pages for which testdata/untimed.yaml states why they need no job.
+// It adds the routes that handle a single definition of a declared kind.
 func readUntimed(tb testing.TB) (names []string) {
 	for _, list := range readYAML[map[string]string](tb, "untimed.yaml") {
 		names = append(names, strings.Split(list, ", ")...)
+	}
+	for _, kind := range definitions.Declared() {
+		one := strings.Replace(admin.DefinitionPattern(kind), agent, "/~", 1)
+		names = append(names, "POST "+path.Dir(one), "GET "+one, "PUT "+one, "DELETE "+one)
 	}
 	return names
 }

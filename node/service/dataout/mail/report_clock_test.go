@@ -36,7 +36,7 @@ func TestEmailThatWasSentEarlyIsSentAgainOnTime(t *testing.T) {
 		w.add(ReportDay)
 		w.wait(soon)
 		w.stop()
-		d, err := findDefinition(w.group, "acme", "north")
+		d, err := w.Find("acme", "north")
 		w.check(err)
 		due := time.Date(2000, 1, 2, 1, 0, 0, 0, time.UTC)
 		early, err := encodeProgress(reportProgress{ID: d.Record.ID, Previous: "1999-12-31", LastPeriod: "2000-01-01", LastSent: due.Add(time.Second)})

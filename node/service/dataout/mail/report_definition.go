@@ -11,8 +11,7 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
-	"dormouse/node/api/access"
-	"dormouse/node/core/system"
+	"dormouse/node/service/definitions"
 )
 
 // These constants limit the reports that a tenant can define.
@@ -30,8 +29,6 @@ type record struct {
 
 	Selections search.Selections `json:"selections,omitempty"`
 }
-
-var kind = system.NewKind("report", access.TenantAdmin, maxReports, (*record).check).Showing((*record).auditView)
 
 // defaults holds the values of the fields that a new report may omit. The delay lets the readings of a period's last
 // moment arrive before the report is sent.
@@ -149,37 +146,12 @@ func invalid(format string, args ...any) error {
 	return api.Refuse(api.ErrUnprocessable, "%s.", strings.TrimSuffix(fmt.Sprintf(format, args...), "."))
 }
 
-// definition is a stored report together with its tenant, which is named as in the API.
-type definition struct {
-	system.Defined[record]
-	tenant string
-}
+type definition = definitions.Entry[record]
 
-// findDefinition reads a report from this node's replica of the system group.
-func findDefinition(g *system.Group, tenant, name string) (definition, error) {
-	d, err := kind.Find(g, tenant, name, "The report %.80q does not exist.")
-	return definition{d, tenant}, err
-}
-
-// listDefinitions returns a tenant's reports, sorted by name.
-func listDefinitions(g *system.Group, tenant string) ([]definition, error) {
-	stored, err := kind.List(g, tenant, "", maxReports)
-	list := make([]definition, len(stored))
-	for i, d := range stored {
-		list[i] = definition{d, tenant}
+func (r *record) pauseAfterRestore() bool {
+	if r.PauseReason != "" {
+		return false
 	}
-	return list, err
-}
-
-// PauseRestored takes a wire.ClassDefinition record from a backup, and returns its value with the report paused. It
-// returns nil if the record is not a report or is already paused. Without this step, a restored copy of a cluster
-// would send outdated figures to the recipients of the original.
-func PauseRestored(key, value []byte) ([]byte, error) {
-	return kind.Rewrite(key, value, func(r *record) bool {
-		if r.PauseReason != "" {
-			return false
-		}
-		r.PauseReason = "the server was restored from a backup"
-		return true
-	})
+	r.PauseReason = "the server was restored from a backup"
+	return true
 }

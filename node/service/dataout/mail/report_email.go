@@ -70,13 +70,13 @@ func (b *limitedBuffer) Write(data []byte) (int, error) {
 // prepare exports one period of a report. It stops exporting as soon as the file is too large to be attached, except
 // for consumption, whose summary needs all devices. If that export fails later, the email has only the link.
 func (s *Reports) prepare(ctx context.Context, d *definition, when schedule, p period, mayWait bool) (*email, error) {
-	names := s.binder(ctx, d.tenant)
+	names := s.Binder(ctx, d.Tenant)
 	if err := checkGroups(names, &d.Record); err != nil {
 		return nil, err
 	}
 	r := &d.Record
 	exporter := s.o.Exporters[d.Record.Type]
-	export := ReportExport{Tenant: d.tenant, Query: r.Query, Every: r.Every, From: p.from, To: p.to, Zone: when.zone, Format: r.Format}
+	export := ReportExport{Tenant: d.Tenant, Query: r.Query, Every: r.Every, From: p.from, To: p.to, Zone: when.zone, Format: r.Format}
 	export.MayWait = mayWait
 	export.Devices = r.selection().Search().ForAction(r.IncludeUnknown)
 	linked := export
@@ -149,9 +149,9 @@ func (e *email) compose() *Message {
 		fmt.Fprintf(&b, "\nNo scheduled email was sent for %s. An administrator can send earlier periods on request.\n", e.skipped)
 	}
 	fmt.Fprintf(&b, "\nYou are receiving this email because of the report %s in the tenant %s, which is sent every %s.\n",
-		d.Name, d.tenant, r.Every)
+		d.Name, d.Tenant, r.Every)
 	return &Message{
-		ID: e.id, Subject: fmt.Sprintf("[dormouse %s] %s: %s in %s", d.tenant, d.Name, title, e.period.label),
+		ID: e.id, Subject: fmt.Sprintf("[dormouse %s] %s: %s in %s", d.Tenant, d.Name, title, e.period.label),
 		Body: b.String(), Attachment: e.file,
 	}
 }

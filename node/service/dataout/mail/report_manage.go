@@ -3,7 +3,6 @@ package mail
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"math/rand/v2"
 	"slices"
@@ -13,58 +12,24 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/core/system"
+	"dormouse/node/service/definitions"
 	"dormouse/node/service/groups"
 	"dormouse/node/service/selections"
 )
 
-// Create adds a report to the caller's tenant. The latest period that is due is sent soon afterwards.
-func (s *Reports) Create(ctx context.Context, by *access.Principal, c ReportChange) (Report, error) {
-	if err := system.CheckName(c.Name); err != nil {
-		return Report{}, err
+// edit implements definitions.Rules.Edit. A period that has been sent is not sent again after a change.
+func (s *Reports) edit(ctx context.Context, by *access.Principal, d *definition, c *ReportChange) (definitions.Review, error) {
+	if d.IsNew() {
+		d.Record.ID = rand.Uint64()
 	}
-	d := definition{tenant: by.Tenant}
-	d.Name, d.Record.ID = c.Name, rand.Uint64()
-	err := s.applyChange(ctx, by, &d, &c, true)
-	if err == nil {
-		d.Revision, err = s.o.Group.Define(ctx, by, kind.Creating(d.Name, d.Record))
-	}
-	if err != nil {
-		return Report{}, err
-	}
-	return s.present(s.binder(ctx, d.tenant), &d)
+	return definitions.Review{Selector: c.Query, Filter: c.Filter()}, s.applyChange(ctx, by, d, c, true)
 }
 
-// Update changes the named report. A period that has been sent is not sent again.
-func (s *Reports) Update(ctx context.Context, by *access.Principal, name string, c ReportChange) (Report, error) {
-	if c.Name != "" && c.Name != name {
-		return Report{}, invalidField("name", "a report cannot be renamed. Create a new report instead")
-	}
-	d, err := findDefinition(s.o.Group, by.Tenant, name)
-	if err == nil {
-		err = s.applyChange(ctx, by, &d, &c, true)
-	}
-	if err == nil {
-		d.Revision, err = kind.Put(ctx, s.o.Group, by, name, d.Record, d.Revision)
-	}
-	if err != nil {
-		return Report{}, err
-	}
-	return s.present(s.binder(ctx, d.tenant), &d)
-}
-
-// CheckSave validates the complete definition of a report, and stores nothing. The groups and the device that its
-// query names need not exist yet.
-func (s *Reports) CheckSave(ctx context.Context, by *access.Principal, name string, c ReportChange) (r api.ConfigResult, err error) {
-	if err := system.CheckName(name); err != nil {
-		return r, err
-	}
-	d := definition{tenant: by.Tenant}
-	if err := s.applyChange(ctx, by, &d, &c, false); err != nil {
-		return r, err
-	}
-	r.Item, err = json.Marshal(Report{Name: name, ReportDefinition: d.Record.ReportDefinition, Paused: d.Record.PauseReason != ""})
-	return r, err
+// checkFile implements definitions.Rules.Check.
+func (s *Reports) checkFile(ctx context.Context, by *access.Principal, name string, c *ReportChange) (Report, error) {
+	d := definition{Tenant: by.Tenant}
+	err := s.applyChange(ctx, by, &d, c, false)
+	return Report{Name: name, ReportDefinition: d.Record.ReportDefinition, Paused: d.Record.PauseReason != ""}, err
 }
 
 // applyChange writes a request's fields to d and validates them. The query and the recipients are checked only if
@@ -91,7 +56,7 @@ func (s *Reports) applyChange(ctx context.Context, by *access.Principal, d *defi
 	if c.onlyPauses() {
 		return nil
 	}
-	names := s.binder(ctx, d.tenant)
+	names := s.Binder(ctx, d.Tenant)
 	// Another group may have taken a name in the stored text, so an omitted query is bound again only if it has lost a group.
 	keepsBinding := c.Query == nil && names.Check(before.selection()) == nil
 	if c.Query == nil && !keepsBinding {
@@ -117,7 +82,7 @@ func (s *Reports) applyChange(ctx context.Context, by *access.Principal, d *defi
 
 func (s *Reports) checkQuery(ctx context.Context, d *definition, mustExist bool) error {
 	r := &d.Record
-	err := s.o.Exporters[r.Type].Check(ctx, d.tenant, r.Query, r.Every)
+	err := s.o.Exporters[r.Type].Check(ctx, d.Tenant, r.Query, r.Every)
 	if err == nil || !mustExist && errors.Is(err, api.ErrNotFound) {
 		_, err = groups.ParseSelection("", FilterOf(r.Query))
 	}
@@ -139,7 +104,7 @@ func isUserError(err error) bool {
 
 // Remove deletes the named report. No email of the report is begun after Remove has returned.
 func (s *Reports) Remove(ctx context.Context, by *access.Principal, name string) error {
-	if err := kind.Remove(ctx, s.o.Group, by, name, 0); err != nil {
+	if err := s.Collection.Remove(ctx, by, name); err != nil {
 		return err
 	}
 	if err := dropProgress.Do(ctx, s, nil, by.Tenant); err != nil {
@@ -149,23 +114,10 @@ func (s *Reports) Remove(ctx context.Context, by *access.Principal, name string)
 	return nil
 }
 
-// Get returns a tenant's report with the state of its delivery.
-func (s *Reports) Get(ctx context.Context, tenant, name string) (Report, error) {
-	d, err := findDefinition(s.o.Group, tenant, name)
-	if err != nil {
-		return Report{}, err
-	}
-	return s.present(s.binder(ctx, d.tenant), &d)
-}
-
-// List returns a tenant's reports, sorted by name.
-func (s *Reports) List(ctx context.Context, tenant string) ([]Report, error) {
-	defined, err := listDefinitions(s.o.Group, tenant)
-	list := make([]Report, len(defined))
-	if err != nil {
-		return list, err
-	}
-	names := s.binder(ctx, tenant)
+// show returns a tenant's reports with the state of their delivery.
+func (s *Reports) show(ctx context.Context, tenant string, defined []definition) (list []Report, err error) {
+	list = make([]Report, len(defined))
+	names := s.Binder(ctx, tenant)
 	for i := range list {
 		list[i], err = s.present(names, &defined[i])
 		if err != nil {
@@ -218,7 +170,7 @@ func (s *Reports) present(names *selections.Binder, d *definition) (Report, erro
 	return r, nil
 }
 
-func (s *Reports) isSuspended(d *definition) bool { return s.o.Suspended()[access.Stored(d.tenant)] }
+func (s *Reports) isSuspended(d *definition) bool { return s.o.Suspended()[access.Stored(d.Tenant)] }
 
 // SendNow sends one period of a report immediately, even if the report is paused, and returns when the SMTP server
 // has responded. An empty label selects the latest period that is due. The email is an additional one: it has a new
@@ -227,7 +179,7 @@ func (s *Reports) SendNow(ctx context.Context, by *access.Principal, name, label
 	if err := by.Must(access.TenantAdmin | readsContent); err != nil {
 		return ReportSent{}, err
 	}
-	d, err := findDefinition(s.o.Group, by.Tenant, name)
+	d, err := s.Find(by.Tenant, name)
 	if err != nil {
 		return ReportSent{}, err
 	}

@@ -37,7 +37,7 @@ func TestRejectionsNameTheCause(t *testing.T) {
 			"not a plain email":      {To: []string{"a@example.com\r\nBcc: e@example.org"}},
 			"--mail-domains":         {To: []string{"a@example.org"}},
 		} {
-			_, err := w.Update(w.t.Context(), w.admin, "north", c)
+			err := w.tryUpdate(c)
 			if _, message := api.Judge(err); !errors.Is(err, api.ErrUnprocessable) || !strings.Contains(message, cause) {
 				t.Errorf("%s: %v", cause, err)
 			}
@@ -49,7 +49,7 @@ func TestRejectionsNameTheCause(t *testing.T) {
 func TestCreationIsGuarded(t *testing.T) {
 	reportInWorld(t, func(w *reportWorld) {
 		create := func(by *access.Principal, name string) error {
-			_, err := w.Create(w.t.Context(), by, ReportChange{
+			err := w.create(by, ReportChange{
 				Name: name, Type: new(TypeAlarms), To: []string{"a@example.com"}, Paused: new(true),
 			})
 			return err
@@ -171,7 +171,7 @@ func TestRemovalLeavesNoRecords(t *testing.T) {
 func TestStoredBytes(t *testing.T) {
 	const definitionText = `{"id":"35","type":"alarms","query":"severity=MAJOR","every":"day","after":"30h",` +
 		`"timeZone":"Europe/Berlin","format":"csv","to":["a@example.com"]`
-	paused, err := PauseRestored([]byte("acme\x00report\x00north"), []byte("\x01\x07"+definitionText+"}"))
+	paused, _, err := system.PauseRestored([]byte("acme\x00report\x00north"), []byte("\x01\x07"+definitionText+"}"))
 	if want := "\x01\x07" + definitionText + `,"paused":"the server was restored from a backup"}`; string(paused) != want {
 		t.Errorf("the restored definition is %q (%v)", paused, err)
 	}
@@ -187,7 +187,7 @@ func TestStoredBytes(t *testing.T) {
 	if string(value) != want || string(key) != "acme\x00report progress\x00north" {
 		t.Errorf("the progress is %q: %q", key, value)
 	}
-	if changed, err := PauseRestored(key, value); changed != nil || err != nil {
+	if changed, _, err := system.PauseRestored(key, value); changed != nil || err != nil {
 		t.Errorf("a restore changes the progress to %q (%v)", changed, err)
 	}
 	if id := scheduledID(&definition{Defined: system.Defined[record]{Record: record{ID: 35}}}, period{label: "2026-10"}); id != "report.z.2026-10" {

@@ -2,15 +2,12 @@ package mail
 
 import (
 	"cmp"
-	"context"
 	"net/url"
 	"strings"
 
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
-	"dormouse/node/api/access"
-	"dormouse/node/core/system"
 	"dormouse/node/service/selections"
 )
 
@@ -21,30 +18,6 @@ const filterParameter = "q"
 func FilterOf(query string) string {
 	values, _ := url.ParseQuery(query) // record.check has validated the query
 	return values.Get(filterParameter)
-}
-
-func (s *Reports) declareSelections() *selections.Use {
-	return s.o.Selections.Declare(selections.Use{
-		Kind: api.ConfigReports, Noun: "report", Needs: access.TenantAdmin, List: s.listSelections,
-		Plan: func(it api.ConfigItem) selections.Item {
-			return selections.Item{Selections: search.Selections{{Text: selectionText(it.Selector), Mode: search.Act}}}
-		},
-	})
-}
-
-func (s *Reports) listSelections(_ context.Context, tenant string) (items []selections.Item, err error) {
-	list, err := listDefinitions(s.o.Group, access.Named(tenant))
-	for _, d := range list {
-		items = append(items, selections.Item{
-			Name: d.Name, Selections: search.Selections{d.Record.selection()},
-			Store: func(ctx context.Context, b selections.Binding) error {
-				d.Record.Selections = b.Selections
-				_, err := kind.Put(ctx, s.o.Group, system.NodeIn(tenant), d.Name, d.Record, d.Revision)
-				return err
-			},
-		})
-	}
-	return items, err
 }
 
 // selectionText returns the filter that says the same as all those parameters of a query that select devices.
@@ -66,6 +39,8 @@ func (r *record) selection() search.Selection {
 	return r.Selections.Of(selectionText(r.Query), search.Act)
 }
 
+func (r *record) setBinding(b selections.Binding) { r.Selections = b.Selections }
+
 // shownQuery returns the report's query, in which the filter is the result of show.
 func (r *record) shownQuery(show func(search.Selection) string) string {
 	return RewriteQuery(r.Query, func(filter string) string { return show(r.selection().WithText(filter)) })
@@ -82,14 +57,10 @@ func (r *record) linkedQuery(names *selections.Binder) string {
 	return values.Encode()
 }
 
-func (s *Reports) binder(ctx context.Context, tenant string) *selections.Binder {
-	return s.use.In(ctx, access.Stored(tenant))
-}
-
 // bind binds the selection of a report that is being saved in place of the record before.
 func (r *record) bind(names *selections.Binder, before *record) error {
 	binding, err := names.Bind(search.Selections{before.selection()}, r.selection())
-	r.Selections = binding.Selections
+	r.setBinding(binding)
 	return err
 }
 

@@ -61,7 +61,7 @@ func (s *Reports) loadDefinitions() error {
 	}
 	var all []definition
 	for _, tenant := range tenants {
-		list, err := listDefinitions(s.o.Group, access.Named(tenant))
+		list, err := s.Entries(access.Named(tenant))
 		if err != nil {
 			return err
 		}
@@ -111,14 +111,14 @@ func (s *Reports) sendDue(ctx context.Context, at owner.Here) (next time.Time, f
 // attempt claims the next email of a report, sends it and commits the outcome. It returns false if the claim was
 // denied, which happens while this node's replica or clock is behind or ahead of the system group's leader.
 func (s *Reports) attempt(ctx context.Context, d *definition) (claimed bool, err error) {
-	a := attemptArgs{Tenant: d.tenant, Name: d.Name, Claim: rand.Uint64() | 1, Revision: d.Revision}
+	a := attemptArgs{Tenant: d.Tenant, Name: d.Name, Claim: rand.Uint64() | 1, Revision: d.Revision}
 	g, err := claimReport.Call(ctx, s, nil, a)
 	if err != nil || g.Period == "" {
 		return false, err
 	}
 	o := s.sendClaimed(ctx, d, a, g)
 	if o.Problem != "" {
-		s.logger.Warn("a report did not reach all its recipients", "tenant", d.tenant, "report", d.Name,
+		s.logger.Warn("a report did not reach all its recipients", "tenant", d.Tenant, "report", d.Name,
 			"period", o.Period, "problem", o.Problem)
 	}
 	a.Revision = 0
@@ -187,7 +187,7 @@ func (s *Reports) explain(ctx context.Context, d *definition, err error) string 
 	}
 	verdict, message := api.Judge(err)
 	if verdict.Kind == nil {
-		s.logger.Error("the export of a report failed", "tenant", d.tenant, "report", d.Name, "error", err)
+		s.logger.Error("the export of a report failed", "tenant", d.Tenant, "report", d.Name, "error", err)
 	}
 	return "the export failed: " + message
 }

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
+	"dormouse/node/service/definitions"
 	"dormouse/node/service/selections"
 )
 
@@ -32,11 +33,11 @@ type ReportOptions struct {
 
 // Reports manages and sends the reports of all tenants. Its methods are safe for concurrent use.
 type Reports struct {
+	*definitions.Collection[record, ReportChange, Report]
 	o      ReportOptions
 	door   *owner.Door
 	logger *slog.Logger
 	runner *owner.Runner
-	use    *selections.Use
 
 	running   context.Context              // ends when the node stops; set by Run
 	defined   atomic.Pointer[[]definition] // the reports of all tenants, at most watchEvery old
@@ -47,7 +48,7 @@ type Reports struct {
 func NewReports(o ReportOptions) *Reports {
 	s := &Reports{o: o}
 	s.door, _ = o.Group.Door()
-	s.use = s.declareSelections()
+	s.Collection = ReportKind.Open(o.Group, o.Selections, definitions.Rules[record, ReportChange, Report]{Edit: s.edit, Check: s.checkFile, Show: s.show})
 	s.logger = s.door.Logger
 	if s.logger == nil {
 		s.logger = slog.New(slog.DiscardHandler)

@@ -48,13 +48,13 @@ func (s *Reports) storeCorrection(ctx context.Context, d *definition) error {
 		return err
 	}
 	// The end of an attempt that never began changes nothing, but stores the progress as the leader has loaded it.
-	return finishReport.Do(ctx, s, nil, attemptArgs{Tenant: d.tenant, Name: d.Name, Claim: rand.Uint64() | 1, Outcome: &outcome{}})
+	return finishReport.Do(ctx, s, nil, attemptArgs{Tenant: d.Tenant, Name: d.Name, Claim: rand.Uint64() | 1, Outcome: &outcome{}})
 }
 
 // readProgress reads the progress of a report from this node's replica. It ignores the progress of an earlier report
 // with the same name.
 func readProgress(g *system.Group, d *definition) (p reportProgress, err error) {
-	value, found, err := g.Get(wire.ClassDefinition, progressKey(d.tenant, d.Name))
+	value, found, err := g.Get(wire.ClassDefinition, progressKey(d.Tenant, d.Name))
 	if found && (len(value) < 2 || value[0] != progressVersion || json.Unmarshal(value[2:], &p) != nil) {
 		err = fmt.Errorf("cannot decode the stored progress of the report %q: %w", d.Name, wire.ErrFields)
 	}
@@ -94,7 +94,7 @@ func (s *Reports) editProgress(ctx context.Context, at owner.Here, a *attemptArg
 	edit func(now time.Time, d *definition, p *reportProgress) (changed bool),
 ) error {
 	return s.o.Group.Turn(ctx, at, nil, func(c *system.Change) error {
-		d, err := findDefinition(c.Group, a.Tenant, a.Name)
+		d, err := s.Find(a.Tenant, a.Name)
 		if errors.Is(err, api.ErrNotFound) || err == nil && a.Revision != 0 && a.Revision != d.Revision {
 			return nil
 		}
@@ -114,7 +114,7 @@ func (s *Reports) editProgress(ctx context.Context, at owner.Here, a *attemptArg
 			p.Previous = before.LastPeriod
 		}
 		value, err := encodeProgress(p)
-		c.Batch.Put(wire.ClassDefinition, progressKey(d.tenant, d.Name), value)
+		c.Batch.Put(wire.ClassDefinition, progressKey(d.Tenant, d.Name), value)
 		return err
 	})
 }
@@ -168,7 +168,7 @@ func (s *Reports) dropAtLeader(ctx context.Context, at owner.Here, _ *access.Pri
 	return s.o.Group.Turn(ctx, at, nil, func(c *system.Change) error {
 		prefix := progressPrefix(*tenant)
 		return c.Scan(wire.ClassDefinition, prefix, nil, false, func(key, _ []byte) (bool, error) {
-			_, exists, err := kind.Get(c.Group, *tenant, string(key[len(prefix):]))
+			_, exists, err := ReportKind.Stored.Get(c.Group, *tenant, string(key[len(prefix):]))
 			if err == nil && !exists {
 				c.Batch.Delete(wire.ClassDefinition, key)
 			}

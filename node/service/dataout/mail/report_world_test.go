@@ -21,6 +21,7 @@ import (
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
 	"dormouse/node/core/system/systemtest"
+	"dormouse/node/service/definitions"
 	"dormouse/node/service/groups"
 	"dormouse/node/service/selections/selectionstest"
 )
@@ -122,10 +123,25 @@ func (w *reportWorld) check(err error) {
 	}
 }
 
+func (w *reportWorld) create(by *access.Principal, c ReportChange) error {
+	return w.save(w.DraftNew(w.t.Context(), by, c))
+}
+
+func (w *reportWorld) tryUpdate(c ReportChange) error {
+	return w.save(w.DraftChange(w.t.Context(), w.admin, "north", c))
+}
+
+func (w *reportWorld) save(draft definitions.Draft[Report], err error) error {
+	if err == nil {
+		_, err = draft.Save(w.t.Context(), nil)
+	}
+	return err
+}
+
 // add creates the report "north" with two recipients.
 func (w *reportWorld) add(every string) {
 	w.t.Helper()
-	_, err := w.Create(w.t.Context(), w.admin, ReportChange{
+	err := w.create(w.admin, ReportChange{
 		Name: "north", Type: new(TypeConsumption), Query: new("q=group:North&series=W.use"), Every: &every,
 		Format: new(CSV), To: []string{"a@example.com", "b@example.com"},
 	})
@@ -134,7 +150,7 @@ func (w *reportWorld) add(every string) {
 
 func (w *reportWorld) update(c ReportChange) {
 	w.t.Helper()
-	_, err := w.Update(w.t.Context(), w.admin, "north", c)
+	err := w.tryUpdate(c)
 	w.check(err)
 }
 

@@ -34,7 +34,7 @@ const maxSubscriptions = 5000
 var subscriptionKind = system.NewKind("notification subscription", access.TenantAdmin, maxSubscriptions, func(s *NotificationSubscription) error {
 	_, err := s.compile()
 	return err
-})
+}).KeptByRestore()
 
 // NotificationOptions holds the dependencies of Notifications. All fields are required.
 type NotificationOptions struct {

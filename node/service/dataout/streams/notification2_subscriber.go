@@ -24,7 +24,7 @@ type subscriber struct {
 	Reader uint64 `json:"reader,string"`
 }
 
-var subscriberKind = system.NewKind[subscriber]("notification subscriber", access.TenantAdmin, maxSubscribers, nil)
+var subscriberKind = system.NewKind[subscriber]("notification subscriber", access.TenantAdmin, maxSubscribers, nil).KeptByRestore()
 
 func (b subscriber) readerIn(tenant string) feed.Reader {
 	return feed.Reader{Tenant: access.Stored(tenant), ID: b.Reader, Service: changelog.Notifications}

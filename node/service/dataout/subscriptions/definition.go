@@ -54,7 +54,10 @@ type record struct {
 }
 
 var kind = system.NewKind("subscription", access.TenantAdmin, maxSubscriptions, (*record).check).Showing((*record).auditView).
-	Sealing(system.RedactHTTPPath).LimitedBefore(format.Ninth, maxBeforeNinth)
+	Sealing(system.RedactHTTPPath).LimitedBefore(format.Ninth, maxBeforeNinth).WithSealedFields(sealedFields).
+	PausedByRestore(system.Pause{
+		Counter: "subscriptionsPaused", Summary: "Subscriptions: %s paused; you can continue each with dormouse subscriptions resume",
+	}, (*record).pauseAfterRestore)
 
 // check validates the kinds, the filter and the rate limit of a subscription, and verifies that its
 // target contains no unencrypted secret.
@@ -167,15 +170,10 @@ func (s *shared) allDefinitions() (all []definition, err error) {
 	return all, nil
 }
 
-// PauseRestored takes a wire.ClassDefinition record from a backup, and returns its value with the
-// subscription paused. It returns nil if the record is not a subscription or is already paused. Without
-// this step, a restored copy of a cluster would publish to the production targets.
-func PauseRestored(key, value []byte) ([]byte, error) {
-	return kind.Rewrite(key, value, func(r *record) bool {
-		if r.PauseReason != "" {
-			return false
-		}
-		r.PauseReason = "the server was restored from a backup"
-		return true
-	})
+func (r *record) pauseAfterRestore() bool {
+	if r.PauseReason != "" {
+		return false
+	}
+	r.PauseReason = "the server was restored from a backup"
+	return true
 }

@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
+	"dormouse/node/core/system"
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/service/dataout/subscriptions"
 	"dormouse/node/service/dataout/target"
@@ -221,7 +222,7 @@ func TestSecretsAreSealedKeptAndResealed(t *testing.T) {
 		}
 		w.SealWith(2, 1)
 		for _, want := range []int{1, 0} {
-			if n, err := w.Reseal(w.ctx); n != want || err != nil {
+			if n, err := w.Group.Reseal(w.ctx); n != want || err != nil {
 				t.Errorf("%d are sealed again, want %d: %v", n, want, err)
 			}
 		}
@@ -248,9 +249,9 @@ func TestRestoredSubscriptionIsPaused(t *testing.T) {
 	scenario(t, feed.Retention{}, func(w *world) {
 		w.add("a")
 		w.eachDefinition(func(key, value []byte) {
-			paused, err := subscriptions.PauseRestored(key, value)
-			again, _ := subscriptions.PauseRestored(key, paused)
-			other, _ := subscriptions.PauseRestored([]byte("acme\x00decoder\x00subscription"), value)
+			paused, _, err := system.PauseRestored(key, value)
+			again, _, _ := system.PauseRestored(key, paused)
+			other, _, _ := system.PauseRestored([]byte("acme\x00decoder\x00subscription"), value)
 			if err != nil || !strings.Contains(string(paused), `"paused":"the server was restored`) || again != nil || other != nil {
 				t.Errorf("%q, then %q; of another kind %q: %v", paused, again, other, err)
 			}

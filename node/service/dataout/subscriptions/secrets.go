@@ -2,15 +2,13 @@ package subscriptions
 
 import (
 	"bytes"
-	"context"
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"slices"
 
 	"dormouse/node/api"
+	"dormouse/node/api/access"
 	"dormouse/node/core/system"
 	"dormouse/node/service/dataout/target"
 )
@@ -80,26 +78,7 @@ func (s *shared) completeTarget(d *definition, c target.Config, removed []string
 	return c, newSecret, nil
 }
 
-// Reseal re-encrypts with the current key all subscription secrets that are encrypted with an older
-// key. It returns the number of subscriptions that had such secrets.
-func (s *Service) Reseal(ctx context.Context) (count int, err error) {
-	all, err := s.allDefinitions()
-	if err != nil {
-		return 0, err
-	}
-	for _, found := range all {
-		if found.Record.Sealed == nil || s.env.Seal.Current(found.Record.Sealed) {
-			continue
-		}
-		_, err := s.edit(ctx, system.NodeIn(found.tenant), found.Name, func(d *definition) error {
-			c, err := s.openTarget(d)
-			s.sealTarget(d, c)
-			return err
-		})
-		if err != nil && !errors.Is(err, api.ErrNotFound) {
-			return count, fmt.Errorf("subscriptions: cannot re-encrypt the secrets of %s: %w", found.Name, err)
-		}
-		count++
-	}
-	return count, nil
+func sealedFields(tenant string, stored *system.Defined[record]) []system.SealedField {
+	d := definition{*stored, access.Stored(tenant)}
+	return []system.SealedField{{Value: &stored.Record.Sealed, Place: d.associatedData()}}
 }

@@ -70,7 +70,7 @@ It handles one device, or one of its records: >-
 
 It handles the configuration, whose size does not depend on the fleet, or no stored data at all: >-
   GET /ui/data/import,
-  GET /~/schedules, POST /~/schedules, GET /~/schedules/{schedule}, PUT /~/schedules/{schedule}, DELETE /~/schedules/{schedule},
+  GET /~/schedules,
   GET /~/schedules/{schedule}/runs, GET /ui/schedules, GET /ui/schedules/_new, GET /ui/schedules/{schedule}, dormouse schedules add,
   dormouse schedules change, dormouse schedules list, dormouse schedules pause, dormouse schedules remove, dormouse schedules resume,
   dormouse schedules runs, dormouse schedules show,
@@ -94,8 +94,8 @@ It handles the configuration, whose size does not depend on the fleet, or no sto
   DELETE /~/deviceProtocols/{objectId}, POST /~/deviceProtocols/{objectId}/record, DELETE /~/deviceProtocols/{objectId}/resources/{resourceId},
   PUT /~/deviceProtocols/{objectId}/resources/{resourceId}, POST /~/deviceProtocols/{objectId}/resources/{resourceId}/trial,
   GET /~/deviceRegistration/template, GET /~/firmware/{id}, POST /~/groups, POST /~/mappings, PUT /~/operations/sweep, PUT /~/overview/aside,
-  PUT /~/postOperations, POST /~/profiles, DELETE /~/profiles/{profile}, GET /~/profiles/{profile}, POST /~/reports, DELETE /~/reports/{report},
-  GET /~/reports/{report}, PUT /~/reports/{report}, POST /~/serverCertificates, DELETE /~/serverCertificates/{serverCertificate},
+  PUT /~/postOperations, POST /~/profiles, DELETE /~/profiles/{profile}, GET /~/profiles/{profile},
+  POST /~/serverCertificates, DELETE /~/serverCertificates/{serverCertificate},
   GET /~/serverCertificates/{serverCertificate}, POST /~/serverCertificates/{serverCertificate}/default,
   GET /~/serverCertificates/{serverCertificate}/files/{certificateFile}, GET /~/software/{id}, POST /~/subscriptions,
   DELETE /~/subscriptions/{subscription}, GET /~/subscriptions/{subscription}, PUT /~/subscriptions/{subscription},
