@@ -129,7 +129,7 @@ func (s *Subject) LogAlarm(b *wire.Batch, action Action, a *series.Alarm) {
 
 // blankAlarm returns the text and the additional JSON fields of an alarm state, with secrets redacted.
 func (s *Subject) blankAlarm(alarmType string, state series.AlarmState) (text string, other []byte) {
-	return BlankURLs(devicetype.BlankAlarmText(alarmType, state.Text, s.Model)), blankURLsOfJSON(state.Other)
+	return BlankURLs(devicetype.BlankAlarmText(alarmType, state.Text, s.Model)), BlankURLsOfJSON(state.Other)
 }
 
 // ParseAlarm decodes a change log entry that [Subject.LogAlarm] wrote, and returns the name of the alarm's

@@ -139,7 +139,7 @@ func (s *Subject) LogObject(b *wire.Batch, action Action, o *Object) {
 	case OfObject:
 		body = wire.AppendTime(wire.AppendTime(appendReferences(body, &m.References), m.Created), m.Updated)
 		body = wire.AppendText(wire.AppendText(wire.AppendText(body, m.Type), m.Name), m.Owner)
-		body = append(body, blankURLsOfJSON(m.Fragments.Append(nil))...)
+		body = append(body, BlankURLsOfJSON(m.Fragments.Append(nil))...)
 	default:
 		body = o.Parent.Append(append(body, byte(o.Relation)))
 	}

@@ -20,7 +20,7 @@ func (s *Subject) LogMeasurement(b *wire.Batch, shape *series.Shape, p *series.P
 	}
 	var inline, body [256]byte
 	row := p.Row
-	row.Shape, row.Inline, row.Other = 0, shape.Append(inline[:0]), blankURLsOfJSON(row.Other)
+	row.Shape, row.Inline, row.Other = 0, shape.Append(inline[:0]), BlankURLsOfJSON(row.Other)
 	s.Append(b, Measurements, Created, row.Append(appendKey(body[:0], p.Time, p.N)))
 }
 
@@ -46,7 +46,7 @@ func (s *Subject) LogEvent(b *wire.Batch, action Action, k series.Key, e *series
 		s.logReportDeletion(b, Events, Deletion{ID: k.ID(), Type: e.Type}, e.Created)
 	default:
 		shown := series.Event{Report: e.Report, File: e.File} // omit Cause, which is a hash of a value
-		shown.Text, shown.Other = BlankURLs(e.Text), blankURLsOfJSON(e.Other)
+		shown.Text, shown.Other = BlankURLs(e.Text), BlankURLsOfJSON(e.Other)
 		s.Append(b, Events, action, shown.Append(wire.AppendText(appendKey(nil, k.Time, k.N), s.sourceName())))
 	}
 }

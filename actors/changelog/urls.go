@@ -68,8 +68,8 @@ func urlLength(text string) int {
 	return len(text)
 }
 
-// blankURLsOfJSON applies BlankURLs to a stored JSON object. It returns nil if object is nil.
-func blankURLsOfJSON(object []byte) []byte {
+// BlankURLsOfJSON applies BlankURLs to a stored JSON object. It returns nil if object is nil.
+func BlankURLsOfJSON(object []byte) []byte {
 	if object == nil {
 		return nil
 	}

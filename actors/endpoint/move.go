@@ -97,6 +97,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 		return err
 	}
 	e.campaigns().LeaveTenant(now, campaign.Moved, fx)
+	said = e.redactMovedSettings(said, fx)
 	leaving := e.subject(now)
 	e.logObject(leaving.In(ev.Tenant), changelog.Created, recorder, &fx.Batch) // must precede the device's alarms
 	fx.Batch.Append(&batch)
@@ -164,15 +165,16 @@ func (e *Endpoint) writeAlso(
 	return r, err
 }
 
-// detachOperation removes the data that belongs to the device's old tenant from an operation: the secrets and the ID of
-// the bulk operation. It reports whether the operation has changed.
+// detachOperation removes the data that belongs to the device's old tenant from an operation: the secrets, the user and
+// the ID of the bulk operation. It reports whether the operation has changed.
 func detachOperation(op *operations.Operation, oldModel *model.Registry) (changed bool) {
 	const bulk = "bulkOperationId"
 	if extra := storedFragments(op.Extra); extra.Get(bulk) != nil {
 		op.Extra = string(extra.Without(bulk).Append(nil))
 		changed = true
 	}
-	return blankOperation(op, oldModel) || changed
+	changed = blankOperation(op, oldModel) || changed
+	return redactMovedOperation(op) || changed
 }
 
 // endRequests fails the unfinished operations of a device that moves to another tenant, and drops its firmware job.

@@ -51,8 +51,8 @@ func (e *Endpoint) blankStored(all []ids.Operation, registry *model.Registry, b 
 	if !e.readValues() {
 		return ErrBusy
 	}
-	for p := range e.values {
-		if !registry.Secret(p) {
+	for p, known := range e.values {
+		if !registry.Secret(p) && !known.long && known.value.Kind() != lwm2m.KindString {
 			continue
 		}
 		key := wire.ValueKey(e.id, p)
@@ -60,8 +60,12 @@ func (e *Endpoint) blankStored(all []ids.Operation, registry *model.Registry, b 
 		if err != nil {
 			return err
 		}
-		if v, err := ParseLastValue(raw); err == nil && !v.Value.Equal(registry.Blank(p, v.Value)) {
-			v.Value = registry.Blank(p, v.Value)
+		v, err := ParseLastValue(raw)
+		if err != nil { // nothing shows a damaged value
+			continue
+		}
+		if redacted := redactMovedValue(p, v.Value, registry); !v.Value.Equal(redacted) {
+			v.Value = redacted
 			e.values[p] = newKnownValue(&v)
 			b.Put(wire.ClassValue, key, v.Append(nil))
 		}

@@ -101,6 +101,7 @@ func (s *step) putPoints(points []series.Point, shapes *ShapeTable) error {
 		if shape == nil || !s.sieve.Measurement(&p, shape) {
 			continue
 		}
+		shape = redactPoint(&p, shape)
 		// Convert the shape number to the new tenant's numbering.
 		if p.Shape, err = s.shapeNumber(shape, s.batch); err != nil {
 			return err

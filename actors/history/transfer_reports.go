@@ -30,6 +30,7 @@ func (s *step) openAlarms() (done bool, err error) {
 		}
 		s.batch.Delete(wire.ClassAlarm, s.from.alarmKey(a.Type))
 		s.fromLog.LogAlarm(s.batch, changelog.Deleted, a)
+		redactReport(&a.Report)
 		a.Announced = series.Announced{} // this state concerned only the old tenant's subscribers
 		a.Updated = timing.Max(a.Updated, s.sieve.Now)
 		if err := s.openAlarm(a); err != nil {
@@ -144,15 +145,19 @@ func (s *step) report(r *Report) (err error) {
 	if keep, err := s.sieve.Report(r, s.batch); err != nil || !keep {
 		return err
 	}
-	switch a := r.Alarm; {
-	case a == nil:
+	a := r.Alarm
+	if a == nil {
+		redactReport(&r.Event.Report)
 		s.batch.Put(wire.ClassReport, r.Key.Append(nil, s.place.Tenant), r.Event.Append(nil))
-	case a.First == old:
-		a.First = r.Key
-		s.putCleared(r.Key, a)
-	default:
-		a.First, err = s.freeKey(a.First)
-		s.putCleared(r.Key, a)
+		return nil
 	}
+	redactReport(&a.Report)
+	a.Announced = series.Announced{} // it has the alarm's earlier texts, and the old tenant's groups
+	if a.First == old {
+		a.First = r.Key
+	} else {
+		a.First, err = s.freeKey(a.First)
+	}
+	s.putCleared(r.Key, a)
 	return err
 }
