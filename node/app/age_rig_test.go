@@ -66,7 +66,8 @@ func (n *agingNode) runAt(t *testing.T, at time.Time, work func()) {
 	n.log.Reset()
 	n.App = must[*app.App](t)(app.New(c, app.Options{
 		PasswordCost: apptest.PasswordCost, RaftTick: time.Second, Logger: slog.New(slog.NewTextHandler(&n.log, nil)), Store: small,
-	}.WithoutLinger()))
+		Linger: -1,
+	}))
 	defer func() { check(t, n.Stop()) }()
 	n.outbox = make(chan shell.Out, 256)
 	n.Socketless = must[app.Socketless](t)(n.StartSocketless(func(path wire.ReturnPath, datagram []byte) {

@@ -98,6 +98,9 @@ type Options struct {
 	RaftTick time.Duration
 	// Suspicion does the same for the gossip: see members.Options.
 	Suspicion time.Duration
+	// Linger is shards.Options.Linger for a node that is alone. A test on a simulated clock makes it negative, because
+	// that clock stands still while a goroutine waits for a mutex, and some mutexes are held during a commit.
+	Linger time.Duration
 
 	// Announce shows somebody the random password of the first administrator, this once;
 	// nil: nobody, and the settings must have one. It may be called from any goroutine.
@@ -113,8 +116,6 @@ type Options struct {
 	wrapJobDevices func(connector.Devices) connector.Devices
 	// wrapForwarded, where set, lets a test drop datagrams that other nodes send to this one.
 	wrapForwarded func(func(wire.Node, []wire.Forward)) func(wire.Node, []wire.Forward)
-	// linger is shards.Options.Linger for a node that is alone.
-	linger time.Duration
 	// keepsLeaders is peers.Options.KeepsLeaders.
 	keepsLeaders func() bool
 	// foundingLevel, where set, lets a test give new data an earlier format level.

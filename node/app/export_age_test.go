@@ -41,12 +41,5 @@ type noHandshakes struct{}
 func (noHandshakes) Handles(wire.ReturnPath, []byte) bool { return false }
 func (noHandshakes) Receive(wire.ReturnPath, []byte)      {}
 
-// WithoutLinger returns the options of a node whose commits wait for no timer. A simulated clock stands still while
-// a goroutine waits for a mutex, and some mutexes are held during a commit.
-func (o Options) WithoutLinger() Options {
-	o.linger = -1
-	return o
-}
-
 // FailHandshake reports a failed DTLS handshake, which a node without sockets cannot make.
 func (a *App) FailHandshake(f dtls.Failed) { a.rejections.HandshakeFailed(f) }

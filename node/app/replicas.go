@@ -43,7 +43,7 @@ func (a *App) openEngine(given Options) (err error) {
 		o.Linger, o.LingerPerEntry = clusterLinger, lingerPerEntry
 		o.Period = routinePeriod
 	} else {
-		o.Linger, o.EnoughToGo = given.linger, gathered
+		o.Linger, o.EnoughToGo = given.Linger, gathered
 	}
 	a.engine, err = shards.Open(o)
 	return err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"dormouse/internal/util/netpipe"
 	"dormouse/internal/util/release"
 	"dormouse/node/app"
 	"dormouse/node/cli"
@@ -27,11 +28,11 @@ func init() { cli.StartTemporaryNode = startTemporaryNode }
 type temporaryNode struct {
 	app    *app.App
 	config config.Config
-	api    *pipeListener
+	api    *netpipe.Listener
 }
 
 func startTemporaryNode(address string, secure bool) (cli.TemporaryNode, error) {
-	n := &temporaryNode{config: temporaryConfig(address, secure), api: newPipeListener()}
+	n := &temporaryNode{config: temporaryConfig(address, secure), api: netpipe.NewListener()}
 	var err error
 	n.app, err = app.New(n.config, app.Options{
 		Version: release.Version, APIListener: n.api, HoldsDevices: true,
@@ -71,7 +72,7 @@ func temporaryConfig(address string, secure bool) config.Config {
 	return c
 }
 
-func (n *temporaryNode) DialAPI(ctx context.Context) (net.Conn, error) { return n.api.dial(ctx) }
+func (n *temporaryNode) DialAPI(ctx context.Context) (net.Conn, error) { return n.api.Dial(ctx) }
 
 func (n *temporaryNode) AdminPassword() string { return n.config.AdminPassword.Reveal() }
 
