@@ -13,9 +13,9 @@ import (
 
 	"dormouse/cluster/ring"
 	"dormouse/cluster/shards"
-	"dormouse/cluster/sim/disk"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/disk"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"dormouse/cluster/sim/disk"
 	"dormouse/codec/ids"
+	"dormouse/internal/testkit/disk"
 )
 
 func TestLeaderSaysWhoIsBehind(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"dormouse/cluster/shards"
-	"dormouse/cluster/sim/disk"
 	"dormouse/codec/ids"
+	"dormouse/internal/testkit/disk"
 )
 
 func TestEmptyReplicaElectsNoOutdatedLeader(t *testing.T) {

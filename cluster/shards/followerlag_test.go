@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"dormouse/cluster/shards"
-	"dormouse/cluster/sim/disk"
+	"dormouse/internal/testkit/disk"
 )
 
 func TestFollowerLagsAndElections(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"dormouse/cluster/shards"
-	"dormouse/cluster/sim/disk"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/disk"
 	"dormouse/internal/testkit/suite"
 )
 

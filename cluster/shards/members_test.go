@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"dormouse/cluster/shards"
-	"dormouse/cluster/sim/disk"
 	"dormouse/codec/ids"
+	"dormouse/internal/testkit/disk"
 )
 
 // Groups that change while some of their nodes do not hear of it: each of these

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"dormouse/cluster/shards"
-	"dormouse/cluster/sim/disk"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/disk"
 )
 
 func withRate(bytes int) func(*shards.Options) {

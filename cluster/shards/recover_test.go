@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/cluster/shards"
-	"dormouse/cluster/sim/disk"
+	"dormouse/internal/testkit/disk"
 )
 
 func (m *member) recover() error {

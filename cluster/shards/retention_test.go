@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"dormouse/cluster/shards"
-	"dormouse/cluster/sim/disk"
 	"dormouse/codec/ids"
+	"dormouse/internal/testkit/disk"
 )
 
 const shortLog = 64 << 10

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"dormouse/cluster/shards"
-	"dormouse/cluster/sim/disk"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/disk"
 )
 
 // slowDisk needs two syncs for a synced write, as a store does that is already syncing for another writer.

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"dormouse/cluster/shards"
-	"dormouse/cluster/sim/disk"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/disk"
 )
 
 // trio starts three voters of shard 0. The first leads.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"dormouse/cluster/shards"
-	"dormouse/cluster/sim/disk"
 	"dormouse/codec/ids"
+	"dormouse/internal/testkit/disk"
 )
 
 // moments counts those that are open.

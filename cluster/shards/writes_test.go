@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"dormouse/cluster/shards"
-	"dormouse/cluster/sim/disk"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/disk"
 )
 
 // timedDisk takes simulated time for each sync, and for each shard's part of a write to the states.

@@ -6,8 +6,8 @@ import (
 	"dormouse/cluster/placement"
 	"dormouse/cluster/ring"
 	"dormouse/cluster/shards"
-	"dormouse/cluster/sim/disk"
 	"dormouse/codec/ids"
+	"dormouse/internal/testkit/disk"
 )
 
 // profile is what a run is like. Each kind of fault is left out of some runs:

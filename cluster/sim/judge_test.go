@@ -10,9 +10,9 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"dormouse/cluster/sim/disk"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/disk"
 )
 
 // operation is one of a history. It returned at 0: nobody knows what came of it.

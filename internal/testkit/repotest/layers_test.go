@@ -45,7 +45,7 @@ func layerOf(pkg string) (folder string, row int) {
 
 // servesTests reports whether a package exists only for tests. Such a package belongs to no layer.
 func servesTests(pkg string) bool {
-	return strings.HasSuffix(pkg, "test") || inside(pkg, "internal/testkit", "node/test", "cluster/sim")
+	return strings.HasSuffix(pkg, "test") || inside(pkg, "internal/testkit", "node/test")
 }
 
 // forbidImport returns the reason why production code in one package must not import another, or "".
@@ -65,7 +65,7 @@ func forbidImport(from, to string) string {
 		return "the load harness judges the server from outside"
 	case strings.HasPrefix(to, "node/ui/") && !inside(from, "node/ui"):
 		return "it is a part of the web interface"
-	case to == "actors/shell" && !inside(from, "node/app", "node/core/owner", "node/transport/route"):
+	case to == "actors/shell" && !inside(from, "node/app", "node/transport/route"):
 		return "changes reach a shard through node/core/owner"
 	}
 	return ""

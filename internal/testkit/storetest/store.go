@@ -1,6 +1,6 @@
 // Package storetest provides an in-memory store for the tests of all layers. It reads and writes
 // records like persistence/store, and its own test compares the two. It does not simulate crashes; use
-// cluster/sim/disk for that.
+// internal/testkit/disk for that.
 package storetest
 
 import (

@@ -31,7 +31,8 @@
 // # Rotating keys
 //
 // [RotationService] is the API for rotating and retiring the keys of many devices, and [RotationClient] has the
-// sequences of requests that the command line and the web interface share.
+// sequences of requests that the command line and the web interface share. Package node/service/devicekeys implements
+// the API.
 //
 // A rotation has two steps. First each selected device gets new keys, which wait on the server. Then an ordinary
 // campaign sends the command deliverkeys. Package actors/keyring has the rules for one device, and

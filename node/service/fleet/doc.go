@@ -10,6 +10,9 @@
 //   - A list holds at most one page of records in memory. A sorted list also holds the keys of the records before
 //     that page.
 //
+// Firmware and software are in node/service/updates, and the rotation of keys is in node/service/devicekeys. The Fleet
+// asks both about each new operation, and implements the interfaces in which they declare what they need of it.
+//
 // # External IDs
 //
 // An external ID ([Name]) leads to at most one managed object of its tenant, across all shards. A device's endpoint
