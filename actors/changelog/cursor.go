@@ -37,6 +37,16 @@ func (c Cursor) ID(shard ids.Shard) string {
 // the cursor of a reader that has consumed that whole row, and never identifies a change itself.
 func Behind(number uint64) Cursor { return Cursor{number, math.MaxUint16} }
 
+// skipPlace is the Place of a cursor from SkippedTo. No row has that many changes.
+const skipPlace = math.MaxUint16 - 1
+
+// SkippedTo is like Behind for a reader that has been moved past changes which it has not delivered. The next entry that
+// such a reader gets is a gap.
+func SkippedTo(number uint64) Cursor { return Cursor{number, skipPlace} }
+
+// HasSkipped reports whether the cursor comes from SkippedTo.
+func (c Cursor) HasSkipped() bool { return c.Place == skipPlace }
+
 // Append appends the binary encoding of the cursor to dst, as used in stored records and in calls
 // between nodes.
 func (c Cursor) Append(dst []byte) []byte {

@@ -50,6 +50,9 @@ type Page struct {
 // to another log, for example after a restore. The page then holds only a gap entry, which signals the loss,
 // and the next read continues after the log's first row.
 func (l Log) Read(q Query) (Page, error) {
+	if q.After.HasSkipped() {
+		return q.skippedPage(), nil
+	}
 	r := reading{Query: q, page: Page{Next: q.After}}
 	found := false
 	err := l.scan(q.After.Number, math.MaxUint64, false, func(row *Row) bool {
@@ -71,6 +74,16 @@ func (l Log) Read(q Query) (Page, error) {
 		gap.Cause = floor.Gap.Cause
 	}
 	return Page{[]Entry{{Cursor: Behind(floor.Number), Gap: gap}}, Behind(floor.Number), true}, nil
+}
+
+// skippedPage returns the gap with which a reader continues after it has skipped changes.
+func (q *Query) skippedPage() Page {
+	gap := Gap{Kinds: q.Kinds, Cause: Skipped}
+	if q.Since < q.After.Number { // otherwise the reader has added kinds since
+		gap.Since = q.Since
+	}
+	end := Behind(q.After.Number)
+	return Page{[]Entry{{Cursor: end, Gap: gap}}, end, true}
 }
 
 // reading is the state of a call of Log.Read.

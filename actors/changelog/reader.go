@@ -43,7 +43,7 @@ type Place struct {
 	Cursor     Cursor
 	// Since is the log's last row number at the time when the reader last added kinds. Gaps for kinds
 	// that were not logged before that number are not reported, because the reader has missed nothing.
-	// Since is 0 after the reader has been repositioned.
+	// After the reader has been repositioned, Since is 0, or the row number after which it has skipped changes.
 	Since uint64
 	Lease time.Time // when the reader expires; zero if it never does
 }

@@ -27,13 +27,14 @@ const (
 	DiskFull                   // a full store committed deletions without their log rows
 	Restored                   // the data was restored from a backup, which does not contain the log
 	Undated                    // never stored: a reader with a selection cannot tell what the device was at the time
+	Skipped                    // never stored: the reader was moved past changes that it had not delivered
 )
 
 func (c Cause) String() string {
-	if c < Trimmed || c > Undated {
+	if c < Trimmed || c > Skipped {
 		return "unknown"
 	}
-	return [...]string{"trimmed", "notLogged", "diskFull", "restored", "undated"}[c-1]
+	return [...]string{"trimmed", "notLogged", "diskFull", "restored", "undated", "skipped"}[c-1]
 }
 
 // Gap tells readers of a change log that changes may be missing. The field Kinds says which kinds of changes

@@ -10,6 +10,12 @@ import (
 // Resource is the last segment of the API path of a device's replacements.
 const Resource = "replacement"
 
+// These are the codes of the effects for which a replacement needs consent.
+const (
+	OverwriteDetails = "overwrite-details" // the new device loses its own name, attributes, position or kept profile
+	DropConsumption  = "drop-consumption"  // the new device's earlier readings no longer count as consumption
+)
+
 // Request is the body of the request that replaces a device.
 type Request struct {
 	Device string    `json:"device"`      // the endpoint name or the ID of the new device

@@ -41,12 +41,12 @@ func (b bulkOperations) routes(s *site) []route {
 		{id: "createBulkOperation", method: "POST", path: platform.BulkOperationsPath, serve: need(access.InventoryRead|access.OperationCreate, create), scope: denied,
 			summary: "Create a bulk operation: one operation for each device in a group, a search result or a list", body: bulkRequestSchema,
 			example: `{"filter":"state:late","creationRamp":0.5,"operationPrototype":{"c8y_Command":{"text":"read /3/0/9"}}}`, status: http.StatusCreated,
-			answer: bulkOperationSchema, audit: "bulkOperation.created"},
+			answer: bulkOperationSchema, audit: "bulkOperation.created", plans: true},
 		{id: "getBulkOperation", method: "GET", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationRead, withInput(bulkOperationID, b.get)), scope: denied,
 			summary: "Show a bulk operation with its progress counts", answer: bulkOperationSchema},
 		{id: "updateBulkOperation", method: "PUT", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationCreate, withInput(bulkOperationID, update)), scope: denied,
 			summary: "Change a bulk operation; if it has already started, it is replaced by a new bulk operation for the remaining devices", body: bulkRequestSchema,
-			example: `{"creationRamp":2}`, answer: bulkOperationSchema, audit: "bulkOperation.changed", before: withInput(bulkOperationID, b.get)},
+			example: `{"creationRamp":2}`, answer: bulkOperationSchema, audit: "bulkOperation.changed", plans: true, before: withInput(bulkOperationID, b.get)},
 		{id: "cancelBulkOperation", method: "DELETE", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationCreate, withInput(bulkOperationID, b.cancel)), scope: denied,
 			summary: "Cancel a bulk operation, and its operations that are PENDING", audit: "bulkOperation.cancelled", before: withInput(bulkOperationID, b.get)},
 		{id: "listBulkOperationDevices", method: "GET", path: platform.BulkOperationsPath + "/{bulk}/devices", serve: need(access.OperationRead, withInput(bulkOperationID, b.devices)), scope: denied,
@@ -140,13 +140,18 @@ func (b bulkOperations) create(s *site, w http.ResponseWriter, r *http.Request) 
 			err = checkFilterPermission(r, wanted.Selection.Filter)
 		}
 	}
+	var inherited []platform.Effect
 	if err == nil && wanted.Selection.FailedParent != 0 {
-		err = b.confirmNewPrototype(s, r, wanted.Selection.FailedParent, wanted.Prototype)
+		inherited, err = b.reviewNewPrototype(s, r, wanted.Selection.FailedParent, wanted.Prototype)
 	}
 	if err != nil {
 		return answer{}, err
 	}
-	warnings, err := s.confirmOperation(r, wanted.Selection.Filter, wanted.Prototype)
+	doubts, warnings, err := s.reviewOperation(r, wanted.Selection.Filter, wanted.Prototype)
+	if err != nil {
+		return answer{}, err
+	}
+	calls, err := b.of(r).ReviewCreation(r.Context(), wanted, key)
 	if err != nil {
 		return answer{}, err
 	}
@@ -155,12 +160,15 @@ func (b bulkOperations) create(s *site, w http.ResponseWriter, r *http.Request) 
 	if platform.PrototypeNamesDevice(wanted.Prototype) {
 		warnings = append(warnings, "The deviceId in operationPrototype is ignored. All selected devices get the operation.")
 	}
-	made, err := b.of(r).Create(r.Context(), wanted, callerOf(r).Actor(), key)
-	made.Warnings = append(warnings, made.Warnings...)
-	a, err := itemOf(r, mediaBulkOperation, &made, appendBulkOperation, err)
-	a.status = http.StatusCreated
-	a.location = made.Self
-	return a, err
+	plan := api.Plan{Effects: slices.Concat(inherited, doubts, calls), Notices: warnings}
+	return plannedWithWarnings(plan, func(api.Consent) (answer, error) {
+		made, err := b.of(r).Create(r.Context(), wanted, callerOf(r).Actor(), key)
+		made.Warnings = append(warnings, made.Warnings...)
+		a, err := itemOf(r, mediaBulkOperation, &made, appendBulkOperation, err)
+		a.status = http.StatusCreated
+		a.location = made.Self
+		return a, err
+	})
 }
 
 func (b bulkOperations) get(_ http.ResponseWriter, r *http.Request, id int64) (answer, error) {
@@ -168,36 +176,40 @@ func (b bulkOperations) get(_ http.ResponseWriter, r *http.Request, id int64) (a
 	return itemOf(r, mediaBulkOperation, &found, appendBulkOperation, err)
 }
 
-// confirmNewPrototype checks the filter of a bulk operation whose devices are to get another operation, if the filter has
-// needed no confirmation so far. A nil prototype keeps the operation.
-func (b bulkOperations) confirmNewPrototype(s *site, r *http.Request, id int64, prototype json.RawMessage) error {
+// reviewNewPrototype returns the doubts about the filter of a bulk operation whose devices are to get another operation, if
+// the filter has needed no confirmation so far. A nil prototype keeps the operation.
+func (b bulkOperations) reviewNewPrototype(s *site, r *http.Request, id int64, prototype json.RawMessage) ([]platform.Effect, error) {
 	if prototype == nil {
-		return nil
+		return nil, nil
 	}
 	earlier, err := b.of(r).Get(r.Context(), id)
 	if errors.Is(err, api.ErrNotFound) { // the service rejects the request
-		return nil
+		return nil, nil
 	}
 	if err != nil || !onlyReads(earlier.Prototype) || onlyReads(prototype) {
-		return err
+		return nil, err
 	}
-	if !maySearch(r, earlier.Filter) {
-		return s.reviewSelection(r, earlier.Filter).RequireConfirmation(r.Context())
-	}
-	_, err = s.confirmSelection(r, earlier.Filter)
-	return err
+	effects, _, err := s.reviewOperation(r, earlier.Filter, prototype)
+	return effects, err
 }
 
 func (b bulkOperations) update(s *site, w http.ResponseWriter, r *http.Request, id int64) (answer, error) {
 	wanted, err := parseBody(w, r, platform.ParseBulkRequest)
-	if err == nil {
-		err = b.confirmNewPrototype(s, r, id, wanted.Prototype)
-	}
 	if err != nil {
 		return answer{}, err
 	}
-	changed, err := b.of(r).Update(r.Context(), id, wanted, callerOf(r).Actor())
-	return itemOf(r, mediaBulkOperation, &changed, appendBulkOperation, err)
+	doubts, err := b.reviewNewPrototype(s, r, id, wanted.Prototype)
+	if err != nil {
+		return answer{}, err
+	}
+	calls, err := b.of(r).ReviewUpdate(r.Context(), id, wanted)
+	if err != nil {
+		return answer{}, err
+	}
+	return planned(api.Plan{Effects: append(doubts, calls...)}, func(api.Consent) (answer, error) {
+		changed, err := b.of(r).Update(r.Context(), id, wanted, callerOf(r).Actor())
+		return itemOf(r, mediaBulkOperation, &changed, appendBulkOperation, err)
+	})
 }
 
 func (b bulkOperations) cancel(_ http.ResponseWriter, r *http.Request, id int64) (answer, error) {

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"time"
 	"unicode/utf8"
 
 	"dormouse/codec/platform"
@@ -42,6 +43,8 @@ const (
 	// maxCampaignReason is the maximum length, in characters, of the reason given for a campaign
 	// action.
 	maxCampaignReason = 200
+	// countExclusionTime limits how long an exclusion waits for the count of its devices.
+	countExclusionTime = 5 * time.Second
 	// deviceSelectionPermissions is the set of permissions required for a campaign request that selects devices.
 	deviceSelectionPermissions = access.InventoryRead | access.OperationCreate
 )
@@ -53,6 +56,8 @@ func (h campaignHandlers) routes() []route {
 			optionalBody: true,
 			summary:      summary, body: campaignActionSchema, example: reasonExample, answer: campaignSchema}
 	}
+	start := action("start", h.start, false, "Start a draft campaign: select its devices and open the canary wave")
+	start.plans = true
 	return inArea("campaigns", []route{
 		{id: "listCampaigns", method: "GET", path: rollout.Path, serve: need(access.OperationRead, h.list), scope: denied,
 			summary: "List the campaigns, newest first", query: pagingParams, parameters: campaignParameters, answer: pageSchema(rollout.ListName, campaignSchema)},
@@ -69,7 +74,7 @@ func (h campaignHandlers) routes() []route {
 		{id: "deleteCampaign", method: "DELETE", path: one, serve: need(access.OperationCreate, withInput(h.current, h.remove)), scope: denied,
 			summary: "Delete a draft campaign, or a campaign that has ended"},
 
-		action("start", h.start, false, "Start a draft campaign: select its devices and open the canary wave"),
+		start,
 		action("pause", h.actionHandler("campaign.paused", rollout.Service.Pause), true, "Pause a campaign; after 10 seconds, no more devices are told to install"),
 		{id: "resumeCampaign", method: "POST", path: one + "/resume", serve: need(access.OperationCreate, withInput(campaignID, h.resume)), scope: denied, quotaFree: true,
 			optionalBody: true,
@@ -79,7 +84,7 @@ func (h campaignHandlers) routes() []route {
 		{id: "openCampaignWave", method: "POST", path: one + "/next", serve: need(access.OperationCreate, withInput(campaignID, h.openWave)), scope: denied,
 			summary: "Open the next wave without waiting for its gate condition; responds with 409 if the specified wave is not the next wave", body: nextWaveSchema, example: nextWaveExample, answer: campaignSchema},
 		{id: "excludeFromCampaign", method: "POST", path: one + "/exclude", serve: need(access.OperationCreate, withInput(campaignID, h.exclude)), scope: denied, quotaFree: true,
-			summary: "Exclude devices from a campaign", body: exclusionSchema, example: `{"filter":"state:lost"}`, answer: campaignSchema},
+			summary: "Exclude devices from a campaign", body: exclusionSchema, example: `{"filter":"state:lost"}`, answer: campaignSchema, plans: true},
 		{id: "retryCampaign", method: "POST", path: one + "/retry", serve: need(deviceSelectionPermissions, h.retry), scope: denied,
 			summary: "Create a new draft campaign with the same plan for the devices that have failed", status: http.StatusCreated, answer: campaignSchema},
 
@@ -149,6 +154,15 @@ func checkPlan(r *http.Request, p *rollout.Plan) error {
 // filtersOf returns all search filters of a campaign's plan.
 func filtersOf(p *rollout.Plan) []string { return append(p.Filters(nil), p.Targets.Filter) }
 
+// reviewFilters returns the doubtful parts of the filters of a campaign's plan.
+func (h campaignHandlers) reviewFilters(r *http.Request, p *rollout.Plan) coverage.FilterResult {
+	version := installedVersion(p.Prototype)
+	if p.Firmware != nil {
+		version = p.Firmware.Version
+	}
+	return h.site.reviewInstallation(r, version, filtersOf(p)...)
+}
+
 // readPlan parses the campaign plan in the request body and checks the caller's permissions for it. It
 // also returns the raw body.
 func readPlan(w http.ResponseWriter, r *http.Request) (p rollout.Plan, body []byte, err error) {
@@ -190,7 +204,7 @@ func (h campaignHandlers) preview(w http.ResponseWriter, r *http.Request) (answe
 			return answer{}, api.RefuseField(api.ErrBadRequest, "draft", "%.40q is not the ID of a campaign.", text)
 		}
 	}
-	warnings := h.site.reviewSelection(r, filtersOf(&plan)...).Warnings
+	warnings := h.reviewFilters(r, &plan).Warnings
 	preview, err := h.of(r).Preview(r.Context(), plan, draft)
 	preview.Warnings = slices.Insert(preview.Warnings, 0, warnings...)
 	return jsonAnswer("campaignpreview", preview, err)
@@ -205,7 +219,7 @@ func (h campaignHandlers) create(w http.ResponseWriter, r *http.Request) (answer
 	if err != nil {
 		return answer{}, err
 	}
-	warnings := h.site.reviewSelection(r, filtersOf(&plan)...).Warnings
+	warnings := h.reviewFilters(r, &plan).Warnings
 	made, err := h.of(r).Create(r.Context(), callerOf(r), plan, key)
 	if err != nil {
 		return answer{}, err
@@ -283,7 +297,7 @@ func (h campaignHandlers) checkDraftChange(r *http.Request, was *rollout.Plan, b
 	if err != nil || slices.Equal(filtersOf(was), filtersOf(&wanted)) {
 		return nil, err
 	}
-	return h.site.reviewSelection(r, filtersOf(&wanted)...).Warnings, nil
+	return h.reviewFilters(r, &wanted).Warnings, nil
 }
 
 func (h campaignHandlers) remove(_ http.ResponseWriter, r *http.Request, c rollout.Campaign) (answer, error) {
@@ -344,26 +358,36 @@ func (h campaignHandlers) actionHandler(activity string, do campaignAction) hand
 // start starts a draft. The request must confirm the filters of the plan that are doubtful at that moment,
 // unless the campaign only reads.
 func (h campaignHandlers) start(w http.ResponseWriter, r *http.Request) (answer, error) {
-	confirmAndStart := func(s rollout.Service, ctx context.Context, by *access.Principal, id int64, _ string) (rollout.Campaign, error) {
-		c, err := h.current(r)
-		if err != nil {
-			return c, err
-		}
-		var review coverage.FilterResult
-		if c.State == rollout.Draft {
-			review = h.site.reviewSelection(r, filtersOf(&c.Plan)...)
-		}
-		if !onlyReads(c.Plan.Prototype) {
-			err = review.RequireConfirmation(ctx)
-		}
-		if err != nil {
-			return c, err
-		}
-		c, err = s.Start(ctx, by, id)
-		c.Warnings = review.Warnings
-		return c, err
+	var body platform.CampaignAction
+	err := readOptionalJSON(w, r, &body)
+	if err == nil {
+		err = checkCampaignReason(body.Reason)
 	}
-	return h.actionHandler("campaign.started", confirmAndStart)(w, r)
+	if err != nil {
+		return answer{}, err
+	}
+	draft, err := h.current(r)
+	if err != nil {
+		return answer{}, err
+	}
+	var review coverage.FilterResult
+	if draft.State == rollout.Draft {
+		review = h.reviewFilters(r, &draft.Plan)
+	}
+	var doubts []platform.Effect
+	if !onlyReads(draft.Plan.Prototype) {
+		doubts = review.Effects()
+	}
+	plan := api.Plan{Effects: doubts, Notices: review.Warnings}
+	plan.Versions = map[string]string{"campaign": string(platform.Encode([]any{draft.Plan, draft.Exclusions}))}
+	return plannedWithWarnings(plan, func(api.Consent) (answer, error) {
+		c, err := h.of(r).Start(r.Context(), callerOf(r), draft.ID)
+		if err != nil {
+			return answer{}, err
+		}
+		c.Warnings = review.Warnings
+		return h.audited(r, &c, access.Record{Activity: "campaign.started", After: auditedAction{Name: c.Name, Reason: body.Reason}}), nil
+	})
 }
 
 // resume continues a paused campaign. After a restore from a backup, the request must say explicitly that
@@ -414,14 +438,26 @@ func (h campaignHandlers) exclude(w http.ResponseWriter, r *http.Request, id int
 	if err != nil {
 		return answer{}, err
 	}
-	warnings, err := h.site.confirmSpared(r, e.Filter, current.Plan.Prototype)
-	if err != nil {
-		return answer{}, err
+	effects, warnings := h.site.reviewSpared(r, e.Filter, current.Plan.Prototype)
+	plan := api.Plan{Effects: effects, Notices: warnings}
+	if e.Filter != "" {
+		ctx, cancel := context.WithTimeout(r.Context(), countExclusionTime)
+		defer cancel()
+		count, err := h.of(r).CountExclusion(ctx, id, e.Filter)
+		if err != nil {
+			return answer{}, err
+		}
+		plan.Add(count.Plan())
 	}
-	c, err := h.of(r).Exclude(r.Context(), callerOf(r), id, e)
-	if err != nil {
-		return answer{}, err
-	}
-	c.Warnings = warnings
-	return h.audited(r, &c, access.Record{Activity: "campaign.narrowed", After: auditedAction{Name: c.Name, Filter: e.Filter, Devices: len(e.Devices)}}), nil
+	return plannedWithWarnings(plan, func(api.Consent) (answer, error) {
+		c, err := h.of(r).Exclude(r.Context(), callerOf(r), id, e)
+		if err != nil {
+			return answer{}, err
+		}
+		c.Warnings = warnings
+		if plan.Summary != "" {
+			c.Warnings = append(c.Warnings, plan.Summary)
+		}
+		return h.audited(r, &c, access.Record{Activity: "campaign.narrowed", After: auditedAction{Name: c.Name, Filter: e.Filter, Devices: len(e.Devices)}}), nil
+	})
 }

@@ -113,6 +113,10 @@ func (s *campaignStub) Next(_ context.Context, _ *access.Principal, id int64, wa
 	return s.note(id, "next", wave)
 }
 
+func (s *campaignStub) CountExclusion(context.Context, int64, string) (rollout.ExclusionCount, error) {
+	return rollout.ExclusionCount{}, nil
+}
+
 func (s *campaignStub) Exclude(_ context.Context, _ *access.Principal, id int64, e rollout.Exclusion) (rollout.Campaign, error) {
 	return s.note(id, "exclude", e.Filter, e.Devices)
 }

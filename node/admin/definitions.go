@@ -153,6 +153,7 @@ func (h definitionHandlers[C, V]) plan(r *http.Request, draft *definitions.Draft
 		if !onlyReads(draft.Operation) {
 			plan.Effects = result.Effects()
 		}
+		plan.Add(h.site.planHazards(r, &draft.Review))
 	case draft.Filter != "":
 		warnings = append(warnings, h.site.warnOfExclusions(r, draft.Filter)...)
 	}

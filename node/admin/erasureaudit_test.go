@@ -50,11 +50,11 @@ type steppedEraser struct {
 	*erasureSteps
 }
 
-func (e steppedEraser) Erase(ctx context.Context, _ ids.Object, _ api.ErasureRequest, audit api.ErasureAuditor) (api.ErasureResult, error) {
+func (e steppedEraser) Apply(ctx context.Context, _ *erasure.Plan, audit api.ErasureAuditor) (api.ErasureResult, error) {
 	return api.ErasureResult{}, audit(ctx, oneErasure, e.erase)
 }
 
-func (e steppedEraser) Repeat(ctx context.Context, _ []api.Erasure, _ erasure.TenantCreation, audit api.ErasureAuditor) (api.RepeatedErasures, error) {
+func (e steppedEraser) Repeat(ctx context.Context, _ *erasure.Repetition, audit api.ErasureAuditor) (api.RepeatedErasures, error) {
 	return api.RepeatedErasures{}, audit(ctx, oneErasure, e.erase)
 }
 
@@ -73,8 +73,8 @@ func (b steppedBackend) Invalidate(ctx context.Context, _ ids.Object) error {
 
 type erasingMoves struct{ coverage.API }
 
-func (erasingMoves) Move(_ context.Context, _ ids.Object, _ string, move func([]api.ErasureEntry) error) ([]string, error) {
-	return nil, move(oneErasure)
+func (erasingMoves) PlanMove(_ context.Context, devices []ids.Object, _ string) (coverage.MovePlan, error) {
+	return coverage.MovePlan{Erasures: map[ids.Object][]api.ErasureEntry{devices[0]: oneErasure}}, nil
 }
 
 // post sends a request whose client has already disconnected, and returns its status. "ID" in the path stands for a device.

@@ -15,11 +15,13 @@ import (
 
 // Eraser erases the data of devices. Package node/service/erasure implements and documents the methods.
 type Eraser interface {
-	Erase(ctx context.Context, device ids.Object, request api.ErasureRequest, audit api.ErasureAuditor) (api.ErasureResult, error)
-	EraseName(ctx context.Context, name string, request api.ErasureRequest, audit api.ErasureAuditor) (api.ErasureResult, error)
+	PlanErasure(ctx context.Context, device ids.Object, request api.ErasureRequest) (*erasure.Plan, error)
+	PlanErasureOfName(ctx context.Context, name string, request api.ErasureRequest) (*erasure.Plan, error)
+	Apply(ctx context.Context, p *erasure.Plan, audit api.ErasureAuditor) (api.ErasureResult, error)
 	Erasure(device ids.Object) (api.DeviceErasure, error)
 	List(ctx context.Context, after string) (api.ErasureList, error)
-	Repeat(ctx context.Context, erasures []api.Erasure, creation erasure.TenantCreation, audit api.ErasureAuditor) (api.RepeatedErasures, error)
+	PlanRepetition(erasures []api.Erasure, creation erasure.TenantCreation) (*erasure.Repetition, error)
+	Repeat(ctx context.Context, p *erasure.Repetition, audit api.ErasureAuditor) (api.RepeatedErasures, error)
 }
 
 // ErasureRoutes returns the API routes that erase the data of devices. Its argument looks up the service of a tenant.
@@ -45,13 +47,13 @@ func (x erasureRoutes) routes() []route {
 		{id: "getErasure", method: "GET", path: path, scope: filtered, serve: need(access.InventoryRead, withInput(x.deviceNamed, x.get)),
 			summary: "Show up to which time the data of a device has been erased", answer: deviceErasureSchema},
 		{id: "eraseDevice", method: "POST", path: path, scope: denied, serve: need(access.DeviceAdmin, withJSON(x.erase)),
-			summary: "Erase what a device has reported and done before a time", quotaFree: true,
+			summary: "Erase what a device has reported and done before a time", quotaFree: true, plans: true,
 			body: erasureRequestSchema, example: eraseExample, answer: erasureResultSchema},
 		{id: "listErasures", method: "GET", path: api.ErasuresPath, area: "cluster", scope: denied, serve: need(access.Backup, x.list),
 			summary: "List up to which time the data of devices has been erased, in all tenants", answer: erasureListSchema,
 			parameters: []parameter{{name: "after", schema: tree{"type": "string"}, description: "The field after of the previous page."}}},
 		{id: "repeatErasures", method: "POST", path: api.ErasuresPath, area: "cluster", scope: denied, serve: need(repeating, withJSON(x.repeat)),
-			summary: "Repeat those of the listed erasures that a restored cluster lacks", quotaFree: true, changesMany: true,
+			summary: "Repeat those of the listed erasures that a restored cluster lacks", quotaFree: true, changesMany: true, plans: true,
 			body: erasureListSchema, example: repeatExample, answer: repeatedErasuresSchema, audit: "erasures.repeated"},
 	})
 }
@@ -61,6 +63,9 @@ var (
 		"until":   "The data before this time is erased. It must not lie in the future.",
 		"zone":    "The time zone in which the confirmation shows the time, such as Europe/Berlin.",
 		"deleted": "The path may hold the endpoint name of a device that has been deleted.",
+		"includeReplaced": "Also erases the devices that this one has replaced. If they have data from before that time, the " +
+			"request needs either this field or spareReplaced.",
+		"spareReplaced": "Keeps the data of the devices that this one has replaced.",
 	})
 	deviceErasureSchema = schemaOf[api.DeviceErasure]("DeviceErasure", notes{
 		"until":             "The data before this time is erased. The field is absent if nothing has been erased.",
@@ -70,6 +75,7 @@ var (
 	erasureResultSchema = schemaOf[api.ErasureResult]("ErasureResult", notes{
 		"unfinished": "The server is still erasing the data, and finishes by itself.",
 		"erased":     "What this request erases.",
+		"replaced":   "The endpoint names of the replaced devices that were included.",
 		"noDevice":   "The tenant has no device with this endpoint name. The cut-off applies to archives and to data that arrives later.",
 	})
 	erasureListSchema = schemaOf[api.ErasureList]("ErasureList", notes{
@@ -93,15 +99,21 @@ func (x erasureRoutes) get(_ http.ResponseWriter, r *http.Request, id ids.Object
 
 func (x erasureRoutes) erase(_ http.ResponseWriter, r *http.Request, wanted api.ErasureRequest) (answer, error) {
 	eraser := x.of(callerOf(r).Tenant)
-	var result api.ErasureResult
+	var p *erasure.Plan
 	id, err := x.deviceNamed(r)
 	if err == nil {
-		result, err = eraser.Erase(r.Context(), id, wanted, x.erasureAuditor(r))
+		p, err = eraser.PlanErasure(r.Context(), id, wanted)
 	}
 	if wanted.Deleted && errors.Is(err, api.ErrNotFound) {
-		result, err = eraser.EraseName(r.Context(), r.PathValue("id"), wanted, x.erasureAuditor(r))
+		p, err = eraser.PlanErasureOfName(r.Context(), r.PathValue("id"), wanted)
 	}
-	return jsonAnswer("", result, err)
+	if err != nil {
+		return answer{}, err
+	}
+	return planned(p.Plan, func(api.Consent) (answer, error) {
+		result, err := eraser.Apply(r.Context(), p, x.erasureAuditor(r))
+		return jsonAnswer("", result, err)
+	})
 }
 
 func (x erasureRoutes) list(_ http.ResponseWriter, r *http.Request) (answer, error) {
@@ -122,8 +134,15 @@ func (x erasureRoutes) repeat(_ http.ResponseWriter, r *http.Request, list api.E
 		}
 		return tenant.Created, err == nil, err
 	}
-	done, err := x.of(callerOf(r).Tenant).Repeat(r.Context(), list.Erasures, creation, x.erasureAuditor(r))
-	return jsonAnswer("", done, err)
+	eraser := x.of(callerOf(r).Tenant)
+	p, err := eraser.PlanRepetition(list.Erasures, creation)
+	if err != nil {
+		return answer{}, err
+	}
+	return planned(p.Plan, func(api.Consent) (answer, error) {
+		done, err := eraser.Repeat(r.Context(), p, x.erasureAuditor(r))
+		return jsonAnswer("", done, err)
+	})
 }
 
 // erasureAuditor returns the auditor for the erasures of a request. If an erasure fails, a second entry says so.

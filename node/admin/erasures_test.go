@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/service/erasure"
@@ -16,19 +17,27 @@ func (nothingErased) List(context.Context, string) (api.ErasureList, error) {
 	return api.ErasureList{Erasures: []api.Erasure{}}, nil
 }
 
-func (nothingErased) Erase(ctx context.Context, id ids.Object, r api.ErasureRequest, audit api.ErasureAuditor) (api.ErasureResult, error) {
-	err := audit(ctx, []api.ErasureEntry{{Device: id}}, func(context.Context) error { return nil })
-	return api.ErasureResult{DeviceErasure: api.DeviceErasure{Until: r.Until}}, err
+func (nothingErased) PlanErasure(_ context.Context, id ids.Object, r api.ErasureRequest) (*erasure.Plan, error) {
+	return &erasure.Plan{Targets: []platform.Target{api.DeviceTarget(id, "")}, Result: api.ErasureResult{Until: r.Until}}, nil
 }
 
-func (e nothingErased) EraseName(ctx context.Context, _ string, r api.ErasureRequest, audit api.ErasureAuditor) (api.ErasureResult, error) {
-	return e.Erase(ctx, 0, r, audit)
+func (e nothingErased) PlanErasureOfName(ctx context.Context, _ string, r api.ErasureRequest) (*erasure.Plan, error) {
+	return e.PlanErasure(ctx, 0, r)
+}
+
+func (nothingErased) Apply(ctx context.Context, p *erasure.Plan, audit api.ErasureAuditor) (api.ErasureResult, error) {
+	id, _ := ids.ParseObject(p.Targets[0].ID)
+	return p.Result, audit(ctx, []api.ErasureEntry{{Device: id}}, func(context.Context) error { return nil })
 }
 
 func (nothingErased) Erasure(ids.Object) (api.DeviceErasure, error) { return api.DeviceErasure{}, nil }
 
-func (nothingErased) Repeat(_ context.Context, all []api.Erasure, _ erasure.TenantCreation, _ api.ErasureAuditor) (api.RepeatedErasures, error) {
-	return api.RepeatedErasures{Repeated: all}, nil
+func (nothingErased) PlanRepetition(all []api.Erasure, _ erasure.TenantCreation) (*erasure.Repetition, error) {
+	return &erasure.Repetition{Result: api.RepeatedErasures{Repeated: all}}, nil
+}
+
+func (nothingErased) Repeat(_ context.Context, p *erasure.Repetition, _ api.ErasureAuditor) (api.RepeatedErasures, error) {
+	return p.Result, nil
 }
 
 func init() {

@@ -26,20 +26,49 @@ func maySearch(r *http.Request, filters ...string) bool {
 	return callerOf(r).Permissions.Has(access.InventoryRead) && checkFilterPermission(r, filters...) == nil
 }
 
-// confirmSelection returns the warnings about the filter of a request that is about to change devices or to export their
-// keys. It returns an error if the filter is doubtful and the request does not confirm it. The caller must have the
-// permissions to search with the filter.
-func (s *site) confirmSelection(r *http.Request, filter string) (warnings []string, err error) {
-	return coverage.ConfirmFilter(r.Context(), s.in(r).Find, filter)
+// reviewAction examines the filter of a request that is about to change devices or to export their keys. The argument installs
+// is the version of the firmware that the request installs, if any. The caller must have the permissions to search with the filter.
+func (s *site) reviewAction(r *http.Request, filter, installs string) (coverage.FilterResult, error) {
+	find := s.in(r).Find
+	return coverage.CheckAction(r.Context(), find, filter).Installing(installs).SelectingOnce(r.Context(), find, filter)
 }
 
-// confirmOperation is like confirmSelection for a request that sends an operation to the selected devices. An operation
-// that only reads needs no confirmation.
-func (s *site) confirmOperation(r *http.Request, filter string, prototype json.RawMessage) (warnings []string, err error) {
-	if onlyReads(prototype) {
-		return s.reviewSelection(r, filter).Warnings, nil
+// confirmSelection is reviewAction for a route without a plan. It returns an error if the filter is doubtful and the request
+// does not confirm it.
+func (s *site) confirmSelection(r *http.Request, filter string) (warnings []string, err error) {
+	result, err := s.reviewAction(r, filter, "")
+	if err != nil {
+		return nil, err
 	}
-	return s.confirmSelection(r, filter)
+	return result.Warnings, consentOf(r).Require(result.Effects()...)
+}
+
+// reviewOperation returns the doubts about the filter of a request that sends an operation to the selected devices. An
+// operation that only reads has warnings, but no effects.
+func (s *site) reviewOperation(r *http.Request, filter string, prototype json.RawMessage) (effects []platform.Effect, warnings []string, err error) {
+	if onlyReads(prototype) {
+		return nil, s.reviewSelection(r, filter).Warnings, nil
+	}
+	if !maySearch(r, filter) { // the filter is another user's
+		result := s.reviewInstallation(r, installedVersion(prototype), filter)
+		return result.Effects(), result.Warnings, nil
+	}
+	result, err := s.reviewAction(r, filter, installedVersion(prototype))
+	return result.Effects(), result.Warnings, err
+}
+
+// installedVersion returns the version of the firmware that an operation prototype installs, or "".
+func installedVersion(prototype json.RawMessage) string {
+	op, _ := platform.ParsePrototype(prototype) // an invalid prototype installs nothing
+	var update platform.FirmwareUpdate
+	_ = json.Unmarshal(op.Fragments.Get(platform.FirmwareFragment), &update)
+	lines, _ := command.Parse(op.Text)
+	for _, l := range lines {
+		if l.Firmware != nil {
+			return l.Firmware.Version
+		}
+	}
+	return update.Version
 }
 
 // readingVerbs are the commands that leave a device as it is.
@@ -59,7 +88,12 @@ func onlyReads(prototype json.RawMessage) bool {
 // reviewSelection returns the doubtful parts of the filters of an action, and rejects nothing. The result has no details
 // about devices unless the caller may search with the filters, which another user may have stored.
 func (s *site) reviewSelection(r *http.Request, filters ...string) coverage.FilterResult {
-	result := coverage.CheckAction(r.Context(), s.in(r).Find, filters...)
+	return s.reviewInstallation(r, "", filters...)
+}
+
+// reviewInstallation is reviewSelection for an action that installs a version of the firmware, which may be empty.
+func (s *site) reviewInstallation(r *http.Request, version string, filters ...string) coverage.FilterResult {
+	result := coverage.CheckAction(r.Context(), s.in(r).Find, filters...).Installing(version)
 	if !maySearch(r, filters...) {
 		return result.Redacted()
 	}
@@ -100,14 +134,14 @@ func (s *site) warnOfExclusions(r *http.Request, filters ...string) []string {
 	return coverage.CheckFilter(ctx, s.in(r).Find, filters...).Warnings
 }
 
-// confirmSpared is like confirmOperation for a filter that selects the devices to leave alone.
-func (s *site) confirmSpared(r *http.Request, filter string, prototype json.RawMessage) (warnings []string, err error) {
+// reviewSpared is like reviewOperation for a filter that selects the devices to leave alone.
+func (s *site) reviewSpared(r *http.Request, filter string, prototype json.RawMessage) (effects []platform.Effect, warnings []string) {
 	if !maySearch(r, filter) {
 		return nil, nil
 	}
 	result := coverage.CheckSpared(r.Context(), s.in(r).Find, filter)
 	if onlyReads(prototype) {
-		return result.Warnings, nil
+		return nil, result.Warnings
 	}
-	return result.Warnings, result.RequireConfirmation(r.Context())
+	return result.Effects(), result.Warnings
 }

@@ -168,7 +168,7 @@ func (h keyHandlers) readChange(w http.ResponseWriter, r *http.Request, request 
 	}
 	if err == nil && page.After == 0 {
 		// The filter may select keys even if it selects no device, so a doubtful filter always needs a confirmation.
-		err = h.site.reviewSelection(r, page.Filter).RequireConfirmation(r.Context())
+		err = consentOf(r).Require(h.site.reviewSelection(r, page.Filter).Effects()...)
 	}
 	return err
 }

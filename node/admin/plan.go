@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 
 	"dormouse/codec/platform"
@@ -18,12 +19,24 @@ type pendingChange struct {
 	apply func(api.Consent) (answer, error)
 	// discard, if set, frees what the plan holds, such as an uploaded file. It is called in place of apply.
 	discard func()
+
+	hasWarningsInBody bool
 }
 
 // planned is what the handler of a route with the field plans returns. The router calls apply if the sender accepts the plan.
 // The consent covers the plan's effects, and the codes that the sender has accepted in advance.
 func planned(plan api.Plan, apply func(api.Consent) (answer, error)) (answer, error) {
 	return answer{pending: &pendingChange{plan: plan, apply: apply}}, nil
+}
+
+// plannedWithWarnings is planned for a route whose response has the plan's notices as warnings in its body. They then need
+// no headers.
+func plannedWithWarnings(plan api.Plan, apply func(api.Consent) (answer, error)) (answer, error) {
+	isInEffect := func(notice string) bool {
+		return slices.ContainsFunc(plan.Effects, func(e platform.Effect) bool { return strings.Contains(e.Message, notice) })
+	}
+	plan.Notices = slices.DeleteFunc(slices.Clone(plan.Notices), isInEffect)
+	return answer{pending: &pendingChange{plan: plan, apply: apply, hasWarningsInBody: true}}, nil
 }
 
 // consentOf returns what the sender of a request accepts in advance. A route with a plan gets its consent from the router.
@@ -85,7 +98,7 @@ func (c *pendingChange) settle(w http.ResponseWriter, r *http.Request, request a
 	}
 	api.ExtendConfirmed(r.Context(), consent)
 	a, err := c.apply(consent)
-	if err == nil && !wasShown && r.Header.Get(api.PreviewedHeader) == "" {
+	if err == nil && !wasShown && !c.hasWarningsInBody && r.Header.Get(api.PreviewedHeader) == "" {
 		addWarningHeaders(w, c.plan.Notices)
 	}
 	return a, err

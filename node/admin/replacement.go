@@ -3,8 +3,10 @@ package admin
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"dormouse/actors/replacement"
@@ -12,10 +14,12 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
+	"dormouse/node/service/coverage"
 )
 
 // DeviceReplacer replaces the devices of one tenant. Package node/service/fleet implements and documents the methods.
 type DeviceReplacer interface {
+	PreviewReplacement(ctx context.Context, old, successor ids.Object, at time.Time) (coverage.Takeover, error)
 	Replace(ctx context.Context, old, successor ids.Object, at time.Time) (replacement.View, error)
 	UndoReplacement(ctx context.Context, device ids.Object, isNew bool) error
 	Replacement(ctx context.Context, device ids.Object) (replacement.View, error)
@@ -42,7 +46,7 @@ func (x replacementRoutes) routes() []route {
 			summary: "Show which device a device replaces, and by which device it has been replaced", answer: replacementSchema},
 		{id: "replaceDevice", method: "PUT", path: path, scope: denied, serve: need(needs, withJSON(x.replace)),
 			summary: "Replace a device with another one; repeat the request if it was interrupted",
-			body:    replaceRequestSchema, example: replaceExample, answer: replacementSchema, audit: "device.replaced"},
+			body:    replaceRequestSchema, example: replaceExample, answer: replacementSchema, audit: "device.replaced", plans: true},
 		{id: "undoReplacement", method: "DELETE", path: path, scope: denied, serve: need(needs, withInput(x.deviceNamed, x.undo)),
 			summary: "Undo the replacement of a device, if there is one; cancelled operations stay cancelled",
 			parameters: []parameter{{name: "new", schema: tree{"type": "boolean"}, filter: true,
@@ -97,7 +101,57 @@ func (x replacementRoutes) replace(_ http.ResponseWriter, r *http.Request, wante
 	if err != nil {
 		return answer{}, err
 	}
-	shown, err := x.of(callerOf(r).Tenant).Replace(r.Context(), old, successor, wanted.At)
+	plan, err := x.plan(r, old, successor, wanted.At, readings)
+	if err != nil {
+		return answer{}, err
+	}
+	return plannedWithWarnings(plan, func(api.Consent) (answer, error) { return x.apply(r, old, successor, wanted.At, readings) })
+}
+
+// plan returns what a replacement would overwrite or leave out, and the warnings that its response would have.
+func (x replacementRoutes) plan(r *http.Request, old, successor ids.Object, at time.Time, readings []platform.Measurement) (plan api.Plan, err error) {
+	t, err := x.of(callerOf(r).Tenant).PreviewReplacement(r.Context(), old, successor, at)
+	if err != nil {
+		return plan, err
+	}
+	plan = api.Plan{
+		Summary:  fmt.Sprintf("This suspends %s, and puts %s in its place.", t.OldName, t.Spare.Endpoint),
+		Targets:  []platform.Target{api.DeviceTarget(old, t.OldName), api.DeviceTarget(successor, t.Spare.Endpoint)},
+		Versions: map[string]string{"overwritten": strings.Join(t.Overwritten, " ")},
+		Notices:  t.Warnings,
+	}
+	if len(t.Overwritten) > 0 {
+		plan.Effects = append(plan.Effects, platform.Effect{Code: replacement.OverwriteDetails, Message: strings.Join(t.Overwritten, " ")})
+	}
+	if x.Coverage != nil {
+		warnings, err := x.Coverage.PreviewFollow(r.Context(), callerOf(r), old, &t)
+		if err != nil {
+			return plan, err
+		}
+		plan.Notices = append(plan.Notices, warnings...)
+	}
+	if x.Telemetry == nil {
+		return plan, nil
+	}
+	for _, m := range readings {
+		_, warnings, err := x.checkReading(r, m, t.At)
+		if err != nil {
+			return plan, err
+		}
+		plan.Notices = append(plan.Notices, warnings...)
+	}
+	late, early, err := x.findOutsideService(r, old, successor, t.At)
+	if late != "" { // a technician often records the exchange later
+		plan.Notices = append(plan.Notices, late)
+	}
+	if early != "" && !t.IsRecorded {
+		plan.Effects = append(plan.Effects, platform.Effect{Code: replacement.DropConsumption, Message: early})
+	}
+	return plan, err
+}
+
+func (x replacementRoutes) apply(r *http.Request, old, successor ids.Object, at time.Time, readings []platform.Measurement) (answer, error) {
+	shown, err := x.of(callerOf(r).Tenant).Replace(r.Context(), old, successor, at)
 	if err != nil || shown.ReplacedBy == nil {
 		return jsonAnswer("", shown, err)
 	}
@@ -119,22 +173,41 @@ func (x replacementRoutes) replace(_ http.ResponseWriter, r *http.Request, wante
 // commissioning is how long before the exchange a new device may report without causing a warning.
 const commissioning = 30 * time.Minute
 
-// checkTime warns about measurements outside the time in service, which suggest a wrong time or a wrong device.
-func (x replacementRoutes) checkTime(r *http.Request, old, successor ids.Object, at time.Time) (warnings []string) {
-	const advice = " If the time or a device is wrong, undo the replacement and record it again."
-	warn := func(f api.MeasurementFilter, text string) {
+// findOutsideService looks for measurements outside the time in service, which suggest a wrong time or a wrong device. It
+// describes those that the old device has after the exchange, and those that the new one has before it.
+func (x replacementRoutes) findOutsideService(r *http.Request, old, successor ids.Object, at time.Time) (late, early string, err error) {
+	describe := func(f api.MeasurementFilter, text string) (string, error) {
 		f.HasSource = true
 		list, err := x.telemetry(r).Measurements(r.Context(), f, api.Page{Size: 1})
-		if err != nil { // the replacement itself has succeeded
-			warnings = append(warnings, "The time could not be compared with a device's readings. Repeat the request to do so.")
-		} else if len(list.Items) > 0 {
-			warnings = append(warnings, fmt.Sprintf(text, list.Items[0].Time.UTC().Format(time.RFC3339))+advice)
+		if err != nil && !errors.Is(err, api.ErrNotFound) { // the replacement itself reports a missing device
+			return "", err
+		}
+		if len(list.Items) == 0 {
+			return "", nil
+		}
+		return fmt.Sprintf(text, list.Items[0].Time.UTC().Format(time.RFC3339)), nil
+	}
+	late, err = describe(api.MeasurementFilter{Source: old, From: at.Add(time.Millisecond), Revert: true},
+		"The old device has readings until %s. What it counted after the exchange is left out of the consumption.")
+	if err != nil {
+		return "", "", err
+	}
+	early, err = describe(api.MeasurementFilter{Source: successor, To: at.Add(-commissioning)},
+		"The new device has readings since %s. What it counted before the exchange is left out of the consumption.")
+	return late, early, err
+}
+
+// checkTime returns the results of findOutsideService as warnings about a replacement that has been carried out.
+func (x replacementRoutes) checkTime(r *http.Request, old, successor ids.Object, at time.Time) (warnings []string) {
+	late, early, err := x.findOutsideService(r, old, successor, at)
+	if err != nil {
+		return []string{"The time could not be compared with a device's readings. Repeat the request to do so."}
+	}
+	for _, text := range []string{late, early} {
+		if text != "" {
+			warnings = append(warnings, text+" If the time or a device is wrong, undo the replacement and record it again.")
 		}
 	}
-	warn(api.MeasurementFilter{Source: old, From: at.Add(time.Millisecond), Revert: true},
-		"The old device has readings until %s. What it counted after the exchange is left out of the consumption.")
-	warn(api.MeasurementFilter{Source: successor, To: at.Add(-commissioning)},
-		"The new device has readings since %s. What it counted before the exchange is left out of the consumption.")
 	return warnings
 }
 

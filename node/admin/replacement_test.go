@@ -11,10 +11,15 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
 	"dormouse/node/core/system"
+	"dormouse/node/service/coverage"
 )
 
 // oneReplacement stands for all devices of a tenant. The tests of node/service/fleet have real ones.
 type oneReplacement struct{ replacement.View }
+
+func (o *oneReplacement) PreviewReplacement(_ context.Context, _, _ ids.Object, at time.Time) (coverage.Takeover, error) {
+	return coverage.Takeover{At: at}, nil
+}
 
 func (o *oneReplacement) Replace(_ context.Context, _, successor ids.Object, at time.Time) (replacement.View, error) {
 	o.ReplacedBy = &replacement.Other{ID: successor.String(), At: at.UTC(), State: replacement.Completed}
@@ -44,7 +49,7 @@ func init() {
 func TestReplaceRequests(t *testing.T) {
 	w, fill := inhabited(t, "")
 	address := platform.DeviceAddress(fill["id"], replacement.Resource)
-	if got := w.want(200, "PUT", address, `{"device":"7","at":"2026-10-14T10:30:00+02:00"}`).body; !strings.Contains(got, "T08:30:00Z") {
+	if got := w.want(200, "PUT", address, `{"device":"`+w.device("spare")+`","at":"2026-10-14T10:30:00+02:00"}`).body; !strings.Contains(got, "T08:30:00Z") {
 		t.Errorf("the response is %s", got)
 	}
 	for _, body := range []string{`{}`, `{"device":"7","at":"2026-10-14T10:30:00"}`, `{"device":"7","time":"2026-10-14T10:30:00Z"}`} {

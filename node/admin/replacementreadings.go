@@ -87,26 +87,37 @@ func (x replacementRoutes) lastReading(r *http.Request, meter ids.Object, s seri
 	return platform.Measurement{}, false, err
 }
 
+// checkReading reports whether a dial reading is to be stored at the time of the exchange, and warns if it looks wrong.
+func (x replacementRoutes) checkReading(r *http.Request, m platform.Measurement, at time.Time) (isNew bool, warnings []string, err error) {
+	last, found, err := x.lastReading(r, m.Source, m.Series[0], at.Add(time.Millisecond))
+	if err != nil {
+		return false, nil, err
+	}
+	entered := m.Values[0].Float64()
+	text := "The reading " + formatReading(m)
+	switch {
+	case last.Time.Equal(at) && last.Values[0].Float64() != entered:
+		warnings = append(warnings, fmt.Sprintf("%s is not stored, because the meter already has the reading %s at that time. "+
+			"To correct that, delete the measurement %s and repeat the replacement.", text, formatReading(last), last.ID))
+	case found && last.Values[0].Float64() > entered:
+		warnings = append(warnings, text+" is lower than the meter's previous reading of "+formatReading(last)+". Check its unit.")
+	}
+	return !last.Time.Equal(at), warnings, nil
+}
+
 // storeReadings stores the dial readings at the time of the exchange. Repeating it stores nothing twice.
 func (x replacementRoutes) storeReadings(r *http.Request, readings []platform.Measurement, at time.Time) (warnings []string) {
 	for _, m := range readings {
 		m.Time = at
-		entered := m.Values[0].Float64()
-		last, found, err := x.lastReading(r, m.Source, m.Series[0], at.Add(time.Millisecond))
-		if err == nil && !last.Time.Equal(at) {
+		isNew, notes, err := x.checkReading(r, m, at)
+		if isNew {
 			_, err = x.telemetry(r).CreateMeasurements(r.Context(), []platform.Measurement{m})
 		}
-		text := "The reading " + formatReading(m)
-		switch {
-		case err != nil:
+		if err != nil {
 			_, reason := api.Describe(err)
-			warnings = append(warnings, text+" was not stored. "+reason)
-		case last.Time.Equal(at) && last.Values[0].Float64() != entered:
-			warnings = append(warnings, fmt.Sprintf("%s was not stored, because the meter already has the reading %s at that time. "+
-				"To correct that, delete the measurement %s and repeat the replacement.", text, formatReading(last), last.ID))
-		case found && last.Values[0].Float64() > entered:
-			warnings = append(warnings, text+" is lower than the meter's previous reading of "+formatReading(last)+". Check its unit.")
+			notes = []string{"The reading " + formatReading(m) + " was not stored. " + reason}
 		}
+		warnings = append(warnings, notes...)
 	}
 	return warnings
 }

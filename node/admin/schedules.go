@@ -1,27 +1,32 @@
 package admin
 
 import (
+	"fmt"
 	"net/http"
 
+	"dormouse/node/api"
 	"dormouse/node/service/schedules"
 )
 
 // scheduleHandlers holds the HTTP handlers of the routes for the runs of schedules.
-type scheduleHandlers struct{ service *schedules.Service }
+type scheduleHandlers struct {
+	site    *site
+	service *schedules.Service
+}
 
 // ScheduleRoutes returns the API routes for recurring commands and their runs.
 func ScheduleRoutes(service *schedules.Service) RouteSet {
 	kind := schedules.Kind
 	one := DefinitionPattern(&kind.Description)
-	h := scheduleHandlers{service}
 	return RouteSet{func(s *site) []route {
+		h := scheduleHandlers{s, service}
 		return inArea(kind.Area, append(definitionRoutes(s, kind, service, map[string]*schema{"lastRun": scheduleRunSchema}), []route{
 			{id: "listScheduleRuns", method: "GET", path: one + "/runs", serve: need(kind.Reads, h.runs), scope: denied,
 				summary: "List the runs of a schedule, newest first; paged by cursor only, without totals",
 				query:   cursorParams, parameters: cursorOnlyParameters, answer: pageSchema("runs", scheduleRunSchema)},
 			{id: "runSchedule", method: "POST", path: one + "/runs", serve: need(schedules.ChangePermissions, h.runNow), scope: denied, quotaFree: true,
 				summary: "Start a run now, which first cancels the waiting commands of the previous run",
-				status:  http.StatusCreated, answer: scheduleRunSchema, audit: "schedule.started"},
+				status:  http.StatusCreated, answer: scheduleRunSchema, audit: "schedule.started", plans: true},
 		}...))
 	}}
 }
@@ -55,7 +60,22 @@ func (h scheduleHandlers) runNow(_ http.ResponseWriter, r *http.Request) (answer
 	if err != nil {
 		return answer{}, err
 	}
-	run, err := h.service.RunNow(r.Context(), callerOf(r), name, key)
-	a, err := jsonAnswer("", run, err)
-	return a.createdAt(r, schedules.RunsAddress(name)), err
+	p, err := h.service.PlanRun(r.Context(), callerOf(r), name)
+	if err != nil {
+		return answer{}, err
+	}
+	plan := api.Plan{
+		Summary:  fmt.Sprintf("This cancels the waiting commands of the previous run, and sends “%s” to all selected devices.", commandOf(&p.Review)),
+		Versions: map[string]string{"schedule/" + name: p.Version},
+	}
+	hazards := h.site.planHazards(r, &p.Review)
+	if hazards.Summary == "" && isPreview(r) {
+		plan.Summary += " " + h.site.describeSelected(r, &p.Review)
+	}
+	plan.Add(hazards)
+	return planned(plan, func(api.Consent) (answer, error) {
+		run, err := h.service.RunNow(r.Context(), callerOf(r), &p, key)
+		a, err := jsonAnswer("", run, err)
+		return a.createdAt(r, schedules.RunsAddress(name)), err
+	})
 }

@@ -46,6 +46,8 @@ type Options struct {
 	Doctor api.Doctor
 	// Coverage works out what changes do to stored selections of devices. It may be nil.
 	Coverage coverage.API
+	// Archives tells Parquet archives to remove the readings of a tenant. It may be nil.
+	Archives TenantArchives
 	// Bulk is files of registrations, as a tenant sees them; nil: there are none.
 	Bulk func(tenant string) api.Bulk
 	// Defaults are the device defaults of all tenants; nil: 404.

@@ -47,13 +47,14 @@ func SubscriptionRoutes(service *subscriptions.Service) RouteSet {
 				optionalBody: true,
 				summary:      "Change a subscription; omitted fields keep their values", body: subscriptionChangeSchema, example: `{"filter":"endpoint eq 'meter-*'"}`, answer: subscriptionSchema},
 			{id: "deleteSubscription", method: "DELETE", path: one, serve: admin(h.remove), scope: denied,
-				summary: "Remove a subscription with its dead letters"},
+				summary: "Remove a subscription with its dead letters", plans: true},
 			{id: "pauseSubscription", method: "POST", path: one + "/pause", serve: admin(h.setPaused(true)), scope: denied, quotaFree: true,
 				summary: "Pause a subscription's delivery; new changes wait in the change log", answer: subscriptionSchema},
 			{id: "resumeSubscription", method: "POST", path: one + "/resume", serve: admin(h.setPaused(false)), scope: denied, quotaFree: true,
 				summary: "Resume a subscription's delivery from where it was paused", answer: subscriptionSchema},
 			{id: "rewindSubscription", method: "POST", path: one + "/rewind", serve: admin(h.rewind), scope: denied, quotaFree: true,
-				summary: "Restart a subscription's delivery with the changes since a specified time", body: rewindSchema, example: rewindExample, answer: subscriptionSchema},
+				summary: "Restart a subscription's delivery with the changes since a specified time", body: rewindSchema, example: rewindExample, answer: subscriptionSchema,
+				plans: true},
 			{id: "testSubscription", method: "POST", path: one + "/test", serve: admin(h.test), scope: denied, quotaFree: true, limit: noTimeout,
 				optionalBody: true,
 				summary:      "Send a test message to the subscription's saved target, or to a target specified in the request", body: subscriptionTestSchema, example: `{}`,
@@ -177,7 +178,11 @@ func (h subscriptionHandlers) update(w http.ResponseWriter, r *http.Request) (an
 }
 
 func (h subscriptionHandlers) remove(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	return answer{}, h.service.Remove(r.Context(), callerOf(r), subscriptionName(r))
+	p, err := h.service.PlanRemoval(r.Context(), callerOf(r), subscriptionName(r))
+	if err != nil {
+		return answer{}, err
+	}
+	return planned(p.Plan, func(api.Consent) (answer, error) { return answer{}, h.service.Remove(r.Context(), callerOf(r), p) })
 }
 
 func (h subscriptionHandlers) setPaused(paused bool) handler {
@@ -196,8 +201,14 @@ func (h subscriptionHandlers) rewind(w http.ResponseWriter, r *http.Request) (an
 	if err != nil {
 		return answer{}, api.RefuseField(api.ErrUnprocessable, "time", "a valid time is required, as in %s.", rewindExample)
 	}
-	s, err := h.service.Rewind(r.Context(), callerOf(r), subscriptionName(r), to)
-	return jsonAnswer("", s, err)
+	p, err := h.service.PlanRewind(r.Context(), callerOf(r), subscriptionName(r), to)
+	if err != nil {
+		return answer{}, err
+	}
+	return planned(p.Plan, func(api.Consent) (answer, error) {
+		s, err := h.service.Rewind(r.Context(), callerOf(r), p)
+		return jsonAnswer("", s, err)
+	})
 }
 
 func (h subscriptionHandlers) test(w http.ResponseWriter, r *http.Request) (answer, error) {

@@ -33,7 +33,9 @@ func (s *site) tenantRoutes() []route {
 			summary: "Change a tenant; its quotas are set in customProperties", body: shared("TenantChange"),
 			example: `{"company":"Acme","customProperties":{"quotas":{"devices":1000}}}`, answer: shared("Tenant"), quotaFree: true},
 		{id: "deleteTenant", method: "DELETE", path: platform.TenantsPath + "/{id}", changesMany: true, serve: need(access.PlatformAdmin, s.deleteTenant), scope: denied,
-			summary: "Delete a tenant and all its data; the tenant must not have any managed objects"},
+			summary: "Delete a tenant and all its data; the tenant must not have any managed objects", plans: true,
+			parameters: []parameter{{name: api.FromArchiveParameter, schema: tree{"type": "boolean"},
+				description: "With true, the next run of dormouse archive also deletes the tenant's readings. By default, an archive keeps them."}}},
 	})
 }
 
@@ -232,14 +234,32 @@ func (s *site) updateTenant(w http.ResponseWriter, r *http.Request) (answer, err
 // nobody's.
 func (s *site) deleteTenant(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	t, err := s.Access.Tenant(callerOf(r), r.PathValue("id"))
+	if errors.Is(err, api.ErrNotFound) && r.URL.Query().Has(api.FromArchiveParameter) {
+		err = api.Refuse(api.ErrNotFound, "There is no tenant %.40q. To delete the readings of a removed tenant, run %s.", r.PathValue("id"), eraseTenantLater)
+	}
 	if err != nil {
 		return answer{}, err
 	}
 	if err := s.checkTenantIsEmpty(r.Context(), t.ID); err != nil {
 		return answer{}, err
 	}
-	if err := s.Bulk(t.ID).Retire(r.Context()); err != nil {
+	q := parseQuery(r.URL.RawQuery)
+	fromArchive := q.bool(api.FromArchiveParameter)
+	if q.err != nil {
+		return answer{}, q.err
+	}
+	plan, retracts, err := s.planTenantRemoval(&t, fromArchive)
+	if err != nil {
 		return answer{}, err
 	}
-	return answer{}, s.Access.RemoveTenant(r.Context(), callerOf(r), t.ID, t.Revision)
+	return planned(plan, func(api.Consent) (answer, error) {
+		err := s.Bulk(t.ID).Retire(r.Context())
+		if err == nil && retracts { // while the tenant exists, so that a request that fails can be repeated
+			err = s.retractTenant(r, &t)
+		}
+		if err != nil {
+			return answer{}, err
+		}
+		return answer{}, s.Access.RemoveTenant(r.Context(), callerOf(r), t.ID, t.Revision)
+	})
 }

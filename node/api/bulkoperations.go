@@ -11,6 +11,9 @@ import (
 // of many devices. The rules documented on Backend apply. The parameter by names the requesting user as
 // tenant/name.
 type BulkOperations interface {
+	// ReviewCreation and ReviewUpdate return the effects for which Create and Update need consent, and change nothing.
+	ReviewCreation(ctx context.Context, r platform.BulkRequest, once IdempotencyKey) ([]platform.Effect, error)
+	ReviewUpdate(ctx context.Context, id int64, r platform.BulkRequest) ([]platform.Effect, error)
 	// Create starts a bulk operation. The request r must be complete.
 	Create(ctx context.Context, r platform.BulkRequest, by string, once IdempotencyKey) (platform.BulkOperation, error)
 	Get(ctx context.Context, id int64) (platform.BulkOperation, error)

@@ -56,6 +56,10 @@ type ErasureRequest struct {
 	Until   time.Time `json:"until"`
 	Zone    string    `json:"zone,omitempty"`    // in which the confirmation shows Until
 	Deleted bool      `json:"deleted,omitempty"` // the endpoint name need not belong to a device any more
+
+	// One of these is required if a device that this one has replaced has data from before Until.
+	IncludeReplaced bool `json:"includeReplaced,omitempty"`
+	SpareReplaced   bool `json:"spareReplaced,omitempty"`
 }
 
 // DeviceErasure says up to which time the data of one device is erased. It is zero if nothing is.
@@ -71,6 +75,7 @@ type ErasureResult struct {
 	DeviceErasure
 	Erased   ErasureCounts `json:"erased"`
 	NoDevice bool          `json:"noDevice,omitempty"` // the tenant has no device with the endpoint name
+	Replaced []string      `json:"replaced,omitempty"` // the endpoint names of the replaced devices that were included
 }
 
 // ErasureEntry is what the audit log says about the erasure of one device.

@@ -181,6 +181,7 @@ type App struct {
 	restore       *backup.Assembly
 	lastBackup    *backup.Tracker
 	coverage      *coverage.Service
+	archives      admin.TenantArchives
 	selections    *selections.Registry
 	registered    *searchindex.RegisteredCounter
 	preferences   *settings.Preferences

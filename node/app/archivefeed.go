@@ -16,6 +16,7 @@ func (a *App) newArchiveFeed() serviceEntry {
 			return backup.ClusterID(a.store.Key()), restored, err
 		},
 	})
+	a.archives = feed
 	return serviceEntry{
 		Name: "feed of archives", Methods: feed, Run: feed.Run, RemoveTenant: feed.RemoveTenant, Routes: admin.ArchiveRoutes(feed),
 		Records: records{wire.ClassRetraction: ofHint}, // an archive must still learn what a removed tenant has deleted

@@ -114,7 +114,7 @@ func TestLogOfChangesOnThreeNodes(t *testing.T) {
 		if end := must[feed.Position](t)(log.End(t.Context(), "")); !slices.Equal(end, f.at) {
 			t.Errorf("the reader is at %v, and the log ends at %v", f.at, end)
 		}
-		check(t, log.Seek(t.Context(), reader, time.Time{}))
+		check(t, log.Seek(t.Context(), reader, time.Time{}, nil))
 		p := must[feed.Place](t)(log.Place(t.Context(), reader, 0))
 		if page := must[feed.Page](t)(log.Read(t.Context(), "", 0, p.Cursor, p.Kinds, feed.Limits{})); page.Messages[0].Type != feed.TypeGap {
 			t.Errorf("before the log began there is %+v", page)

@@ -84,7 +84,7 @@ func TestConsumptionOnThreeNodes(t *testing.T) {
 	// The meter s2 takes over after the last reading of s1, so South gets 7 readings from one and 43 from the other.
 	c.addHalfHourMeter("s2", 50)
 	for _, m := range []*mate{a, b, third} {
-		m.tell(strings.Fields("devices replace s1 s2 --at 2026-10-25T01:30:00Z")...)
+		m.tell(strings.Fields("devices replace s1 s2 --at 2026-10-25T01:30:00Z --confirm drop-consumption")...)
 		m.answers(consumption.Path+day+"&by=group", http.StatusOK,
 			`"name":"South","period":"2026-10-25","value":980,"unallocated":0,"devices":3,"complete":1,"incomplete":2,"missing":0}`)
 		if queued := m.tell("ask", "--group", "South", "--no-wait", "read /3"); strings.Contains(queued, "s1") || !strings.Contains(queued, "s2") {

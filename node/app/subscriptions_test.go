@@ -109,7 +109,7 @@ func TestSubscriptionDeliversToAWebhook(t *testing.T) {
 	check(t, api.RewindSubscription(ctx, "a", time.Now().Add(-time.Hour)))
 	check(t, api.ResumeSubscription(ctx, "a"))
 	hook.await(t, "dormouse.gap")
-	check(t, api.DeleteSubscription(ctx, "a"))
+	check(t, api.DeleteSubscription(client.Confirm(ctx, subscriptions.DiscardMessages), "a"))
 }
 
 func TestSubscriptionGoesWithItsTenant(t *testing.T) {

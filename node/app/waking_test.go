@@ -191,6 +191,7 @@ func TestAFailingProviderDelaysNobodyAndStaysWithinTheLimits(t *testing.T) {
 	// The devices of a bulk operation compete for the tenant's last call.
 	bulk := []string{"bulk", "run", "--wake", "read /3/0/0", "--device", "mute"}
 	s.run(0, "", "devices", "add", "mute")
+	s.run(0, "", bulk...) // no call is possible, so nothing is asked
 	for i := range 8 {
 		bulk = append(bulk, "--device", s.addAbsent(fmt.Sprint("meter-", i), "300"))
 	}

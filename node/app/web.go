@@ -60,7 +60,7 @@ func (a *App) apiOptions() admin.Options {
 		Access: a.access, Backend: a.backend, Bulk: a.bulk, Telemetry: a.reported, Retention: a.retention, Protocols: a.protocols, Decoders: a.decoders, PostOperations: a.postOperations(), Cluster: a.cluster(), Refusals: a.newRefusalCollector().Collect, Ready: a.readiness().Ready, Metrics: a.metrics.Handler(),
 		PartlyReady: a.readiness().Partial, Serving: a.readiness().Serving,
 		Logger: a.logger, Served: a.served, Version: a.version, Upkeep: a.upkeep(), Processes: a.processes, Doctor: examiner{a},
-		Coverage: a.coverage, Claims: a.claims, CancelJob: a.cancelJob, BlockedSchedules: a.schedules.Blocked,
+		Coverage: a.coverage, Archives: a.archives, Claims: a.claims, CancelJob: a.cancelJob, BlockedSchedules: a.schedules.Blocked,
 		Groups:        func(tenant string) groups.TableSource { return a.fleet.In(access.Stored(tenant)) },
 		TenantOptions: settings.NewOptions(a.access.System()), Storage: a.storage, Pacer: &a.door.Pacer, Exports: admission.NewExports(),
 	}

@@ -5,8 +5,11 @@ import (
 	"errors"
 	"fmt"
 
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/retraction"
 	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/human"
+	"dormouse/node/api"
 	"dormouse/node/ops/backup"
 	"dormouse/node/ops/parquetarchive"
 	"dormouse/node/ops/s3"
@@ -19,6 +22,7 @@ func init() { registerOffline(declareArchive) }
 
 func declareArchive(inv *invocation) command {
 	var takesOver, startsOver bool
+	var erased string
 	return command{
 		Use: "archive DIR|URL", Short: "keep all readings as Parquet files, one for each tenant and day", Topic: cmdtree.Cluster,
 		Long: `The command creates or updates an archive in a directory, or at a URL of the form s3://BUCKET/PREFIX/. It finds the
@@ -35,10 +39,12 @@ After a restore, add --take-over to the first run. The archive keeps the reading
 refuses the original cluster. Do not take over an archive from a test copy while the original cluster is still in use.
 
 The archive covers all tenants and is not encrypted. You need the permissions platform:admin and data:read.`,
-		Run: func() error { return inv.archiveReadings(inv.arguments[0], takesOver, startsOver) },
+		Run: func() error { return inv.archiveReadings(inv.arguments[0], erased, takesOver, startsOver) },
 		Flags: inv.withLoginFlags(func(f *flagSet) {
 			f.BoolVar(&takesOver, "take-over", false, "make this cluster the archive's only writer; use it once after you have "+
 				"restored the cluster from a backup")
+			f.StringVar(&erased, "erase-tenant", "", "also delete for good the readings of a removed tenant; `NAME` is the part of its "+
+				"folder's name after tenant=")
 			f.BoolVar(&startsOver, "start-over", false, "create a new archive at a destination that no longer holds the one that was written to it")
 			inv.storageFlags(f)
 		}),
@@ -46,7 +52,7 @@ The archive covers all tenants and is not encrypted. You need the permissions pl
 }
 
 // archiveReadings runs `dormouse archive`.
-func (inv *invocation) archiveReadings(path string, takesOver, startsOver bool) error {
+func (inv *invocation) archiveReadings(path, erasedTenant string, takesOver, startsOver bool) error {
 	store, err := inv.openStore(path)
 	if err != nil {
 		return err
@@ -66,6 +72,10 @@ func (inv *invocation) archiveReadings(path string, takesOver, startsOver bool) 
 	progress := inv.showProgress("")
 	result, err := updateArchive(ctx, path, parquetarchive.Options{
 		Feed: archiveFeed{inv.api.withoutTimeout()}, Store: store, TakesOver: takesOver, Missing: refuseNewArchive(d, takesOver, startsOver),
+		Erase: parquetarchive.TenantErasure{Partition: erasedTenant, Confirm: func(t parquetarchive.RemovedTenant) error {
+			progress.end()
+			return inv.api.requireConsent(describeTenantErasure(t))
+		}},
 		Progress: func(activity parquetarchive.Activity, partition string, done, total int) {
 			progress.updateText(fmt.Sprintf("%s: %d of %d done (tenant %s).", activity, done, total, printable(partition)))
 		},
@@ -100,6 +110,12 @@ func (inv *invocation) archiveReadings(path string, takesOver, startsOver bool) 
 	}
 	fmt.Fprintln(inv.Err, describeArchiveRun(path, result))
 	return nil
+}
+
+func describeTenantErasure(t parquetarchive.RemovedTenant) platform.Effect {
+	return platform.Effect{Code: api.EffectEraseData, Message: fmt.Sprintf(
+		"This deletes for good the readings of the tenant %s, which was removed on %s: %s from %s to %s. The archive may be their only copy.",
+		t.Partition, retraction.DayOf(t.Removed), human.Count(t.Days, "day"), t.First, t.Last)}
 }
 
 // refuseNewArchive returns the error for the case that a destination holds no archive, or nil if one may be created there.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 
@@ -39,6 +40,16 @@ func (a *nodeAPI) sendConfirmed(request *http.Request, send func(*http.Request) 
 			return nil, err
 		}
 	}
+}
+
+// requireConsent returns an error unless --confirm or the user at the terminal accepts an effect that the command itself causes.
+func (a *nodeAPI) requireConsent(effect platform.Effect) error {
+	plan := &platform.Plan{Effects: []platform.Effect{effect}}
+	codes := strings.Fields(strings.ReplaceAll(strings.Join(a.confirmed, ","), ",", " "))
+	if slices.Contains(codes, effect.Code) || a.askUser != nil && a.askUser(plan) {
+		return nil
+	}
+	return errUnconfirmed(plan)
 }
 
 // peekAtPlan returns the plan that a response asks to confirm, or nil. The body can still be read afterwards.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"dormouse/codec/platform"
@@ -38,6 +39,8 @@ func eraseVerbs(inv *invocation) []command {
 			f.StringVar(&c.until, "until", "", "erase the data before this `TIME`, such as 2026-10-14T10:30 or now")
 			f.StringVar(&c.request.Zone, "zone", "", "the time `ZONE` of --until, such as Europe/Berlin; the default is this computer's zone")
 			f.BoolVar(&c.request.Deleted, "deleted", false, "DEVICE is the endpoint name of a device that may have been deleted")
+			f.BoolVar(&c.request.IncludeReplaced, "include-replaced", false, "also erase the devices that DEVICE has replaced")
+			f.BoolVar(&c.request.SpareReplaced, "spare-replaced", false, "keep the data of the devices that DEVICE has replaced")
 		},
 	}}
 }
@@ -46,6 +49,9 @@ func (c *eraseCommand) erase() error {
 	zone, err := c.parseUntil()
 	if err != nil {
 		return err
+	}
+	if c.request.IncludeReplaced && c.request.SpareReplaced {
+		return wrong("specify either --include-replaced or --spare-replaced, but not both")
 	}
 	name := c.arguments[0]
 	address := platform.DeviceAddress(name, api.ErasureResource)
@@ -63,7 +69,7 @@ func (c *eraseCommand) erase() error {
 	var result api.ErasureResult
 	err = c.ask(http.MethodPost, address, c.request, &result)
 	if err == nil && result.Unfinished {
-		err = c.awaitErasure(address)
+		err = c.awaitErasures(address, result.Replaced)
 	}
 	if err != nil {
 		return err
@@ -79,7 +85,10 @@ func (c *eraseCommand) sayResult(name, until string, result *api.ErasureResult) 
 			stored = "what it had left here is erased: " + result.Erased.String()
 		}
 		return c.say("The tenant has no device with the endpoint name %s, and %s. "+
-			"The cut-off %s applies to archives and to data that arrives later.", name, stored, until)
+			"The cut-off %s applies to this tenant's part of archives and to data that arrives later.", name, stored, until)
+	case len(result.Replaced) > 0:
+		return c.say("The data of %s and of the replaced %s before %s is erased: %s.", name,
+			printable(strings.Join(result.Replaced, " and ")), c.request.Until.Format(time.RFC3339), result.Erased)
 	case result.Until.After(c.request.Until):
 		return c.say("The data of %s before %s had already been erased, so nothing has changed.", name, until)
 	}
@@ -107,9 +116,19 @@ func (c *eraseCommand) parseUntil() (zone *time.Location, err error) {
 	return zone, nil
 }
 
-// awaitErasure waits until the server has finished an erasure in the background.
-func (c *eraseCommand) awaitErasure(address string) error {
+// awaitErasures waits until the server has finished the erasure at an address, and those of the named replaced devices.
+func (c *eraseCommand) awaitErasures(address string, replaced []string) error {
 	fmt.Fprintln(c.Err, "The server is still erasing, and will finish by itself if you interrupt this command.")
+	for _, name := range replaced {
+		err := c.awaitErasure(platform.DeviceAddress(name, api.ErasureResource))
+		if err != nil && statusOf(err) != http.StatusNotFound { // a deleted device has nothing left to erase here
+			return err
+		}
+	}
+	return c.awaitErasure(address)
+}
+
+func (c *eraseCommand) awaitErasure(address string) error {
 	for {
 		var state api.DeviceErasure
 		err := c.ask(http.MethodGet, address, nil, &state)

@@ -31,7 +31,8 @@ func replaceVerbs(inv *invocation) []command {
 			Long: "Add the new device first. It gets the old device's display name, groups, attributes, position and kept profile, " +
 				"and its type and alarm thresholds unless it has its own. The rules, reports and subscriptions that name the old device also apply to it. " +
 				"The old device is suspended, its operations are cancelled and its alarms are cleared, but it keeps its history. " +
-				"In consumption, each device counts only for its time in service. If the command is interrupted, repeat it.",
+				"In consumption, each device counts only for its time in service. The command asks first if the new device has " +
+				"details or readings of its own that would be overwritten or no longer count. If the command is interrupted, repeat it.",
 			Flags: func(f *flagSet) {
 				f.StringVar(&c.at, "at", "", "the `TIME` at which the devices were exchanged, such as 2026-10-14T10:30; the default is now")
 				f.StringVar(&c.zone, "zone", "", "the time `ZONE` of --at, such as Europe/Berlin; the default is this computer's zone")

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -49,7 +50,7 @@ cancels the waiting commands of the previous run. See docs/schedules.md for deta
 				Flags: func(f *flagSet) { f.IntVar(&s.limit, "limit", 30, "list at most this `NUMBER` of runs") }},
 			{Use: "change NAME [COMMAND...]", Short: "change a schedule, which then runs with your rights; omitted flags keep their values",
 				Run: s.save, Flags: s.declareDefinitionFlags},
-			{Use: "run NAME", Short: "start a run now, and print the ID of its bulk operation", Run: s.runNow},
+			{Use: "run NAME", Short: "start a run now, and print the ID of its bulk operation", Run: s.runNow, Flags: s.yesFlag},
 			{Use: "pause NAME", Short: "start no further runs until the schedule is resumed",
 				Run: func() error { return s.send(http.MethodPut, s.path(), schedules.Change{Paused: new(true)}, "paused") }},
 			{Use: "resume NAME", Short: "resume a paused schedule; no run that was due earlier starts",
@@ -149,12 +150,34 @@ func (s *schedulesCommand) send(method, path string, c schedules.Change, outcome
 }
 
 func (s *schedulesCommand) runNow() error {
+	if err := s.announceRun(); err != nil {
+		return err
+	}
 	var run schedules.Run
 	if err := s.ask(http.MethodPost, schedules.RunsAddress(s.name()), nil, &run); err != nil {
 		return err
 	}
 	_, err := fmt.Fprintln(s.Out, run.BulkOperation)
 	return cmp.Or(err, s.say("Run %d has started. To see its progress, run: dormouse bulk show %d", run.Number, run.BulkOperation))
+}
+
+// announceRun warns if the schedule's commands are hazardous, and then binds the run to the schedule as it has been announced.
+func (s *schedulesCommand) announceRun() error {
+	plan, unplanned := s.api.client().Preview(context.Background(), http.MethodPost, schedules.RunsAddress(s.name()), nil)
+	var current schedules.Schedule
+	err := s.ask(http.MethodGet, s.path(), nil, &current)
+	if statusOf(err) == http.StatusForbidden { // starting a run does not need the permission to read schedules
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if unplanned == nil && len(plan.Notices) > 0 { // a node of an earlier release has no previews
+		s.printWarnings(plan.Notices)
+		s.api.confirmed = append(s.api.confirmed, plan.Token)
+	}
+	s.warnOfHazards(current.Command, true)
+	return nil
 }
 
 // runTime formats a time with its offset, because the zone of a schedule need not be the user's.

@@ -24,6 +24,7 @@ func init() {
 
 func declareTenants(p *people) command {
 	var admin string
+	var fromArchive bool
 	return command{
 		Use: "tenants", Short: "manage the tenants that share a cluster", Topic: cmdtree.Access,
 		Long: "Each tenant has its own users, devices and data, and cannot see the data of other tenants.",
@@ -39,7 +40,11 @@ func declareTenants(p *people) command {
 			{Use: "usage ID", Short: "show how many bytes a tenant stores", Run: p.showUsage},
 			{Use: "suspend ID", Short: "block access for a tenant, but keep its data", Run: func() error { return p.setStatus(platform.TenantSuspended) }},
 			{Use: "resume ID", Short: "restore access for a suspended tenant", Run: func() error { return p.setStatus(platform.TenantActive) }},
-			{Use: "remove ID", Short: "remove a tenant, and delete its data", Run: p.removeTenant},
+			{Use: "remove ID", Short: "remove a tenant, and delete its data", Run: func() error { return p.removeTenant(fromArchive) },
+				Long: "By default, an archive keeps the tenant's readings. You can delete them later with dormouse archive --erase-tenant.",
+				Flags: func(f *flagSet) {
+					f.BoolVar(&fromArchive, "from-archive", false, "also delete the tenant's readings from the archive, at its next run")
+				}},
 		},
 	}
 }
@@ -167,8 +172,14 @@ func (p *people) setQuotas() error {
 	return p.changeTenant(platform.TenantChange{Custom: platform.Encode(api.TenantProperties{Quotas: quotas})}, "The quotas of the tenant %s were updated.")
 }
 
-func (p *people) removeTenant() error {
-	return p.deleteAndSay(platform.TenantAddress(p.arguments[0]), "The tenant %s was removed.", shown(p.arguments[0]))
+func (p *people) removeTenant(fromArchive bool) error {
+	address := platform.TenantAddress(p.arguments[0])
+	done := "The tenant %s was removed."
+	if fromArchive {
+		address += "?" + api.FromArchiveParameter + "=true"
+		done += " The next run of dormouse archive deletes its readings from the archive."
+	}
+	return p.deleteAndSay(address, done, shown(p.arguments[0]))
 }
 
 func declareAudit(p *people) command {

@@ -60,6 +60,15 @@ func Everything(source ids.Object) Entry {
 	return Entry{Kind: Range, Source: source, To: series.MaxTime + 1}
 }
 
+// WholeTenant returns the entry that retracts all readings of a tenant. It takes the tenant's stored name, and the time of
+// its creation in Unix milliseconds.
+func WholeTenant(tenant string, created int64) Entry {
+	e := Everything(0)
+	e.Tenant = tenant
+	e.At = created
+	return e
+}
+
 // Matches reports whether the filter of a Range selects a reading. The argument name has the form "fragment.series".
 func (e *Entry) Matches(ms int64, measurementType, name string) bool {
 	switch {

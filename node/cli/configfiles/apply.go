@@ -14,6 +14,7 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/client"
+	"dormouse/node/service/dataout/subscriptions"
 )
 
 // verb returns what the change does. Appending a d gives the past tense.
@@ -62,7 +63,7 @@ func (p *Plan) Apply(out io.Writer, allowLoss bool) error {
 		return err
 	}
 	if allowLoss {
-		p.s.ctx = client.Confirm(p.s.ctx, api.ExpireData, api.DiscardPayloads)
+		p.s.ctx = client.Confirm(p.s.ctx, api.ExpireData, api.DiscardPayloads, subscriptions.DiscardMessages)
 	}
 	for done := 0; done < len(p.changes); {
 		step := p.s.nextStep(p.changes[done:], allowLoss)

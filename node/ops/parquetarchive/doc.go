@@ -7,6 +7,7 @@
 //	merge.go     the pure function that combines an archived day with the cluster's readings
 //	state.go     what the archive remembers between runs
 //	removals.go  how erasures and retractions become work on certain days
+//	removedtenants.go  how the readings of a removed tenant are erased
 //	survey.go    how fingerprints reveal the days that have changed
 //	run.go       the order of these steps
 //	day.go       the merge of one day

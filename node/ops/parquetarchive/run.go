@@ -47,6 +47,7 @@ type Options struct {
 	TakesOver bool
 	// Missing, if it is not nil, is the error for a store without an archive. Otherwise the run creates one.
 	Missing error
+	Erase   TenantErasure
 	// Progress is called before each step. It may be nil.
 	Progress func(activity Activity, partition string, done, total int)
 }
@@ -217,8 +218,12 @@ func (r *run) plan(ctx context.Context) error {
 			return err
 		}
 	}
+	erasure, err := r.planTenantErasure()
+	if err != nil {
+		return err
+	}
 	err = r.readCutoffs(ctx)
-	r.adoptRetractions(entries)
+	r.adoptRetractions(append(entries, erasure...))
 	for _, p := range r.Partitions {
 		p.tidyDeletions(cluster.Now)
 	}

@@ -246,3 +246,36 @@ func TestAnExpectedArchiveIsNotCreated(t *testing.T) {
 		t.Fatalf("with an archive: %v", err)
 	}
 }
+
+func TestARemovedTenantIsErasedOnRequest(t *testing.T) {
+	c := newCluster("a")
+	store := newStore()
+	c.add("a", 1, firstDay.Start(), 1)
+	mustRun(t, c, store)
+	for value := range int64(2) {
+		c.replaceTenant("a")
+		c.add("a", 1, firstDay.Start(), value+2)
+		mustRun(t, c, store)
+	}
+	erase := func(partition string, answer error) (asked RemovedTenant, err error) {
+		confirm := func(t RemovedTenant) error { asked = t; return answer }
+		_, err = Run(t.Context(), Options{Feed: c, Store: store, Erase: TenantErasure{partition, confirm}})
+		return asked, err
+	}
+	for _, name := range []string{"a.3", "b"} { // the first is still a tenant
+		if _, err := erase(name, nil); err == nil || !strings.Contains(err.Error(), "are: a, a.2") {
+			t.Errorf("erasing %s: %v", name, err)
+		}
+	}
+	if _, err := erase("a.2", errKilled); !errors.Is(err, errKilled) {
+		t.Errorf("without consent: %v", err)
+	}
+	mustRun(t, c, store)
+	wantValues(t, store, "a.2:2 a.3:3 a:1")
+
+	asked, err := erase("a.2", nil)
+	if err != nil || asked.Days != 1 || asked.First != firstDay {
+		t.Errorf("the question is about %+v: %v", asked, err)
+	}
+	wantValues(t, store, "a.3:3 a:1")
+}

@@ -184,6 +184,9 @@ func endsTenant(e *retraction.Entry, t api.ArchiveTenant) bool {
 // partitionAt returns the partition of the tenant that had an ID at a time, or nil if the archive has never seen it.
 func (s *state) partitionAt(id string, ms int64) (found *partition) {
 	for _, p := range s.Partitions {
+		if p.Tenant == (api.ArchiveTenant{ID: id, Created: ms}) { // exact, whereas the end of an earlier tenant may be estimated
+			return p
+		}
 		isInLife := p.Tenant.ID == id && p.Tenant.Created <= ms && (p.Ended == 0 || ms <= p.Ended)
 		if isInLife && (found == nil || p.Ended == 0) {
 			found = p

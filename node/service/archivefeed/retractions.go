@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/retraction"
 	"dormouse/node/api"
+	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
 )
 
@@ -29,6 +30,31 @@ var noteForArchives = owner.NewVoid("noteForArchives", owner.Again, func(_ *Serv
 		return shard.Data().Retract(now, retraction.Entry{Kind: a.Kind, Tenant: a.Tenant}, &fx.Batch)
 	})
 })
+
+// retractTenantArgs are the arguments of the call that retracts all readings of a tenant.
+type retractTenantArgs struct {
+	owner.InShard
+	Tenant api.ArchiveTenant `json:"tenant"`
+}
+
+var retractTenant = owner.NewVoid("retractTenant", owner.Again, func(_ *Service, ctx context.Context, at owner.Here, a *retractTenantArgs) error {
+	return at.Write(ctx, func(now time.Time, shard *endpoint.Shard, fx *endpoint.Effects) error {
+		fx.Batch.MarkEssential()
+		return shard.Data().Retract(now, retraction.WholeTenant(access.Stored(a.Tenant.ID), a.Tenant.Created), &fx.Batch)
+	})
+})
+
+// HasArchives reports whether an archive has ever been updated from the cluster.
+func (s *Service) HasArchives() (bool, error) {
+	newest, err := history.NewestRetraction(s.o.State, 0)
+	return newest > 0, err
+}
+
+// RetractTenant tells archives to remove all readings of a tenant. The cluster must have deleted them before, because
+// archives would otherwise fetch them again.
+func (s *Service) RetractTenant(ctx context.Context, t api.ArchiveTenant) error {
+	return retractTenant.Do(ctx, s, retractTenantArgs{Tenant: t})
+}
 
 // BeginRun implements api.ArchiveFeed.
 func (s *Service) BeginRun(ctx context.Context) (run api.ArchiveRun, err error) {
@@ -65,8 +91,8 @@ func (s *Service) Retractions(_ context.Context, shard int, after int64) (api.Ar
 // RemoveTenant tells archives that a tenant, given by its stored name, has ended. Its readings stay in them, and the
 // deletions of a later tenant with the same ID must not reach those readings.
 func (s *Service) RemoveTenant(ctx context.Context, tenant string) error {
-	newest, err := history.NewestRetraction(s.o.State, 0)
-	if err != nil || newest == 0 {
+	hasArchives, err := s.HasArchives()
+	if err != nil || !hasArchives {
 		return err
 	}
 	return noteForArchives.Do(ctx, s, noteArgs{Kind: retraction.TenantEnd, Tenant: tenant})

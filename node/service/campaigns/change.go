@@ -21,16 +21,16 @@ var (
 	cancelJob = owner.New("cancelBulkOperation", owner.Again, (*Service).cancel)
 )
 
-// Create implements api.BulkOperations.
-func (s *Service) Create(ctx context.Context, r platform.BulkRequest, by string, once api.IdempotencyKey) (b platform.BulkOperation, err error) {
+// prepareCreation validates a request for a new bulk operation, and completes its prototype and its ramp.
+func (s *Service) prepareCreation(ctx context.Context, r *platform.BulkRequest, once api.IdempotencyKey) (err error) {
 	if err := search.CheckLevel(r.Selection.Filter, s.store.Env.FormatLevel()); err != nil {
-		return b, err
+		return err
 	}
 	if _, err := groups.ParseSelection("filter: ", r.Selection.Filter); err != nil {
-		return b, err
+		return err
 	}
 	if err := api.CheckIncludeUnknown(r.Selection.IncludeUnknown, s.store.Env.FormatLevel()); err != nil {
-		return b, err
+		return err
 	}
 	if id := r.Selection.FailedParent; id != 0 {
 		parent, err := s.store.ReadJob(s.store.State, id)
@@ -38,10 +38,10 @@ func (s *Service) Create(ctx context.Context, r platform.BulkRequest, by string,
 			err = api.Refuse(api.ErrUnprocessable, "failedParentId %d is not the ID of a bulk operation.", id)
 		}
 		if err != nil {
-			return b, err
+			return err
 		}
 		if r.Prototype == nil && parent.Campaign != nil {
-			return b, api.Refuse(api.ErrUnprocessable, "failedParentId %d is a campaign. Use the campaign's retry action, or specify an operationPrototype.", id)
+			return api.Refuse(api.ErrUnprocessable, "failedParentId %d is a campaign. Use the campaign's retry action, or specify an operationPrototype.", id)
 		}
 		if r.Prototype == nil || s.isShownPrototype(r.Prototype, parent) {
 			r.Prototype = parent.Prototype
@@ -51,16 +51,19 @@ func (s *Service) Create(ctx context.Context, r platform.BulkRequest, by string,
 		}
 	}
 	if err := s.checkExpiry(r.Prototype, r.Start); err != nil && !s.isRepetition(once) {
-		return b, err
+		return err
 	}
 	if err := s.store.CheckIDs(ctx, r.Selection.Devices); err != nil {
-		return b, err
+		return err
 	}
 	find := func(devices Selector) error { return devices.Run(ctx, &r.Selection) }
 	r.Prototype, err = s.store.CheckOperation(ctx, r.Prototype, find)
-	if err == nil {
-		err = s.confirmWake(ctx, r.Prototype, find)
-	}
+	return err
+}
+
+// Create implements api.BulkOperations.
+func (s *Service) Create(ctx context.Context, r platform.BulkRequest, by string, once api.IdempotencyKey) (b platform.BulkOperation, err error) {
+	err = s.prepareCreation(ctx, &r, once)
 	if err != nil {
 		return b, err
 	}
@@ -71,35 +74,38 @@ func (s *Service) Create(ctx context.Context, r platform.BulkRequest, by string,
 	return s.show(s.await(ctx, j)), nil
 }
 
-// Update implements api.BulkOperations.
-func (s *Service) Update(ctx context.Context, id int64, r platform.BulkRequest, by string) (b platform.BulkOperation, err error) {
+// prepareUpdate validates a change of a bulk operation, and completes its prototype. It returns the stored job.
+func (s *Service) prepareUpdate(ctx context.Context, id int64, r *platform.BulkRequest) (*Job, error) {
 	j, err := s.store.ReadJob(s.store.State, id)
 	if err != nil {
-		return b, err
+		return nil, err
 	}
 	if j.Campaign != nil {
-		return b, api.Refuse(api.ErrConflict, "Bulk operation %d is a campaign. Change it at %s/%d.", id, rollout.Path, id)
+		return nil, api.Refuse(api.ErrConflict, "Bulk operation %d is a campaign. Change it at %s/%d.", id, rollout.Path, id)
 	}
 	if changesDevices(&r.Selection, &j.Selection) {
-		return b, api.Refuse(api.ErrUnprocessable, "The devices of a bulk operation cannot be changed. Cancel the bulk operation and create a new one.")
+		return nil, api.Refuse(api.ErrUnprocessable, "The devices of a bulk operation cannot be changed. Cancel the bulk operation and create a new one.")
 	}
 	if s.isShownPrototype(r.Prototype, j) {
 		r.Prototype = nil
 	}
 	changed := *j
-	changed.Apply(&r)
+	changed.Apply(r)
 	if r.Prototype != nil || !changed.Start.Equal(j.Start) {
 		if err := s.checkExpiry(changed.Prototype, changed.Start); err != nil {
-			return b, err
+			return nil, err
 		}
 	}
 	find := func(devices Selector) error { return devices.EarlierJob(ctx, id, Planned) }
 	if r.Prototype != nil {
 		r.Prototype, err = s.store.CheckOperation(ctx, r.Prototype, find)
 	}
-	if err == nil && !platform.PrototypeWakes(j.Prototype) {
-		err = s.confirmWake(ctx, r.Prototype, find)
-	}
+	return j, err
+}
+
+// Update implements api.BulkOperations.
+func (s *Service) Update(ctx context.Context, id int64, r platform.BulkRequest, by string) (b platform.BulkOperation, err error) {
+	j, err := s.prepareUpdate(ctx, id, &r)
 	if err == nil {
 		j, err = updateJob.Call(ctx, s, RequestArgs{Address: AddressTo(s.store.Home(), id), Request: r, By: by})
 	}

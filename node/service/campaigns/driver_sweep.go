@@ -11,7 +11,6 @@ import (
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
@@ -106,16 +105,9 @@ func (p campaignShard) excludeMatching(ctx context.Context, devices []ids.Object
 	if j.Campaign.IsOver() { // the stop takes out all devices, and does not need the filter's groups
 		return nil
 	}
-	parsed := j.Campaign.Selection(filter, search.Spare).Search()
-	facts, err := p.campaignFleet().CampaignFacts(ctx, p.at, devices, []search.Search{parsed})
+	matching, err := p.findExcluded(ctx, devices, &j.Campaign.Bindings, filter)
 	if err != nil {
 		return err
-	}
-	var matching []ids.Object
-	for _, f := range facts {
-		if f.Misses[0] == "" {
-			matching = append(matching, f.ID)
-		}
 	}
 	return p.exclude(ctx, matching, Shorten("The device was excluded by the filter "+filter+"."))
 }

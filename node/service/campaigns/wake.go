@@ -21,11 +21,35 @@ type WakeCosts interface {
 	WarnOfFailures(tenant string) []string
 }
 
-// confirmWake rejects a prototype that wakes devices, unless the sender of the request has accepted the calls. The
-// function find runs the given Selector over the devices.
-func (s *Service) confirmWake(ctx context.Context, prototype []byte, find func(Selector) error) error {
-	if !platform.PrototypeWakes(prototype) || api.IsConfirmed(ctx, api.WakeDevices) {
-		return nil
+// ReviewCreation implements api.BulkOperations.
+func (s *Service) ReviewCreation(ctx context.Context, r platform.BulkRequest, once api.IdempotencyKey) ([]platform.Effect, error) {
+	if r.Selection.FailedParent == 0 && !platform.PrototypeWakes(r.Prototype) {
+		return nil, nil
+	}
+	err := s.prepareCreation(ctx, &r, once)
+	if err != nil {
+		return nil, err
+	}
+	return s.reviewWake(ctx, r.Prototype, func(devices Selector) error { return devices.Run(ctx, &r.Selection) })
+}
+
+// ReviewUpdate implements api.BulkOperations.
+func (s *Service) ReviewUpdate(ctx context.Context, id int64, r platform.BulkRequest) ([]platform.Effect, error) {
+	if !platform.PrototypeWakes(r.Prototype) {
+		return nil, nil
+	}
+	j, err := s.prepareUpdate(ctx, id, &r)
+	if err != nil || platform.PrototypeWakes(j.Prototype) {
+		return nil, err
+	}
+	return s.reviewWake(ctx, r.Prototype, func(devices Selector) error { return devices.EarlierJob(ctx, id, Planned) })
+}
+
+// reviewWake returns the effect of a prototype that wakes devices, unless none of them can be called. The function find runs
+// the given Selector over the devices.
+func (s *Service) reviewWake(ctx context.Context, prototype []byte, find func(Selector) error) ([]platform.Effect, error) {
+	if !platform.PrototypeWakes(prototype) {
+		return nil, nil
 	}
 	var devices, calls int64
 	err := find(s.store.NewSelector(platform.MaxPageSize, func(page []ids.Object) error {
@@ -34,16 +58,16 @@ func (s *Service) confirmWake(ctx context.Context, prototype []byte, find func(S
 		calls += withNumber
 		return err
 	}))
-	if err != nil {
-		return err
+	if err != nil || calls == 0 {
+		return nil, err
 	}
 	budget, err := s.wakeCosts.DescribeBudget(s.store.Tenant)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return api.RequireConfirmation(ctx, platform.Effect{
+	return []platform.Effect{{
 		Code: api.WakeDevices, Counts: map[string]int64{"devices": devices, "calls": calls},
 		Message: fmt.Sprintf("This may cause %s to the provider, one for each device that has a number and is asleep. It selects %s. %s",
 			human.Count(calls, "call"), human.Count(devices, "device"), budget),
-	})
+	}}, nil
 }

@@ -12,6 +12,6 @@
 // [CheckFilter] finds the parts of a search filter that may select more devices than were meant, although their
 // syntax is valid: -hw:M20O is as valid as -hw:M200, and meter-1 also matches meter-10. It searches for each such
 // value among all devices that the caller can see, and an action needs a confirmation for what it finds
-// ([ConfirmFilter]). Invalid terms and missing groups are left to the service that uses the filter, which rejects
+// ([FilterResult.Effects]). Invalid terms and missing groups are left to the service that uses the filter, which rejects
 // them.
 package coverage

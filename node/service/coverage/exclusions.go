@@ -125,8 +125,14 @@ func (c *checker) checkUnread(terms []search.Word) {
 // checkValue checks a term with one value, whose matching devices are to be spared.
 func (c *checker) checkValue(w search.Word) {
 	name := textOf(w)
+	isExclusion := w.Not
 	w.Not = false
+	known := len(c.doubts)
 	c.check(name, w)
+	v := w.Values[0]
+	if isExclusion && len(c.doubts) > known && w.Key == search.Firmware && (v.Op == search.Equal || v.Op == search.GreaterEqual) {
+		c.doubts[known].firmware = v.Text
+	}
 }
 
 // check marks the named exclusion as doubtful unless a device matches the terms.

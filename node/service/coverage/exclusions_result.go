@@ -9,7 +9,6 @@ import (
 	"unicode"
 
 	"dormouse/codec/platform"
-	"dormouse/node/api"
 )
 
 // These are the codes with which a request confirms a doubtful selection.
@@ -35,67 +34,87 @@ type FilterResult struct {
 	// Warnings has a message for each such part, and for each part that could not be checked.
 	Warnings []string
 
-	doubts map[string][]string // the warnings that an action must confirm, by their code
+	doubts  []doubt // the warnings that an action must confirm
+	devices int64   // the number of devices that the filter selects, or 0 if it is unknown
+}
+
+type doubt struct {
+	code, warning string
+	firmware      string // the version, if the doubt concerns the exclusion of the devices that run it
 }
 
 func (r *FilterResult) doubt(code, format string, args ...any) {
-	if r.doubts == nil {
-		r.doubts = map[string][]string{}
-	}
-	warning := fmt.Sprintf(format, args...)
-	r.Warnings = append(r.Warnings, warning)
-	r.doubts[code] = append(r.doubts[code], warning)
+	r.add(doubt{code: code, warning: fmt.Sprintf(format, args...)})
 }
 
-// RequireConfirmation returns an error unless the request has confirmed all doubts.
-func (r FilterResult) RequireConfirmation(ctx context.Context) error {
-	return api.RequireConfirmation(ctx, r.Effects()...)
+func (r *FilterResult) add(d doubt) {
+	r.Warnings = append(r.Warnings, d.warning)
+	r.doubts = append(r.doubts, d)
+}
+
+// Installing returns the result for an action that installs a version of the firmware, which may be empty. It is normal
+// that such an action excludes that version before any device runs it.
+func (r FilterResult) Installing(version string) FilterResult {
+	isExpected := func(d doubt) bool { return version != "" && d.firmware == version }
+	for _, d := range r.doubts {
+		if isExpected(d) {
+			r.Warnings = slices.DeleteFunc(slices.Clone(r.Warnings), func(w string) bool { return w == d.warning })
+		}
+	}
+	r.doubts = slices.DeleteFunc(slices.Clone(r.doubts), isExpected)
+	return r
 }
 
 // Redacted returns the result for a user who may not search with the filters. It needs the same confirmations, but
 // reveals no names or numbers of devices and groups.
 func (r FilterResult) Redacted() (redacted FilterResult) {
-	for _, code := range slices.Sorted(maps.Keys(r.doubts)) {
-		redacted.doubt(code, "%s", summaries[code])
+	for _, effect := range r.Effects() {
+		redacted.doubt(effect.Code, "%s", summaries[effect.Code])
 	}
 	return redacted
 }
 
-// Effects returns the doubts as effects that need consent.
+// Effects returns what an action with the filters must confirm.
 func (r FilterResult) Effects() (list []platform.Effect) {
-	for _, code := range slices.Sorted(maps.Keys(r.doubts)) {
-		list = append(list, platform.Effect{
+	warnings := map[string][]string{}
+	for _, d := range r.doubts {
+		warnings[d.code] = append(warnings[d.code], d.warning)
+	}
+	for _, code := range slices.Sorted(maps.Keys(warnings)) {
+		effect := platform.Effect{
 			Code:    code,
-			Message: strings.Join(r.doubts[code], " ") + " " + consequences[code],
-			Counts:  map[string]int64{"values": int64(len(r.doubts[code]))},
-		})
+			Message: strings.Join(warnings[code], " ") + " " + consequences[code],
+			Counts:  map[string]int64{"values": int64(len(warnings[code]))},
+		}
+		if r.devices > 0 {
+			effect.Counts["devices"] = r.devices
+		}
+		list = append(list, effect)
+	}
+	if r.devices > 0 && len(list) > 0 {
+		list[len(list)-1].Message += fmt.Sprintf(" The number of selected devices is %d.", r.devices)
 	}
 	return list
 }
 
-// ConfirmFilter checks the filter of an action that selects its devices once, and returns the warnings. It returns an error
-// unless the request has confirmed all doubts, or the filter selects no device.
-func ConfirmFilter(ctx context.Context, find FilterFinder, filter string) (warnings []string, err error) {
-	result := CheckAction(ctx, find, filter)
-	if result.RequireConfirmation(ctx) == nil {
-		return result.Warnings, nil
+// SelectingOnce returns the result for an action that selects its devices once, with the filter that has been checked. Its
+// effects count these devices, and it has none if the filter selects no device.
+func (r FilterResult) SelectingOnce(ctx context.Context, find FilterFinder, filter string) (FilterResult, error) {
+	if len(r.doubts) == 0 {
+		return r, nil
 	}
 	c := checker{ctx: ctx, find: find, isCurrent: true}
 	found, err := c.search(1, validTerms(filter)...)
-	effects := result.Effects()
 	switch {
 	case isRejected(err):
-		return nil, err
+		return FilterResult{}, err
 	case err != nil || !found.None(): // the number of devices is unknown
 	case found.Count.Total == 0:
-		return result.Warnings, nil
+		r.doubts = nil
 	default:
-		for i := range effects {
-			effects[i].Counts["devices"] = found.Count.Total
-		}
-		effects[len(effects)-1].Message += fmt.Sprintf(" The number of selected devices is %d.", found.Count.Total)
+		r.devices = found.Count.Total
 	}
-	return nil, api.RequireConfirmation(ctx, effects...)
+	return r, nil
 }
 
 // visible replaces each invisible character in a text, such as a zero-width space in a copied name, with its code point.

@@ -36,8 +36,8 @@ func want(t *testing.T, filter string, got FilterResult, text, code string) {
 	if len(got.Warnings) != min(len(text), 1) || !strings.Contains(strings.Join(got.Warnings, ""), text) {
 		t.Errorf("%q: %q; want %q", filter, got.Warnings, text)
 	}
-	isRejected := got.RequireConfirmation(t.Context()) != nil
-	err := got.RequireConfirmation(api.WithConfirmed(t.Context(), code))
+	isRejected := len(got.Effects()) > 0
+	err := api.Consent{code}.Require(got.Effects()...)
 	if isRejected != (text != "" && code != "") || err != nil {
 		t.Errorf("%q: rejected %t; after the confirmation of %q: %v", filter, isRejected, code, err)
 	}
@@ -72,23 +72,33 @@ func TestCheckAction(t *testing.T) {
 func TestRedactedResultNamesNoDevice(t *testing.T) {
 	redacted := CheckAction(t.Context(), find, "north-1 endpoint:north-2,north-1,north-10").Redacted()
 	want(t, "an ambiguous name", redacted, "may select more devices", AmbiguousName)
-	err := redacted.RequireConfirmation(t.Context())
+	err := api.Consent{}.Require(redacted.Effects()...)
 	if err == nil || strings.Contains(err.Error(), "north") {
 		t.Errorf("the rejection must name no device: %v", err)
 	}
 	want(t, "an exact name", CheckAction(t.Context(), find, "endpoint:north-2").Redacted(), "", "")
 }
 
-func TestConfirm(t *testing.T) {
-	_, err := ConfirmFilter(api.WithConfirmed(t.Context(), AmbiguousName), find, "north-1 -hw:M20O")
-	effects := api.UnconfirmedEffects(err)
-	if len(effects) != 1 || effects[0].Code != UnmatchedExclusion || effects[0].Counts["devices"] != 2 {
-		t.Errorf("consent to another effect: %v, %+v", err, effects)
+func TestSelectingOnce(t *testing.T) {
+	review := func(filter string) FilterResult {
+		result, err := CheckAction(t.Context(), find, filter).SelectingOnce(t.Context(), find, filter)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return result
 	}
-	warnings, err := ConfirmFilter(t.Context(), find, "south -hw:M20O")
-	if err != nil || len(warnings) != 1 {
-		t.Errorf("a filter that selects no device: %q, %v", warnings, err)
+	effects := review("north-1 -hw:M20O").Effects()
+	if len(effects) != 2 || effects[1].Code != UnmatchedExclusion || effects[1].Counts["devices"] != 2 {
+		t.Errorf("two doubts: %+v", effects)
 	}
+	want(t, "a filter that selects no device", review("south -hw:M20O"), "excludes no device", "")
+}
+
+func TestExcludingTheInstalledVersionIsNoDoubt(t *testing.T) {
+	for filter, warning := range map[string]string{"-fw:9.0": "", "-fw:>=9.0": "", "-fw:9.O": "9.O", "-fw:9.0,8.0": "8.0", "-hw:9.0": "hw:9.0"} {
+		want(t, filter, CheckAction(t.Context(), find, filter).Installing("9.0"), warning, UnmatchedExclusion)
+	}
+	want(t, "no installation", CheckAction(t.Context(), find, "-fw:9.0").Installing(""), "9.0", UnmatchedExclusion)
 }
 
 func TestCheckSpared(t *testing.T) {

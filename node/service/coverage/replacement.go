@@ -18,11 +18,22 @@ import (
 	"dormouse/node/service/selections"
 )
 
-// succession holds the state of one call of Follow.
+// Takeover describes a replacement before it is carried out.
+type Takeover struct {
+	At               time.Time
+	OldName          string   // the old device's endpoint name
+	IsRecorded       bool     // the new device has already taken the place, so the request repeats or finishes the replacement
+	Overwritten      []string // a sentence for each detail that the new device loses
+	Warnings         []string
+	Spare, Installed Device // the new device without and with what it inherits
+}
+
+// succession holds the state of one call of Follow or PreviewFollow.
 type succession struct {
 	*review
 	old, successor Device
 	followed       []string
+	isPreview      bool
 }
 
 // CheckReplacement is called before a replacement. Until the upgrade is finalized, the new device gets no line, so it returns a
@@ -55,27 +66,40 @@ func (s *Service) Follow(ctx context.Context, by *access.Principal, old, success
 	if err != nil {
 		return nil, nil, err
 	}
-	x := &succession{review: r}
-	x.old, err = r.fleet.DescribeDevice(old, false)
-	if err != nil {
-		return nil, nil, err
-	}
 	spare, installed, err := r.describeSuccessor(successor)
 	if err != nil {
 		return nil, nil, err
 	}
-	x.successor = installed
-	for _, it := range r.stored {
+	return (&succession{review: r, successor: installed}).follow(old, &spare)
+}
+
+// PreviewFollow returns the warnings that Follow would return after a replacement, and changes nothing.
+func (s *Service) PreviewFollow(ctx context.Context, by *access.Principal, old ids.Object, t *Takeover) (warnings []string, err error) {
+	r, err := s.newReview(ctx, by)
+	if err != nil {
+		return nil, err
+	}
+	_, warnings, err = (&succession{review: r, successor: t.Installed, isPreview: true}).follow(old, &t.Spare)
+	return warnings, err
+}
+
+// follow examines all items. The argument spare is the new device as it was before the replacement.
+func (x *succession) follow(old ids.Object, spare *Device) (followed, warnings []string, err error) {
+	x.old, err = x.fleet.DescribeDevice(old, false)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, it := range x.stored {
 		if it.rule != nil {
 			x.followRetention(it)
 			continue
 		}
 		for _, s := range it.meanings(x.tree) {
-			x.compare(it, s, &spare)
+			x.compare(it, s, spare)
 		}
 	}
 	x.compareThresholds()
-	return slices.Compact(x.followed), api.ConfigEffects{Effects: r.effects}.Warnings(), ctx.Err()
+	return slices.Compact(x.followed), api.ConfigEffects{Effects: x.effects}.Warnings(), x.ctx.Err()
 }
 
 // describeSuccessor describes a new device without and with what it has inherited.
@@ -150,7 +174,7 @@ func (x *succession) copyRule(rule platform.RetentionRule) (stored platform.Rete
 	if err == nil && mayShorten {
 		err = api.Refuse(api.ErrConflict, "A replacement never shortens retention, and with a copy of the rule, some data would be kept for a shorter time.")
 	}
-	if err == nil {
+	if err == nil && !x.isPreview {
 		stored, err = x.Retention.PutRule(x.ctx, x.by, rule)
 	}
 	if err != nil {

@@ -64,6 +64,7 @@ type Service struct {
 type API interface {
 	Preview(context.Context, *access.Principal, api.ConfigPlan) (api.ConfigEffects, error)
 	CheckReplacement(ctx context.Context, by *access.Principal, old, successor ids.Object) error
+	PreviewFollow(ctx context.Context, by *access.Principal, old ids.Object, t *Takeover) (warnings []string, err error)
 	Follow(ctx context.Context, by *access.Principal, old, successor ids.Object) (followed, warnings []string, err error)
 	Watch(*access.Principal) *Watch
 	PlanMove(ctx context.Context, devices []ids.Object, to string) (MovePlan, error)

@@ -44,6 +44,8 @@ type Review struct {
 
 	Filter         string // the search filter, with the current names of its groups
 	IncludeUnknown bool
+	// Group is the ID of the group to which the operation is sent, if there is no Filter.
+	Group string
 }
 
 // Draft is a valid change that has not been stored yet.

@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
 	"dormouse/codec/query"
 	"dormouse/codec/wire"
@@ -13,8 +14,10 @@ import (
 
 // device is what a confirmation says about a device.
 type device struct {
-	name  string
-	notes string // sentences about related data that stays, each with a leading blank
+	id          ids.Object
+	replacement replacement.Record
+	name        string
+	notes       string // sentences about related data that stays, each with a leading blank
 }
 
 // readDevice returns nil if the tenant has no such device.
@@ -37,10 +40,7 @@ func (s *Service) readDevice(id ids.Object) (*device, error) {
 	if registration.Tenant != s.tenant {
 		return nil, nil
 	}
-	d := &device{name: registration.Name, notes: " Open alarms and unfinished operations stay."}
-	if registration.Replacement().IsReplacement() {
-		d.notes += " The device that it has replaced keeps its data, unless you erase that device too."
-	}
+	d := &device{id: id, replacement: registration.Replacement(), name: registration.Name, notes: " Open alarms and unfinished operations stay."}
 	if contact.AsGateway != 0 {
 		d.notes += " Its end devices keep their data, unless you erase them too."
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -45,88 +46,165 @@ func (a deviceArgs) entry(tenant string, n api.ErasureCounts) api.ErasureEntry {
 
 var beginErasure = owner.NewVoid("beginErasure", owner.Again, (*Service).begin)
 
-// Erase erases what one of the tenant's devices has reported and done before request.Until, after a confirmation.
-// If the result is unfinished, the erasure continues in the background.
-func (s *Service) Erase(ctx context.Context, device ids.Object, request api.ErasureRequest, audit api.ErasureAuditor) (api.ErasureResult, error) {
-	d, err := s.readDevice(device)
-	if err != nil {
-		return api.ErasureResult{}, err
-	}
-	if d == nil {
-		return api.ErasureResult{}, api.Refuse(api.ErrNotFound, "There is no device with ID %s.", device)
-	}
-	return s.confirmAndErase(ctx, deviceArgs{Device: device, Endpoint: d.name}, request, d.describe, audit)
+// Plan is an erasure that has been examined, but not begun.
+type Plan struct {
+	api.Plan
+	// Result is the response, apart from the state of the erasure if the plan has targets.
+	Result api.ErasureResult
+
+	steps []step // those that change something; the device that the request names is last
+	named ids.Object
 }
 
-// EraseName is like Erase for an endpoint name that the tenant may no longer have. It erases each device that can have
-// had that name.
-func (s *Service) EraseName(ctx context.Context, name string, request api.ErasureRequest, audit api.ErasureAuditor) (result api.ErasureResult, err error) {
+// step is the erasure of one device.
+type step struct {
+	args        deviceArgs
+	erased      api.ErasureCounts
+	description string // empty if the step needs no consent, because it only repeats an erasure
+	// later is the state of an earlier erasure with a later cut-off. If it is set, there is nothing to do.
+	later *api.DeviceErasure
+}
+
+// PlanErasure examines a request to erase what one of the tenant's devices has reported and done before request.Until. It
+// refuses the request if a device that this one has replaced has such data, and the request neither includes nor spares it.
+func (s *Service) PlanErasure(ctx context.Context, device ids.Object, request api.ErasureRequest) (*Plan, error) {
+	d, err := s.readDevice(device)
+	if err != nil {
+		return nil, err
+	}
+	if d == nil {
+		return nil, api.Refuse(api.ErrNotFound, "There is no device with ID %s.", device)
+	}
+	own, err := s.planStep(ctx, deviceArgs{Device: device, Endpoint: d.name}, request, d.describe)
+	if err != nil {
+		return nil, err
+	}
+	p := new(Plan)
+	err = s.planReplaced(ctx, p, d, request)
+	if err != nil {
+		return nil, err
+	}
+	p.addNamed(&own)
+	return p, nil
+}
+
+// PlanErasureOfName is like PlanErasure for an endpoint name that the tenant may no longer have. The plan covers each device
+// that can have had that name.
+func (s *Service) PlanErasureOfName(ctx context.Context, name string, request api.ErasureRequest) (*Plan, error) {
 	if !isEndpointName(name) {
-		return result, api.Refuse(api.ErrUnprocessable, "%.40q is not a valid endpoint name.", name)
+		return nil, api.Refuse(api.ErrUnprocessable, "%.40q is not a valid endpoint name.", name)
 	}
-	result.NoDevice = true
+	p := &Plan{Result: api.ErasureResult{NoDevice: true}}
 	for _, device := range s.possibleIDs(name) {
-		one, err := s.confirmAndErase(ctx, deviceArgs{Device: device, Endpoint: name}, request, describeWithoutDevice, audit)
+		one, err := s.planStep(ctx, deviceArgs{Device: device, Endpoint: name}, request, describeWithoutDevice)
 		if err != nil {
-			return result, err
+			return nil, err
 		}
-		result.DeviceErasure = one.DeviceErasure
-		result.Erased = result.Erased.Plus(one.Erased)
+		p.addNamed(&one)
 	}
-	return result, nil
+	return p, nil
+}
+
+// addNamed adds the step whose state the response shows.
+func (p *Plan) addNamed(one *step) {
+	p.named = one.args.Device
+	if one.later != nil {
+		p.Result.DeviceErasure = *one.later
+	}
+	p.add(one)
+}
+
+// add adds a step. All steps share one effect.
+func (p *Plan) add(one *step) {
+	if one.later != nil {
+		return
+	}
+	p.steps = append(p.steps, *one)
+	p.Targets = append(p.Targets, api.DeviceTarget(one.args.Device, one.args.Endpoint))
+	p.Result.Erased = p.Result.Erased.Plus(one.erased)
+	var messages []string
+	for _, each := range slices.Backward(p.steps) {
+		if each.description != "" && !slices.Contains(messages, each.description) {
+			messages = append(messages, each.description)
+		}
+	}
+	if len(messages) > 0 {
+		p.Effects = []platform.Effect{effectOf(strings.Join(messages, " "), p.Result.Erased)}
+	}
 }
 
 // describer returns the message of a confirmation.
 type describer func(name, until string, n api.ErasureCounts) string
 
-func (s *Service) confirmAndErase(
-	ctx context.Context, args deviceArgs, request api.ErasureRequest, describe describer, audit api.ErasureAuditor,
-) (r api.ErasureResult, err error) {
+func (s *Service) planStep(ctx context.Context, args deviceArgs, request api.ErasureRequest, describe describer) (one step, err error) {
 	zone, err := s.checkRequest(request)
 	if err != nil {
-		return r, err
+		return one, err
 	}
 	before, err := s.readCutoff(args.Device)
 	if err != nil {
-		return r, err
+		return one, err
 	}
 	args.Until = request.Until.Truncate(time.Millisecond)
-	r.Erased, err = countErasure.Call(ctx, s, args)
+	erased, err := countErasure.Call(ctx, s, args)
 	if err != nil {
-		return r, err
+		return one, err
 	}
 	var ahead misdated
 	if args.Until.After(before.Until) { // the first erasure up to this time has dealt with it
 		ahead, err = s.findMisdated(ctx, args)
 	}
 	if err != nil {
-		return r, err
+		return one, err
 	}
 	args.Misdated = ahead.spans
-	r.Erased = r.Erased.Plus(ahead.counts)
-	hasData := r.Erased != api.ErasureCounts{}
+	one = step{args: args, erased: erased.Plus(ahead.counts)}
+	hasData := one.erased != api.ErasureCounts{}
 	hasFormerData := reachesFormerTenant(&before, args.Until)
 	if args.Until.Before(before.Until) { // an erasure works up to the cut-off, which would be more than was requested
 		if hasFormerData || hasData && !before.IsUnfinished {
-			return r, api.RefuseField(api.ErrUnprocessable, "until", "the cut-off of %q is already %s, and never moves back. "+
+			return one, api.RefuseField(api.ErrUnprocessable, "until", "the cut-off of %q is already %s, and never moves back. "+
 				"To erase the older data that remains here or in a former tenant, specify that time or a later one.",
 				args.Endpoint, showTime(before.Until, zone))
 		}
-		return api.ErasureResult{DeviceErasure: presentState(&before)}, nil
+		return step{args: args, later: new(presentState(&before))}, nil
 	}
 	if hasData || hasFormerData || args.Until.After(before.Until) {
-		message := describe(args.Endpoint, showTime(args.Until, zone), r.Erased) + ahead.describe(zone)
-		err = api.RequireConfirmation(ctx, effectOf(message, r.Erased))
+		one.description = describe(args.Endpoint, showTime(args.Until, zone), one.erased) + ahead.describe(zone)
 	}
-	if err == nil {
-		entries := []api.ErasureEntry{args.entry(s.tenant, r.Erased)}
-		err = audit(ctx, entries, func(ctx context.Context) error { return beginErasure.Do(ctx, s, args) })
+	return one, nil
+}
+
+// Apply carries out a plan of the same tenant. If the result is unfinished, the erasure continues in the background.
+func (s *Service) Apply(ctx context.Context, p *Plan, audit api.ErasureAuditor) (api.ErasureResult, error) {
+	var entries []api.ErasureEntry
+	for _, one := range p.steps {
+		entries = append(entries, one.args.entry(s.tenant, one.erased))
 	}
+	result := p.Result
+	err := audit(ctx, entries, func(ctx context.Context) error {
+		for _, one := range p.steps {
+			if err := beginErasure.Do(ctx, s, one.args); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 	if err != nil {
-		return r, err
+		return result, err
 	}
-	r.DeviceErasure = s.await(ctx, args.Device, args.Until)
-	return r, nil
+	ctx, cancel := context.WithTimeout(ctx, finishWait)
+	defer cancel()
+	isUnfinished := result.Unfinished
+	for _, one := range p.steps {
+		state := s.await(ctx, one.args.Device, one.args.Until)
+		isUnfinished = isUnfinished || state.Unfinished
+		if one.args.Device == p.named {
+			result.DeviceErasure = state
+		}
+	}
+	result.Unfinished = isUnfinished
+	return result, nil
 }
 
 // reachesFormerTenant reports whether a former tenant of a device may still have archived data from before until.
@@ -138,6 +216,9 @@ func reachesFormerTenant(c *history.Cutoff, until time.Time) bool {
 
 // checkRequest validates a request, and returns the zone in which its time is to be shown.
 func (s *Service) checkRequest(request api.ErasureRequest) (zone *time.Location, err error) {
+	if request.IncludeReplaced && request.SpareReplaced {
+		return nil, api.RefuseField(api.ErrUnprocessable, "spareReplaced", "a request cannot both include and spare the replaced devices.")
+	}
 	_, offset := request.Until.Zone()
 	zone = time.FixedZone("", offset)
 	if request.Zone != "" {
@@ -184,7 +265,7 @@ func describeWithoutDevice(name, until string, n api.ErasureCounts) string {
 		stored = "but this erases for good what is still stored for it: " + n.String()
 	}
 	return fmt.Sprintf("This sets the cut-off %s. The tenant has no device with the endpoint name %q, %s. Check the spelling. "+
-		"The next run of each archive removes the name's older data for good, and such data is discarded if it arrives later.", until, name, stored)
+		"The next run of each archive removes the name's older data from this tenant's part for good, and such data is discarded if it arrives later.", until, name, stored)
 }
 
 // effectOf returns the effect that the user must confirm.
@@ -214,11 +295,9 @@ func (s *Service) begin(ctx context.Context, at owner.Here, a *deviceArgs) error
 	})
 }
 
-// await waits a short time for an erasure to finish, and returns its state. It cannot fail, because the erasure has
+// await waits until an erasure has finished or ctx ends, and returns its state. It cannot fail, because the erasure has
 // begun and continues in any case.
 func (s *Service) await(ctx context.Context, device ids.Object, until time.Time) api.DeviceErasure {
-	ctx, cancel := context.WithTimeout(ctx, finishWait)
-	defer cancel()
 	state := api.DeviceErasure{Until: until.UTC(), Unfinished: true}
 	for pause := firstPoll; state.Unfinished && timing.Sleep(ctx, pause); pause = min(2*pause, lastPoll) {
 		stored, err := s.Erasure(device)

@@ -25,33 +25,43 @@ type repetition struct {
 	counts api.ErasureCounts
 }
 
-// Repeat begins those of the erasures that the cluster lacks, after a confirmation. They finish in the background.
+// Repetition is the plan for repeating erasures.
+type Repetition struct {
+	api.Plan
+	Result  api.RepeatedErasures
+	missing []*repetition
+}
+
+// PlanRepetition finds those of the erasures that the cluster lacks.
 // It skips tenants that no longer exist, and later tenants with the same ID.
-func (s *Service) Repeat(
-	ctx context.Context, erasures []api.Erasure, creation TenantCreation, audit api.ErasureAuditor,
-) (done api.RepeatedErasures, err error) {
+func (s *Service) PlanRepetition(erasures []api.Erasure, creation TenantCreation) (*Repetition, error) {
 	if len(erasures) > api.MaxErasures {
-		return done, api.RefuseField(api.ErrUnprocessable, "erasures", "a request can have at most %d erasures.", api.MaxErasures)
+		return nil, api.RefuseField(api.ErrUnprocessable, "erasures", "a request can have at most %d erasures.", api.MaxErasures)
 	}
-	var missing []*repetition
+	p := new(Repetition)
 	for _, e := range erasures {
 		some, err := s.findMissing(e, creation)
 		if err != nil {
-			return done, err
+			return nil, err
 		}
 		if len(some) > 0 {
-			done.Repeated = append(done.Repeated, e)
+			p.Result.Repeated = append(p.Result.Repeated, e)
+			p.Targets = append(p.Targets, platform.Target{Kind: "device", ID: e.Tenant + "/" + e.Source, Name: e.Endpoint})
 		}
-		missing = append(missing, some...)
+		p.missing = append(p.missing, some...)
 	}
-	if len(missing) == 0 {
-		return done, nil
+	if len(p.missing) > 0 {
+		p.Effects = []platform.Effect{describeRepetitions(p.Result.Repeated)}
 	}
-	err = api.RequireConfirmation(ctx, describeRepetitions(done.Repeated))
-	if err != nil {
-		return done, err
+	return p, nil
+}
+
+// Repeat begins the erasures of a plan. They finish in the background.
+func (s *Service) Repeat(ctx context.Context, p *Repetition, audit api.ErasureAuditor) (api.RepeatedErasures, error) {
+	if len(p.missing) == 0 {
+		return p.Result, nil
 	}
-	return done, s.beginAll(ctx, missing, audit)
+	return p.Result, s.beginAll(ctx, p.missing, audit)
 }
 
 // beginAll counts what the repetitions erase, and begins them once all their audit entries are committed.

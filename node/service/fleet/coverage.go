@@ -38,12 +38,17 @@ func (f *Fleet) DescribeDevice(id ids.Object, withoutInherited bool) (coverage.D
 		fragments = fragments.Merge(t.Revert(replacement.DetailsOf(fragments, t.Given)))
 		groups = slices.DeleteFunc(groups, func(group ids.Object) bool { return slices.Contains(t.Groups, group) })
 	}
+	return describe(&device, fragments, groups, &t), nil
+}
+
+// describe returns a device as it is with the given fragments, groups and takeover.
+func describe(device *records, fragments platform.Fragments, groups []ids.Object, t *replacement.Takeover) coverage.Device {
 	d := coverage.Device{Replaces: t.Link, Fragments: fragments.Append(nil)}
 	d.Device = search.DescribeDevice([]byte(device.Record.Name), d.Fragments)
 	d.Groups = groups
-	d.ID = id
+	d.ID = device.ID.Object()
 	d.Predecessors = t.Line
-	return d, nil
+	return d
 }
 
 // EndDeviceIDs returns the devices behind a gateway. Any other object has none.

@@ -158,7 +158,8 @@ func (f *Fleet) exchange(ctx context.Context, p devicePair) (warnings []string, 
 			return nil, err
 		}
 	}
-	return p.warnings(ownGroups), f.applyStep(ctx, p.old, replacement.Complete, p.linkTo(p.successor))
+	warnings = append(p.overwritten(new(p.successor.Record.Replacement().Previous)), p.warnings(ownGroups)...)
+	return warnings, f.applyStep(ctx, p.old, replacement.Complete, p.linkTo(p.successor))
 }
 
 // takeoverStep returns the step Check with all that the new device gets. It also counts the groups that contain only

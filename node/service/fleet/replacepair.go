@@ -3,16 +3,10 @@ package fleet
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"maps"
-	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
-	"dormouse/internal/domain/attributes"
 	"dormouse/node/api"
 )
 
@@ -140,19 +134,9 @@ func (v view) planUndo(a *replaceArgs) (undo devicePair, err error) {
 	return undo, err
 }
 
-// warnings names what a person should check after the replacement.
+// warnings names what a person should check about a replacement, apart from what it overwrites.
 func (p devicePair) warnings(ownGroups int) (list []string) {
 	name := p.successor.Record.Name
-	t := p.successor.Record.Replacement().Previous
-	for _, key := range slices.Sorted(maps.Keys(t.Before)) {
-		if attribute, is := strings.CutPrefix(key, attributes.Prefix); is {
-			list = append(list, fmt.Sprintf("The attribute %s of %s has changed from %q to %q.", attribute, name, t.Before[key], t.Given[key]))
-		} else if key == attributes.PositionFragment {
-			list = append(list, "The position of "+name+" has been overwritten with that of the old device.")
-		} else if key == "name" && t.Before[key] != strconv.Quote(name) {
-			list = append(list, fmt.Sprintf("The name of %s has changed from %s to %s.", name, t.Before[key], t.Given[key]))
-		}
-	}
 	if ownGroups > 0 {
 		list = append(list, name+" also stays in the groups that it was in before, and its consumption after the exchange counts for them too.")
 	}

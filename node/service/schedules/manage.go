@@ -3,11 +3,14 @@ package schedules
 import (
 	"context"
 	"crypto/rand"
+	"crypto/sha256"
+	"fmt"
 	"math"
 	mathrand "math/rand/v2"
 
 	"dormouse/actors/changelog"
 	"dormouse/actors/command"
+	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -88,7 +91,7 @@ func (s *Service) redefine(ctx context.Context, by *access.Principal, d *definit
 	if err != nil {
 		return none, err
 	}
-	return definitions.Review{Operation: shown.Prototype(), Filter: shown.Filter, IncludeUnknown: shown.IncludeUnknown}, nil
+	return shown.review(), nil
 }
 
 // validate checks everything about a definition that does not depend on the tenant's devices and groups. The
@@ -158,24 +161,47 @@ func (s *Service) check(_ context.Context, by *access.Principal, name string, c 
 	return Schedule{Name: name, Definition: r.Definition, Paused: r.isPaused()}, err
 }
 
-// RunNow starts a run in addition to those of the calendar, even if the schedule is paused. A second call with the same
-// idempotency key returns the run of the first.
-func (s *Service) RunNow(ctx context.Context, by *access.Principal, name string, key api.IdempotencyKey) (Run, error) {
-	d, err := s.Find(by.Tenant, name)
+// review returns what the runs send, and to which devices.
+func (d *Definition) review() definitions.Review {
+	return definitions.Review{Operation: d.Prototype(), Filter: d.Filter, Group: d.Group, IncludeUnknown: d.IncludeUnknown}
+}
+
+// PlannedRun is a run that a user is about to start.
+type PlannedRun struct {
+	definitions.Review
+	Name    string
+	Version string // changes whenever the schedule gets another command, other devices or other times
+}
+
+// version returns the value of PlannedRun.Version. Pausing and resuming do not change it.
+func (r *record) version() string {
+	return fmt.Sprintf("%x", sha256.Sum256(platform.Encode([]any{r.ID, r.Definition, r.Selections})))
+}
+
+// PlanRun returns what a run of the named schedule would send now.
+func (s *Service) PlanRun(ctx context.Context, by *access.Principal, name string) (PlannedRun, error) {
+	c, err := s.readCurrent(ctx, by.Tenant, name)
 	if err == nil {
-		err = by.Must(d.Record.permissions())
+		err = by.Must(c.Record.permissions())
 	}
 	if err != nil {
-		return Run{}, err
+		return PlannedRun{}, err
 	}
+	shown := c.Record.shown(s.Binder(ctx, by.Tenant))
+	return PlannedRun{shown.review(), name, c.Record.version()}, nil
+}
+
+// RunNow starts a run in addition to those of the calendar, even if the schedule is paused. It fails if the schedule has
+// changed since the run was planned. A second call with the same idempotency key returns the run of the first.
+func (s *Service) RunNow(ctx context.Context, by *access.Principal, p *PlannedRun, key api.IdempotencyKey) (Run, error) {
 	if key.IsZero() { // the call between nodes may be repeated
 		key = api.NewIdempotencyKey(Path, rand.Text(), nil)
 	}
-	run, err := startRun.Call(ctx, s, startArgs{s.addressOf(d.Tenant, name), by.Actor(), key})
+	run, err := startRun.Call(ctx, s, startArgs{s.addressOf(by.Tenant, p.Name), by.Actor(), key, p.Version})
 	if err != nil {
 		return Run{}, err
 	}
-	jobs := s.bulk(d.Tenant).Store()
+	jobs := s.bulk(by.Tenant).Store()
 	j, err := jobs.ReadJob(jobs.State, run.BulkOperation)
 	if err == nil { // the run has started in any case
 		j = jobs.Await(ctx, j, func(j *campaigns.Job) bool { return j.Step() == campaigns.Selecting })

@@ -72,7 +72,7 @@ func TestARepeatedRequestStartsOneRun(t *testing.T) {
 		pass(time.Minute)
 		w.losesAnswers.Store(1)
 		for _, want := range []error{api.ErrUnknown, nil} {
-			_, err := w.schedules.RunNow(w.Context(), ann, "night", api.NewIdempotencyKey("runs", "one", nil))
+			_, err := w.tryRun(api.NewIdempotencyKey("runs", "one", nil))
 			if !errors.Is(err, want) {
 				t.Errorf("the error is %v, want %v", err, want)
 			}
@@ -228,7 +228,7 @@ func TestNoRunStartsWithoutRightsOrGroups(t *testing.T) {
 			if err != nil || len(blocked) != 1 || !strings.Contains(blocked[0].Reason, want) || w.get().State != schedules.Blocked {
 				t.Fatalf("%s: the blocked schedules are %+v: %v", want, blocked, err)
 			}
-			if _, err := w.schedules.RunNow(w.Context(), ann, "night", noKey); !errors.Is(err, api.ErrConflict) {
+			if _, err := w.tryRun(noKey); !errors.Is(err, api.ErrConflict) {
 				t.Errorf("%s: a run by hand returns %v", want, err)
 			}
 			w.upAt(night(2))

@@ -113,6 +113,8 @@ type startArgs struct {
 	address
 	By  string             `json:"by"`
 	Key api.IdempotencyKey `json:"key"`
+	// Version is that of PlannedRun. A node of release 0.7.0 sends none.
+	Version string `json:"version,omitempty"`
 }
 
 func (s *Service) startByHand(ctx context.Context, at owner.Here, a *startArgs) (Run, error) {
@@ -134,6 +136,8 @@ func (s *Service) startByHand(ctx context.Context, at owner.Here, a *startArgs) 
 		case earlier != nil:
 			run.Number, run.Started, run.BulkOperation = earlier.Run.Number, earlier.Created, earlier.ID
 			return nil
+		case a.Version != "" && a.Version != c.Record.version():
+			return api.Refuse(api.ErrConflict, "The run was not started, because somebody has just changed the schedule.")
 		case c.obstacle != "":
 			return api.Refuse(api.ErrConflict, "The run was not started. %s", c.obstacle)
 		}

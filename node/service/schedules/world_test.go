@@ -259,7 +259,7 @@ func (w *world) get() schedules.Schedule {
 
 func (w *world) runNow() schedules.Run {
 	w.Helper()
-	run, err := w.schedules.RunNow(w.Context(), ann, "night", noKey)
+	run, err := w.tryRun(noKey)
 	w.ok(err)
 	pass(5 * time.Second)
 	return run
@@ -289,4 +289,13 @@ func (w *world) expect(want ...string) {
 	if fmt.Sprintf("%q", got) != fmt.Sprintf("%q", want) {
 		w.Fatalf("the runs are %q, want %q", got, want)
 	}
+}
+
+// tryRun plans and starts a run of the schedule "night".
+func (w *world) tryRun(key api.IdempotencyKey) (schedules.Run, error) {
+	p, err := w.schedules.PlanRun(w.Context(), ann, "night")
+	if err != nil {
+		return schedules.Run{}, err
+	}
+	return w.schedules.RunNow(w.Context(), ann, &p, key)
 }

@@ -200,9 +200,13 @@ func (w *world) erase() {
 		kind: "erase", details: fmt.Sprint(c, " until ", show(until)), apply: func(m *model) { m.erase(c, until) },
 		send: func(ctx context.Context) error {
 			wanted := api.ErasureRequest{Until: time.UnixMilli(until)}
-			_, err := w.node.eraserOf(c.tenant).Erase(ctx, w.node.id(c.name), wanted, withoutAudit)
+			eraser := w.node.eraserOf(c.tenant)
+			plan, err := eraser.PlanErasure(ctx, w.node.id(c.name), wanted)
 			if !w.model.owns(c) && errors.Is(err, api.ErrNotFound) {
-				_, err = w.node.eraserOf(c.tenant).EraseName(ctx, c.name, wanted, withoutAudit)
+				plan, err = eraser.PlanErasureOfName(ctx, c.name, wanted)
+			}
+			if err == nil {
+				_, err = eraser.Apply(ctx, plan, withoutAudit)
 			}
 			// A time before the cut-off changes nothing, and is refused if a former tenant may still have older data.
 			isRefused = errors.Is(err, api.ErrUnprocessable) && until < w.model.cutoffs[c] && w.model.hasMoved(c.name)

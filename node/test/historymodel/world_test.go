@@ -100,8 +100,10 @@ func TestATenantCannotEraseTheArchiveOfAnotherTenantsDevice(t *testing.T) {
 				w.check(w.post(owner.name, "dp", lwm2m.FormatSenMLJSON, fmt.Sprintf(`[{"n":"/3303/0/5700","v":7,"t":%d}]`, start.Add(-day).Unix()), coap.Changed))
 				w.model.upload(owner, cell{"heat.now", start.Add(-day).UnixMilli()}, 7)
 				w.runArchive()
-				ctx := api.WithConfirmed(w.node.ctx, api.EffectEraseData)
-				_, err := w.node.eraserOf(eraser.tenant).EraseName(ctx, eraser.name, api.ErasureRequest{Until: start}, withoutAudit)
+				service := w.node.eraserOf(eraser.tenant)
+				plan, err := service.PlanErasureOfName(w.node.ctx, eraser.name, api.ErasureRequest{Until: start})
+				w.check(err)
+				_, err = service.Apply(w.node.ctx, plan, withoutAudit)
 				w.check(err)
 				w.model.cutoffs[eraser] = start.UnixMilli()
 				w.runArchive() // it fails if the row is gone

@@ -22,7 +22,9 @@ import (
 	"time"
 
 	"dormouse/bench/api"
+	"dormouse/codec/platform"
 	"dormouse/internal/util/timing"
+	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui"
 )
 
@@ -138,6 +140,7 @@ func (s *site) request(ctx context.Context, method, path, body, contentType stri
 		return nil, err
 	}
 	request.Header.Set("Content-Type", contentType)
+	request.Header.Set(platform.ConfirmHeader, rollout.ExcludeMost)
 	client := s.browser
 	if !strings.HasPrefix(path, ui.Root) {
 		client = http.DefaultClient

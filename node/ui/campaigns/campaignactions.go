@@ -326,10 +326,12 @@ func showExclusionForm(v *web.Visit) (web.View, error) {
 	return web.View{Template: "campaign-step", Title: p.Heading, Section: "campaigns", Data: p}, nil
 }
 
+// excludeFromCampaign first shows how many devices the filter takes out, if there are any.
 func excludeFromCampaign(v *web.Visit) (web.APIChange, error) {
-	return web.APIChange{
+	c := web.APIChange{
 		Method: http.MethodPost, Path: campaignPath(v) + "/exclude",
 		Body: platform.CampaignExclusion{Filter: v.FormText("filter")},
 		Next: campaignPageAddress(v),
-	}, nil
+	}
+	return c, c.RequireSummaryShown(v)
 }

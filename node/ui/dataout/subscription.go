@@ -81,7 +81,7 @@ func showSubscription(v *web.Visit) (web.View, error) {
 		Name: "time", Label: "Time", Type: "datetime-local", Required: true,
 		Hint: "In the time zone " + v.Clock.Zone.String() +
 			". Changes from this time on are sent again with their original IDs. " +
-			"Older undelivered changes are skipped.",
+			"If older changes are still undelivered, you are asked before they are skipped.",
 	})
 	if to, err := time.Parse(time.RFC3339, v.URL.Query().Get("rewound")); err == nil && v.Method != http.MethodPost {
 		p.RewoundTo = v.Clock.Stamp(to)
@@ -212,6 +212,7 @@ func confirmSubscriptionDeletion(v *web.Visit) (web.View, error) {
 		". Undelivered changes are discarded, and the subscription's secrets " +
 		"and dead letters are deleted. To stop delivery temporarily, pause the subscription instead."
 	return web.ConfirmationView(v, access.TenantAdmin, "out", web.Confirmation{
+		Plan:     web.PreviewPlan(v, http.MethodDelete, subscriptionPath(s.Name)),
 		Question: "Delete the subscription " + s.Name + "?",
 		Effect:   effect,
 		Button:   "Delete it",

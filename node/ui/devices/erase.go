@@ -28,10 +28,22 @@ func showErase(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	form := web.NewChangeForm(v, "erase", "Erase the history…", "danger", web.Input{
+	links, err := deviceview.LoadReplacement(v, d)
+	if err != nil {
+		return web.View{}, err
+	}
+	inputs := []web.Input{{
 		Name: "until", Label: "Erase everything before", Type: timeFieldType(v, "until"), Required: true,
 		Hint: "In the time zone " + web.ZoneOf(v.Clock).String() + ". The next page shows what will be erased, and asks you to confirm.",
-	})
+	}}
+	if links.Replaces != nil {
+		inputs = append(inputs, web.Input{
+			Name: "replaced", Field: "includeReplaced", Label: "The devices that this one has replaced", Type: "radio", Required: true,
+			Options: []web.InputOption{{Value: "include", Label: "Erase their history too"}, {Value: "spare", Label: "Keep their history"}},
+			Hint:    "They are still in their groups, whose users can read whatever you keep.",
+		})
+	}
+	form := web.NewChangeForm(v, "erase", "Erase the history…", "danger", inputs...)
 	p := erasePage{Device: d, Back: web.DeviceURL(d.ID, ""), Erasure: deviceview.LoadErasure(v, d), Form: form}
 	return web.View{Template: "erase-device", Title: "Erase the history of " + d.Name, Section: "devices", Data: p}, nil
 }
@@ -44,6 +56,10 @@ func eraseDevice(v *web.Visit) (web.APIChange, error) {
 	id := v.PathValue("id")
 	return web.APIChange{
 		Method: http.MethodPost, Path: platform.DeviceAddress(id, api.ErasureResource),
-		Body: api.ErasureRequest{Until: until, Zone: until.Location().String()}, Next: web.DeviceURL(id, ""),
+		Body: api.ErasureRequest{
+			Until: until, Zone: until.Location().String(),
+			IncludeReplaced: v.FormText("replaced") == "include", SpareReplaced: v.FormText("replaced") == "spare",
+		},
+		Next: web.DeviceURL(id, ""),
 	}, nil
 }

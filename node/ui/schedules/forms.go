@@ -36,13 +36,6 @@ func definitionInputs(v *web.Visit, d *schedules.Definition) (inputs []web.Input
 	}, nil
 }
 
-// withWarning adds the hidden field that shows which warning the user has seen. It is added to the finished form, because
-// it must not become part of the name of an edit.
-func withWarning(v *web.Visit, form *web.ChangeForm) *web.ChangeForm {
-	form.Inputs = append(form.Inputs, web.HiddenInput("warned", web.HazardWarning(v, view.UnknownHazard)))
-	return form
-}
-
 func showNew(v *web.Visit) (web.View, error) {
 	if err := v.User.Must(schedules.ChangePermissions); err != nil {
 		return web.View{}, err
@@ -54,15 +47,11 @@ func showNew(v *web.Visit) (web.View, error) {
 	inputs, err := definitionInputs(v, &d)
 	name := web.Input{Name: "name", Label: "Name", Required: true, Hint: "Letters, digits, dots, hyphens and underscores."}
 	form := web.NewChangeForm(v, "save", "Add the schedule", "main", slices.Insert(inputs, 0, name)...)
-	return web.View{Template: "new-schedule", Title: "Add a schedule", Section: section, Data: withWarning(v, form)}, err
+	return web.View{Template: "new-schedule", Title: "Add a schedule", Section: section, Data: form}, err
 }
 
 // postedDefinition returns the API request for the fields of definitionInputs.
 func postedDefinition(v *web.Visit) (schedules.Change, error) {
-	if web.MustWarn(v, view.UnknownHazard) && !web.WantsCommand(v) {
-		return schedules.Change{}, web.InvalidField("text", "%s", "Nothing has been saved yet. "+web.HazardWarning(v, view.UnknownHazard)+
-			" To send this to all selected devices in every run, save again.")
-	}
 	groups, err := web.ChosenGroups(v, "", "group")
 	posted := func(name string) *string { return new(v.FormText(name)) }
 	return schedules.Change{
@@ -75,12 +64,27 @@ func postedDefinition(v *web.Visit) (schedules.Change, error) {
 func add(v *web.Visit) (web.APIChange, error) {
 	body, err := postedDefinition(v)
 	body.Name = v.FormText("name")
-	return web.APIChange{Method: http.MethodPost, Path: schedules.Path, Body: body, Next: pageOf(body.Name)}, err
+	if err != nil {
+		return web.APIChange{}, err
+	}
+	return showingHazards(v, web.APIChange{Method: http.MethodPost, Path: schedules.Path, Body: body, Next: pageOf(body.Name)})
 }
 
 func change(v *web.Visit) (web.APIChange, error) {
 	body, err := postedDefinition(v)
-	return web.APIChange{Method: http.MethodPut, Path: schedules.Address(v.PathValue("schedule")), Body: body}, err
+	if err != nil {
+		return web.APIChange{}, err
+	}
+	return showingHazards(v, web.APIChange{Method: http.MethodPut, Path: schedules.Address(v.PathValue("schedule")), Body: body})
+}
+
+// showingHazards asks before a request sends hazardous commands to other devices, or other hazardous commands. The plan of any
+// other request, such as a change of the times, has no summary.
+func showingHazards(v *web.Visit, c web.APIChange) (web.APIChange, error) {
+	if web.HazardWarning(v, view.UnknownHazard) == "" {
+		return c, nil
+	}
+	return c, c.RequireSummaryShown(v)
 }
 
 func runNow(v *web.Visit) (web.APIChange, error) {

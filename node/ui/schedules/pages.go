@@ -2,6 +2,7 @@ package schedules
 
 import (
 	"cmp"
+	"net/http"
 	"net/url"
 	"strconv"
 
@@ -82,6 +83,9 @@ type schedulePage struct {
 	Runs              []runView
 	Earlier           string          // the address of the page with earlier runs, if there are any
 	Save, Run, Remove *web.ChangeForm // nil if the user may not change schedules
+
+	RunPlan     *web.ShownPlan
+	ResumeToken string // binds the button Resume to the schedule as it is shown
 }
 
 func showSchedule(v *web.Visit) (web.View, error) {
@@ -94,11 +98,27 @@ func showSchedule(v *web.Visit) (web.View, error) {
 	if err == nil && v.Can(schedules.ChangePermissions) {
 		var inputs []web.Input
 		inputs, err = definitionInputs(v, &s.Definition)
-		p.Save = withWarning(v, web.NewEditForm(v, "save", "Save", "main", inputs...))
-		p.Run = web.NewChangeForm(v, "run", "Start a run", "main")
+		p.Save = web.NewEditForm(v, "save", "Save", "main", inputs...)
+		p.offerRuns(v)
 		p.Remove = web.NewChangeForm(v, "remove", "Remove the schedule", "red")
 	}
 	return web.View{Template: "schedule", Title: "Schedule " + s.Name, Section: section, Data: p}, err
+}
+
+// offerRuns prepares the forms that start runs. Their tokens accept only the schedule as it is now, so the API asks again if
+// somebody changes it before the user presses a button.
+func (p *schedulePage) offerRuns(v *web.Visit) {
+	p.RunPlan = web.PreviewPlan(v, http.MethodPost, schedules.RunsAddress(p.Name))
+	if p.RunPlan != nil {
+		p.Run = web.NewChangeForm(v, "run", "Start a run", "main", p.RunPlan.Input())
+	}
+	if !p.Paused {
+		return
+	}
+	plan, err := v.API().Preview(v.Context(), http.MethodPut, schedules.Address(p.Name), schedules.Change{Paused: new(false)})
+	if err == nil { // otherwise the request itself reports the reason
+		p.ResumeToken = plan.Token
+	}
 }
 
 // readRuns reads the runs before the one that the URL's parameter "before" names, or else the newest ones.

@@ -153,7 +153,10 @@ func showTenant(v *web.Visit) (web.View, error) {
 			web.HiddenInput("status", string(platform.TenantSuspended)))
 		p.Resume = web.NewChangeForm(v, "status", "Resume this tenant", "",
 			web.HiddenInput("status", string(platform.TenantActive)))
-		p.Delete = web.NewChangeForm(v, "delete", "Delete "+p.ID, "red")
+		p.Delete = web.NewChangeForm(v, "delete", "Delete "+p.ID, "red", web.Input{
+			Name: "archive", Label: "Its readings in the archive, if you have one", Type: "select",
+			Options: []web.InputOption{{Label: "Keep them"}, {Value: "delete", Label: "Delete them at the archive's next run"}},
+		})
 	}
 	return web.View{Template: "tenant", Title: "Tenant " + p.ID, Section: "people", Data: p}, err
 }
@@ -181,5 +184,9 @@ func setTenantStatus(v *web.Visit) (web.APIChange, error) {
 }
 
 func deleteTenant(v *web.Visit) (web.APIChange, error) {
-	return web.APIChange{Method: http.MethodDelete, Path: tenantPath(v), Next: web.Root + "tenants"}, nil
+	path := tenantPath(v)
+	if v.FormText("archive") == "delete" {
+		path += "?" + api.FromArchiveParameter + "=true"
+	}
+	return web.APIChange{Method: http.MethodDelete, Path: path, Next: web.Root + "tenants"}, nil
 }

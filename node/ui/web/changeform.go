@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/ui/web/words"
 )
@@ -156,6 +157,21 @@ func (c *APIChange) Send(v *Visit, idempotencyKey string) ([]byte, error) {
 	}
 	defer response.Body.Close()
 	return io.ReadAll(response.Body)
+}
+
+// preview returns the plan of the request, and changes nothing. The plan's token fits the request that Send makes.
+func (c *APIChange) preview(v *Visit) (*platform.Plan, error) {
+	var body io.Reader
+	if c.Body != nil {
+		body = strings.NewReader(words.EncodeJSON(c.Body))
+	}
+	response, err := v.API().Send(v.Context(), c.Method, c.Path, http.Header{platform.PreviewHeader: {"true"}}, body)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	plan := new(platform.Plan)
+	return plan, json.NewDecoder(response.Body).Decode(plan)
 }
 
 // WantsCommand reports whether the user pressed the button that shows the form as a curl command.

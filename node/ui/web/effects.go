@@ -42,11 +42,27 @@ func RequireConfirmation(v *Visit, effect platform.Effect) error {
 	return &Error{Status: http.StatusConflict, Message: effect.Message, Body: string(body)}
 }
 
+// RequireSummaryShown makes the page show the request's plan and ask, even if the API needs no consent. It returns nil if the
+// plan has no summary, or the form already accepts it.
+func (c *APIChange) RequireSummaryShown(v *Visit) error {
+	if WantsCommand(v) {
+		return nil
+	}
+	plan, err := c.preview(v)
+	if err != nil || plan.Summary == "" || slices.Contains(v.PostForm[confirmedField], plan.Token) {
+		return err
+	}
+	return &Error{Status: http.StatusConflict, Message: plan.Summary, Body: string(platform.Encode(platform.Fault{Plan: plan}))}
+}
+
 // ShownPlan is the data of the template "plan", which shows a plan inside a form. Submitting that form accepts the plan.
 type ShownPlan struct {
 	Paragraphs   []string
 	Confirmation string
 }
+
+// Input returns the hidden field with which a ChangeForm accepts the plan.
+func (p *ShownPlan) Input() Input { return HiddenInput(confirmedField, p.Confirmation) }
 
 // ShowPlan prepares a plan for a page. The plan comes from an [Error], or from the Preview of the API's client.
 func ShowPlan(v *Visit, plan *platform.Plan) *ShownPlan {

@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+
+	"dormouse/codec/platform"
 )
 
 // entityTags makes the API requests of an edit conditional. It collects the entity tags of the resources that the page
@@ -24,7 +26,8 @@ func entityTagsOf(r *http.Request) *entityTags {
 }
 
 func isChange(r *http.Request) bool {
-	return r.Method == http.MethodPut || r.Method == http.MethodDelete
+	isPreview := r.Header.Get(platform.PreviewHeader) != ""
+	return !isPreview && (r.Method == http.MethodPut || r.Method == http.MethodDelete)
 }
 
 // resourceAt returns the key of a path in byPath. The versions of a device type share their path.

@@ -34,6 +34,8 @@ type Service interface {
 	Stop(ctx context.Context, by *access.Principal, id int64) (Campaign, error)
 	// Next opens the given wave regardless of its gate, provided that it is the next wave.
 	Next(ctx context.Context, by *access.Principal, id int64, wave int) (Campaign, error)
+	// CountExclusion counts the devices that an exclusion with the filter would take out of a campaign that is under way.
+	CountExclusion(ctx context.Context, id int64, filter string) (ExclusionCount, error)
 	Exclude(ctx context.Context, by *access.Principal, id int64, e Exclusion) (Campaign, error)
 	// Retry creates a draft that applies the same plan to the devices that have failed in the campaign.
 	Retry(ctx context.Context, by *access.Principal, id int64, once api.IdempotencyKey) (Campaign, error)

@@ -101,18 +101,22 @@ func (l *Log) save(ctx context.Context, at owner.Here, a *saveArgs) error {
 
 type seekArgs struct {
 	readerArgs
-	Number uint64 `json:"number"`
+	Number    uint64 `json:"number"`
+	SkipsFrom uint64 `json:"skipsFrom,omitempty"`
 }
 
 // Seek moves a reader of the change log, in every shard, to the first change that was committed at or after
 // time t. A time in the future selects the end of the log. If the log does not reach back to t, the reader
 // first receives a gap message, which reports the missing changes.
 //
+// The argument skipped has, for each shard in which the reader thereby skips changes that it wants, the row number of the
+// first of them. In these shards, the reader also receives a gap message first.
+//
 // Seek increments the reader's generation, so that SaveCursor rejects cursors from before the move. It also
 // calls the tenant's Watch callbacks.
-func (l *Log) Seek(ctx context.Context, r Reader, t time.Time) error {
+func (l *Log) Seek(ctx context.Context, r Reader, t time.Time, skipped map[ids.Shard]uint64) error {
 	return l.eachShard(func(in owner.InShard) error {
-		return seekMethod.Do(ctx, l.In(r.Tenant), seekArgs{readerArgs{in, r.ID}, changelog.NumberAt(t)})
+		return seekMethod.Do(ctx, l.In(r.Tenant), seekArgs{readerArgs{in, r.ID}, changelog.NumberAt(t), skipped[in.In]})
 	})
 }
 
@@ -122,9 +126,19 @@ func (l *Log) seek(ctx context.Context, at owner.Here, a *seekArgs) error {
 		if err != nil {
 			return err
 		}
-		p.Cursor, err = l.local(l.tenant, s.ID).Seek(max(a.Number, 1))
+		to, err := l.local(l.tenant, s.ID).Seek(max(a.Number, 1))
+		isAhead := to.Compare(p.Cursor) > 0
+		switch {
+		case isAhead && p.Cursor.HasSkipped(): // the earlier gap is still to be delivered, and grows
+			to = changelog.SkippedTo(to.Number)
+		case isAhead && a.SkipsFrom != 0:
+			to = changelog.SkippedTo(to.Number)
+			p.Since = a.SkipsFrom - 1
+		default:
+			p.Since = 0
+		}
+		p.Cursor = to
 		p.Generation++
-		p.Since = 0
 		p.Put(b)
 		return err
 	})

@@ -170,13 +170,13 @@ func TestSeek(t *testing.T) {
 			back time.Duration
 			want string
 		}{{0, "b"}, {2 * time.Minute, "a gap(notLogged) b"}, {time.Hour, "gap(notLogged) a gap(notLogged) b"}, {-time.Hour, ""}} {
-			n.check(n.Seek(n.ctx, acme, time.Now().Add(-c.back)))
+			n.check(n.Seek(n.ctx, acme, time.Now().Add(-c.back), nil))
 			n.wantErr(n.SaveCursor(n.ctx, acme, 0, late.Generation, late.Cursor, nil), api.ErrConflict)
 			n.resume(acme, c.want)
 		}
 		n.logDeletions("acme", alarms, "c") // a time in the future skips nothing that is still to come
 		n.resume(acme, "c")
-		n.wantErr(n.Seek(n.ctx, Reader{Tenant: "other", ID: acme.ID}, time.Now()), api.ErrNotFound)
+		n.wantErr(n.Seek(n.ctx, Reader{Tenant: "other", ID: acme.ID}, time.Now(), nil), api.ErrNotFound)
 	})
 }
 

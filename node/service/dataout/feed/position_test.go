@@ -48,7 +48,7 @@ func TestGoldenMethods(t *testing.T) {
 	reader := readerArgs{owner.In(3), math.MaxUint64}
 	got, err := owner.Encode(nil, []any{
 		registerArgs{readerArgs: reader, Service: changelog.Streams, Kinds: alarms, Lease: time.Second},
-		saveArgs{readerArgs: reader, Generation: 2, Cursor: changelog.Cursor{Number: 5, Place: 1}}, seekArgs{reader, 5},
+		saveArgs{readerArgs: reader, Generation: 2, Cursor: changelog.Cursor{Number: 5, Place: 1}}, seekArgs{reader, 5, 0},
 		Place{Reader: acme, Kinds: alarms, Generation: 2, Since: 4}, Usage{Bytes: 1, Reach: 2},
 	})
 	want := fmt.Sprintf(`[{%[1]s,"service":1,"kinds":8,"lease":1000000000},{%[1]s,"generation":2,"cursor":{"Number":5,"Place":1}},{%[1]s,"number":5},`+

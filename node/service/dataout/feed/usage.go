@@ -88,6 +88,9 @@ func (l *Log) LedBytes() (bytes int64) {
 // cursor, or the zero time if there is no such change. The reader's lag is the time that has passed since
 // then. If that change has already been trimmed from the log, the result is the start of the lost time range.
 func (l *Log) OldestUnread(at owner.Here, tenant string, after changelog.Cursor, kinds changelog.Kinds) (time.Time, error) {
+	if after.HasSkipped() { // the gap is no change that waits
+		after = changelog.Behind(after.Number)
+	}
 	page, err := l.readLocal(tenant, at.Shard(), changelog.Query{After: after, Kinds: kinds, Entries: 1})
 	switch {
 	case len(page.Entries) > 0 && page.Entries[0].Gap.Cause == changelog.Trimmed && page.Entries[0].Gap.Since != 0:
@@ -100,13 +103,15 @@ func (l *Log) OldestUnread(at owner.Here, tenant string, after changelog.Cursor,
 	return time.Time{}, err
 }
 
-// GapBehind checks whether a shard's change log has lost the row at a reader's cursor (the argument after).
-// If so, it returns the gap message that the reader would receive next. Otherwise it returns nil.
-func (l *Log) GapBehind(at owner.Here, tenant string, after changelog.Cursor, kinds changelog.Kinds) (*Message, error) {
-	if row, err := l.local(tenant, at.Shard()).Before(after.Number + 1); err != nil || row.Number != 0 && row.Number == after.Number {
+// GapBehind checks whether a shard's change log has lost the row at the cursor of the reader p, or whether that reader has
+// just skipped changes. If so, it returns the gap message that the reader would receive next. Otherwise it returns nil.
+func (l *Log) GapBehind(at owner.Here, p Place) (*Message, error) {
+	tenant := p.Reader.Tenant
+	row, err := l.local(tenant, at.Shard()).Before(p.Cursor.Number + 1)
+	if err != nil || row.Number != 0 && row.Number == p.Cursor.Number && !p.Cursor.HasSkipped() {
 		return nil, err
 	}
-	page, err := l.readLocal(tenant, at.Shard(), changelog.Query{After: after, Kinds: kinds, Entries: 1})
+	page, err := l.readLocal(tenant, at.Shard(), changelog.Query{After: p.Cursor, Kinds: p.Kinds, Since: p.Since, Entries: 1})
 	if err != nil || len(page.Entries) == 0 || page.Entries[0].Gap.Kinds == 0 {
 		return nil, err
 	}

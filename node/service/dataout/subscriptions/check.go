@@ -49,7 +49,7 @@ func (s *Service) CheckSave(ctx context.Context, by *access.Principal, name stri
 	isOtherSelection := !slices.Contains([]string{"", old.Record.Selection, binder.Show(old.Record.selection()), old.Record.showSelection(binder)}, d.Record.Selection)
 	mayNarrow := isOtherSelection || old.Record.Kinds&^d.Record.Kinds != 0 || d.Record.Filter != "" && d.Record.Filter != old.Record.Filter
 	if exists && mayNarrow {
-		if n := s.countUnsent(ctx, &old); n.Changes > 0 || n.Incomplete {
+		if n := s.countUnsent(ctx, &old, 0); n.Changes > 0 || n.Incomplete {
 			r.DataLoss = "its " + n.describeChanges() + " are discarded unless they match the new kinds and filter"
 		}
 	}
@@ -70,7 +70,7 @@ func (s *Service) CheckRemoval(ctx context.Context, by *access.Principal, name s
 	if err != nil {
 		return r, err
 	}
-	if n := s.countUnsent(ctx, &d); n != (unsent{}) {
+	if n := s.countUnsent(ctx, &d, 0); n.Changes+n.DeadLetters > 0 || n.Incomplete {
 		r.DataLoss = fmt.Sprintf("its %s and dead letters (%d) are discarded", n.describeChanges(), n.DeadLetters)
 	}
 	return r, nil

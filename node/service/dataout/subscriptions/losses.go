@@ -211,7 +211,8 @@ func (s *Service) findGap(ctx context.Context, at owner.Here, a *findGapArgs) er
 	if err != nil || a.RewindTo == 0 {
 		return err
 	}
-	gap, err := s.o.Log.GapBehind(at, s.tenant, changelog.Cursor{Number: a.RewindTo - 1}, p.Kinds)
+	p.Cursor = changelog.Cursor{Number: a.RewindTo - 1}
+	gap, err := s.o.Log.GapBehind(at, p)
 	if err != nil || gap == nil || gap.Cursor.Number < a.RewindTo {
 		return err
 	}

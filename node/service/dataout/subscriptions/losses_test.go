@@ -67,9 +67,9 @@ func TestLossShowsWhileNobodyReadsTheLog(t *testing.T) {
 				}
 
 				w.judge(nil)
-				_, err := w.Rewind(w.ctx, ann, "a", time.Now())
-				w.check(err)
-				if s := w.status("a"); s.Gaps != 2 || s.Lag != 0 || s.HoursLeft == 0 {
+				w.rewind("a", time.Now())
+				w.wait(2 * time.Second)
+				if s := w.status("a"); s.Gaps != 4 || s.Lag != 0 || s.HoursLeft == 0 { // each shard has also skipped changes
 					t.Errorf("after skipping all: %+v", s)
 				}
 			})
@@ -100,9 +100,8 @@ func TestRewindDoesNotHideALoss(t *testing.T) {
 			w.alarms(0, numbered("m", 20))
 			w.wait(time.Millisecond)
 		}
-		_, err := w.Rewind(w.ctx, ann, "a", time.Now())
-		w.check(err)
-		if w.wait(time.Minute); w.status("a").Gaps != 1 || w.status("a").HoursLeft == 0 || len(w.Alarms()) != 1 {
+		w.rewind("a", time.Now())
+		if w.wait(time.Minute); w.status("a").Gaps != 2 || w.status("a").HoursLeft == 0 || len(w.Alarms()) != 1 { // one is trimmed, one skipped
 			t.Errorf("%+v, %+v", w.status("a"), w.Alarms())
 		}
 	})
@@ -131,8 +130,7 @@ func TestRewindToBeforeTheLogIsNoLoss(t *testing.T) {
 			w.wait(age)
 			w.update("a", change{Paused: new(true)})
 			for _, to := range []time.Time{time.Unix(0, 0), time.Now().Add(-time.Hour)} {
-				_, err := w.Rewind(w.ctx, ann, "a", to)
-				w.check(err)
+				w.rewind("a", to)
 			}
 			for range 2 {
 				w.wait(70 * time.Second)

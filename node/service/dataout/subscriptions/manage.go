@@ -173,35 +173,67 @@ func (s *Service) edit(ctx context.Context, by *access.Principal, name string, c
 	return d, err
 }
 
-// Remove deletes the named subscription and its dead letters. The audit entry counts the messages that the
-// target has not received.
-func (s *Service) Remove(ctx context.Context, by *access.Principal, name string) error {
+// Removal is the plan for deleting a subscription.
+type Removal struct {
+	api.Plan
+	definition definition
+	unsent     unsent
+}
+
+// PlanRemoval counts the messages that the target would never receive if the named subscription were removed.
+func (s *Service) PlanRemoval(ctx context.Context, by *access.Principal, name string) (*Removal, error) {
 	d, err := s.findFor(by, name)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	revision, err := s.o.Group.Define(ctx, by, kind.Removing(name, 0).WithDetails(s.countUnsent(ctx, &d)))
+	n := s.countUnsent(ctx, &d, 0)
+	return &Removal{d.planDiscarding(n, "Removing the subscription "+name+" discards %s."), d, n}, nil
+}
+
+// Remove deletes a subscription and its dead letters. The audit entry counts the messages that the
+// target has not received.
+func (s *Service) Remove(ctx context.Context, by *access.Principal, p *Removal) error {
+	d := &p.definition
+	revision, err := s.o.Group.Define(ctx, by, kind.Removing(d.Name, 0).WithDetails(p.unsent))
 	if err == nil {
 		s.notifyShards(ctx, d.tenant, revision)
 	}
 	return err
 }
 
-// Rewind moves a subscription's position in the change log, so that delivery continues with the changes
+// Move is the plan for moving a subscription's position in the change log.
+type Move struct {
+	api.Plan
+	definition definition
+	to         time.Time
+	skipped    unsent
+}
+
+// PlanRewind counts the waiting messages that the named subscription would skip if its delivery continued with the changes
 // that were committed at or after the time to.
-func (s *Service) Rewind(ctx context.Context, by *access.Principal, name string, to time.Time) (Subscription, error) {
+func (s *Service) PlanRewind(ctx context.Context, by *access.Principal, name string, to time.Time) (*Move, error) {
 	d, err := s.findFor(by, name)
 	if err != nil {
-		return Subscription{}, err
+		return nil, err
 	}
 	if to.After(time.Now().Add(clockSlack)) || to.Unix() < 0 {
-		return Subscription{}, api.RefuseField(api.ErrUnprocessable, "time", "must not be before 1970 or in the future.")
+		return nil, api.RefuseField(api.ErrUnprocessable, "time", "must not be before 1970 or in the future.")
 	}
+	n := s.countUnsent(ctx, &d, max(changelog.NumberAt(to), 1))
+	n.DeadLetters = 0 // they stay
+	message := "This time lies after the position of the subscription " + name + ", so it skips %s for good. The target gets a gap message instead."
+	return &Move{d.planDiscarding(n, message), d, to, n}, nil
+}
+
+// Rewind moves a subscription's position in the change log. What it skips is reported as a gap.
+func (s *Service) Rewind(ctx context.Context, by *access.Principal, p *Move) (Subscription, error) {
+	d := p.definition
+	to := p.to
 	s.findGaps(ctx, &d, max(changelog.NumberAt(to), 1)) // after the move, these gaps could not be detected
 	// Continue even if Seek fails: the shards that did move must restart their delivery, whether or not
 	// the others moved.
-	seekErr := s.o.Log.Seek(ctx, d.reader(), to)
-	d, err = s.edit(ctx, by, name, func(d *definition) error { d.Record.RewoundTo = to.UTC(); return nil })
+	seekErr := s.o.Log.Seek(ctx, d.reader(), to, p.skipped.firstRows)
+	d, err := s.edit(ctx, by, d.Name, func(d *definition) error { d.Record.RewoundTo = to.UTC(); return nil })
 	if err == nil {
 		s.notifyShards(ctx, d.tenant, d.Revision)
 	}

@@ -71,8 +71,7 @@ func TestRewindRepeatsWithTheSameIDsInANewGeneration(t *testing.T) {
 			}
 			return len(batch), nil
 		})
-		_, err := w.Rewind(w.ctx, ann, "a", from)
-		w.check(err)
+		w.rewind("a", from)
 		w.wait(2 * time.Second)
 		if got := strings.Join(again, ","); got != "bad2 false,new2 true" || w.deadLetters("a") != "" {
 			t.Errorf("the replay is %s, and the dead letters are %q", got, w.deadLetters("a"))
@@ -88,7 +87,7 @@ func TestRemovalLeavesNothingAndANewNameStartsAfresh(t *testing.T) {
 		w.wait(2 * time.Second)
 		w.failWith(errDown)
 		w.alarms(0, "waiting")
-		w.check(w.Remove(w.ctx, ann, "a"))
+		w.remove(ann, "a")
 		w.judge(nil)
 		if w.wait(2 * time.Second); len(w.Store.Records()) > 0 {
 			t.Errorf("%d records are left", len(w.Store.Records()))
@@ -138,7 +137,7 @@ func TestShardWithoutALeader(t *testing.T) {
 		if s := w.status("a"); s.UnreachableShards != 1 || s.Delivered != 1 {
 			t.Errorf("%+v", s)
 		}
-		w.check(w.Remove(w.ctx, ann, "gone"))
+		w.remove(ann, "gone")
 		w.Lead(1, true)
 		if w.wait(time.Second); w.Store.Count(wire.ClassReader) != 4 {
 			t.Errorf("%d readers", w.Store.Count(wire.ClassReader))
@@ -186,15 +185,15 @@ func TestEachKindNeedsItsPermission(t *testing.T) {
 		}
 		forbidden(
 			second(w.Create(w.ctx, bob, change{Name: "b", Kinds: []string{"operations", "alarms"}, Target: hook("b")})),
-			second(w.Update(w.ctx, bob, "a", operations)), second(w.Rewind(w.ctx, bob, "a", time.Now())),
-			second(w.Test(w.ctx, bob, "a", nil)), second(w.Test(w.ctx, bob, "a", hook("a"))), w.Remove(w.ctx, bob, "a"),
+			second(w.Update(w.ctx, bob, "a", operations)), second(w.PlanRewind(w.ctx, bob, "a", time.Now())),
+			second(w.Test(w.ctx, bob, "a", nil)), second(w.Test(w.ctx, bob, "a", hook("a"))), second(w.PlanRemoval(w.ctx, bob, "a")),
 		)
 		w.update("a", operations) // alarms may still be among its messages
 		forbidden(
 			second(w.Messages(w.ctx, bob, "a")), second(w.DeadLetters(bob, "a", "", 1)), w.DeleteDeadLetters(w.ctx, bob, "a"),
 			second(w.Update(w.ctx, bob, "a", change{Kinds: []string{"devices"}})),
 		)
-		w.check(w.Remove(w.ctx, bob, "a"))
+		w.remove(bob, "a")
 	})
 }
 

@@ -41,7 +41,7 @@ func (r *routed) dropExcess(now time.Time) {
 // take returns the page that follows a position, and reports whether r covers that position.
 func (r *routed) take(now time.Time, after changelog.Cursor, limits feed.Limits) (page feed.Page, found bool) {
 	r.dropExcess(now)
-	if after.Compare(r.after) < 0 || after.Compare(r.next) > 0 {
+	if after.Compare(r.after) < 0 || after.Compare(r.next) > 0 || after.HasSkipped() { // a router has no gaps
 		return page, false
 	}
 	r.dropUpTo(after)
@@ -73,6 +73,8 @@ func (l *lane) offer(now time.Time, after, next changelog.Cursor, messages []fee
 	r.dropUpTo(l.cursor)
 	r.dropExcess(now)
 	switch {
+	case l.cursor.HasSkipped(): // the lane must read its gap
+		l.unread = true
 	case l.cursor.Compare(next) >= 0:
 	case l.unread || l.inFlight || len(r.messages) > 0 || l.cursor.Compare(r.after) < 0:
 		l.unread = true

@@ -144,7 +144,7 @@ func (s *sender) loadLane(led *ledShard) (err error) {
 		}
 	})
 	led.lane = newLane(led.shard, saved, letters)
-	led.lane.unread = !s.isRouted() // the router tells a lane whether it has to read
+	led.lane.unread = !s.isRouted() || saved.cursor.HasSkipped() // the router tells a lane whether it has to read
 	led.checkedTo = saved.cursor
 	return err
 }

@@ -107,7 +107,8 @@ func (s *shared) measureProgress(at owner.Here, p feed.Place) (status shardStatu
 		return status, gap, err
 	}
 	if e.definition.Name != "" && !s.isMailing(&e) {
-		next, err := s.o.Log.GapBehind(at, p.Reader.Tenant, cmp.Or(sendingTo, c.cursor), p.Kinds)
+		p.Cursor = cmp.Or(sendingTo, c.cursor)
+		next, err := s.o.Log.GapBehind(at, p)
 		if err != nil {
 			return status, gap, err
 		}

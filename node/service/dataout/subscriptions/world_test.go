@@ -12,6 +12,7 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/feed"
 	"dormouse/node/service/dataout/subscriptions"
@@ -175,4 +176,23 @@ func (w *world) deadLetters(name string) string {
 		names = append(names, l.Endpoint)
 	}
 	return strings.Join(names, " ")
+}
+
+// rewind moves a subscription, and returns the effects that need consent.
+func (w *world) rewind(name string, to time.Time) []platform.Effect {
+	w.Helper()
+	p, err := w.PlanRewind(w.ctx, ann, name, to)
+	w.check(err)
+	_, err = w.Rewind(w.ctx, ann, p)
+	w.check(err)
+	return p.Effects
+}
+
+// remove removes a subscription, and returns the effects that need consent.
+func (w *world) remove(by *access.Principal, name string) []platform.Effect {
+	w.Helper()
+	p, err := w.PlanRemoval(w.ctx, by, name)
+	w.check(err)
+	w.check(w.Remove(w.ctx, by, p))
+	return p.Effects
 }

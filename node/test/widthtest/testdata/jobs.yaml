@@ -247,7 +247,7 @@ jobs:
       until: [*noneIsQueued]
   - {run: 'dormouse campaigns stop {{.id}}', <<: *endsCampaign}
   - {run: 'POST /~/campaigns/{{.id}}/exclude', input: '{"filter":"groupid:{{.region}}"}', <<: *endsCampaign}
-  - {run: 'dormouse campaigns exclude {{.id}} --filter groupid:{{.region}}', <<: *endsCampaign}
+  - {run: 'dormouse campaigns exclude {{.id}} --filter groupid:{{.region}} --confirm exclude-most-devices', <<: *endsCampaign}
   - run: POST /~/campaigns/{{.id}}/pause
     <<: &steersCampaign
       before: [*createCampaign, *startCampaign, *allAreQueued]
