@@ -9,7 +9,10 @@ import (
 	"mime"
 	"mime/multipart"
 	"net/http"
+	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"dormouse/actors/connector"
 	"dormouse/codec/ids"
@@ -18,6 +21,7 @@ import (
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
+	"dormouse/node/service/credentials"
 )
 
 // noBulk is a node without connector devices.
@@ -51,7 +55,7 @@ func (s *site) bulkRoutes() []route {
 			otherAnswers: answers{http.StatusOK: schemaOf[api.FileCheck]("FileCheck", nil)}, audit: "devices.imported", anyAccept: true, limit: noTimeout},
 		{id: "deleteDevices", method: "DELETE", path: api.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices), scope: denied,
 			summary: "Delete the devices whose endpoint names are listed in a file", query: "encoding", form: file, status: http.StatusAccepted, answer: operationSchema,
-			audit: "devices.removed", anyAccept: true, limit: noTimeout},
+			audit: "devices.removed", plans: true, anyAccept: true, limit: noTimeout},
 		{id: "getDeviceFileResults", method: "GET", path: api.BulkPath + "/{operation}/results", serve: needRaw(access.OperationRead, http.HandlerFunc(s.bulkResults)), scope: denied,
 			summary: "List the result for each line of an uploaded device file", query: "withCodes", text: mediaCSV, limit: noTimeout},
 	})
@@ -99,6 +103,57 @@ func (s *site) uploadDevices(w http.ResponseWriter, r *http.Request) (answer, er
 		}
 	}
 	u.File = sent.name
+	if u.Remove {
+		return s.planFileDeletion(r, u, file)
+	}
+	u.Consent = credentials.ConsentOf(consentOf(r))
+	return s.startFile(r, u, file)
+}
+
+// planFileDeletion finds the end devices and the replaced devices that the deletion of a file's devices would take with it.
+func (s *site) planFileDeletion(r *http.Request, u api.BulkFile, file []byte) (answer, error) {
+	named, err := s.devicesInFile(r, file)
+	if err != nil {
+		return answer{}, err
+	}
+	d, err := s.findDeletion(r, named, api.Cascade{})
+	if err != nil {
+		return answer{}, err
+	}
+	d.Implied = []string{api.DeleteDevices}
+	apply := func(api.Consent) (answer, error) { return s.startFile(r, u, file) }
+	return answer{pending: &pendingChange{plan: d.Plan, apply: apply, file: file}}, nil
+}
+
+// devicesInFile returns the devices whose endpoint names a file lists. The job reports the file's faults.
+func (s *site) devicesInFile(r *http.Request, file []byte) (devices []ids.Object, err error) {
+	lines, unreadable := provision.NewReader(bytes.NewReader(file), provision.Options{Names: true})
+	var mu sync.Mutex // guards devices
+	lookups, ctx := errgroup.WithContext(r.Context())
+	lookups.SetLimit(atOnce)
+	for unreadable == nil && ctx.Err() == nil {
+		var line provision.Line
+		line, unreadable = lines.Next()
+		if line.Device.Endpoint == "" {
+			continue
+		}
+		lookups.Go(func() error {
+			e, err := s.in(r).ExternalID(ctx, platform.Serial, line.Device.Endpoint)
+			if errors.Is(err, api.ErrNotFound) {
+				return nil
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			devices = append(devices, e.Object)
+			return err
+		})
+	}
+	err = lookups.Wait()
+	return devices, cmp.Or(err, r.Context().Err())
+}
+
+// startFile hands a file to the connector, and responds with the operation that works on it.
+func (s *site) startFile(r *http.Request, u api.BulkFile, file []byte) (answer, error) {
 	id, err := s.Bulk(callerOf(r).Tenant).Upload(r.Context(), u, bytes.NewReader(file))
 	if err != nil {
 		return answer{}, err

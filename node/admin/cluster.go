@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"context"
 	"encoding/json"
 	"maps"
 	"net/http"
@@ -106,7 +105,7 @@ func (s *site) finalize(_ http.ResponseWriter, r *http.Request) (answer, error) 
 
 func (s *site) drainNode(keep bool) handler {
 	return func(_ http.ResponseWriter, r *http.Request) (answer, error) {
-		return answer{}, s.Cluster.Drain(r.Context(), r.PathValue("name"), keep)
+		return answer{}, s.Cluster.Drain(r.Context(), r.PathValue("name"), keep, consentOf(r)...)
 	}
 }
 
@@ -123,7 +122,7 @@ func (s *site) recoverShard(w http.ResponseWriter, r *http.Request) (answer, err
 	if err != nil {
 		return answer{}, err
 	}
-	err = requireAcceptedLoss(r.Context(), body, platform.Effect{
+	err = requireAcceptedLoss(r, body, platform.Effect{
 		Code: "lose-writes",
 		Message: "A forced recovery continues with the replica on this node. Writes that only other nodes have stored are lost, " +
 			"even if they were acknowledged.",
@@ -139,8 +138,8 @@ func (s *site) recoverShard(w http.ResponseWriter, r *http.Request) (answer, err
 
 const confirmLoss = "data may be lost"
 
-// requireAcceptedLoss is api.RequireConfirmation for a request whose body can also confirm its one effect.
-func requireAcceptedLoss(ctx context.Context, body []byte, effect platform.Effect) error {
+// requireAcceptedLoss is api.Consent.Require for a request whose body can also confirm its one effect.
+func requireAcceptedLoss(r *http.Request, body []byte, effect platform.Effect) error {
 	err := onlyFields(body, "confirm")
 	if err != nil {
 		return err
@@ -150,7 +149,7 @@ func requireAcceptedLoss(ctx context.Context, body []byte, effect platform.Effec
 	if err == nil && said.Confirm == confirmLoss {
 		return nil
 	}
-	return api.RequireConfirmation(ctx, effect)
+	return consentOf(r).Require(effect)
 }
 
 func parseShard(text string) (ids.Shard, error) {

@@ -45,7 +45,7 @@ func (f *fakeCluster) Shards(context.Context) ([]api.ShardGroup, error) {
 	return []api.ShardGroup{{Shard: "system", Leader: "n1", Term: 7, Voters: []string{"n1"}, Learners: []string{}}}, nil
 }
 
-func (f *fakeCluster) Drain(_ context.Context, name string, keep bool) error {
+func (f *fakeCluster) Drain(_ context.Context, name string, keep bool, _ ...string) error {
 	if name != "n2" {
 		return api.Refuse(api.ErrNotFound, "There is no node %q.", name)
 	}

@@ -18,7 +18,7 @@ func (s *site) credentialsRoutes() []route {
 			summary: "Assign a pre-shared key to an endpoint", body: shared("NewCredentials"),
 			example: `{"endpointId":"urn:imei:1","lwm2mPskId":"one","lwm2mPskKey":"000102030405060708090a0b0c0d0e0f"}`, status: http.StatusCreated,
 			answer: shared("Credentials"), otherAnswers: answers{http.StatusOK: shared("Credentials")}, audit: "credentials.created"},
-		{id: "rotateCredentials", method: "POST", path: platform.CredentialsPath + "/rotate", serve: need(access.CredentialsWrite, s.rotateCredentials), scope: denied,
+		{id: "rotateCredentials", method: "POST", path: platform.CredentialsPath + "/rotate", serve: need(access.CredentialsWrite, s.rotateCredentials), scope: denied, plans: true,
 			optionalBody: true,
 			summary: "Rotate the key of the endpoint in the request body, or of each device that the query " +
 				"parameters select; the old key stays valid until the device uses the new key",
@@ -73,7 +73,7 @@ func (s *site) setCredentials(w http.ResponseWriter, r *http.Request, name strin
 	if err != nil {
 		return answer{}, err
 	}
-	c, created, err := s.in(r).Credentials().Add(r.Context(), wanted, replace)
+	c, created, err := s.in(r).Credentials().Add(r.Context(), wanted, replace, consentOf(r)...)
 	if err != nil {
 		return answer{}, err
 	}

@@ -2,7 +2,6 @@ package admin
 
 import (
 	"context"
-	"maps"
 	"net/http"
 	"slices"
 
@@ -20,28 +19,34 @@ type deletion struct {
 	site    *site
 	request *http.Request
 	cascade api.Cascade
+	devices []ids.Object // those of the targets that are devices
 }
 
 // planDeletion finds out what the deletion of devices or other managed objects takes with it. It skips those that do not exist.
 func (s *site) planDeletion(r *http.Request, named []ids.Object, c api.Cascade) (*deletion, error) {
+	d, err := s.findDeletion(r, named, c)
+	if err == nil {
+		d.Notices = s.watchFor(r).PreviewRemoval(r.Context(), d.devices)
+	}
+	return d, err
+}
+
+// findDeletion is planDeletion without the notices about the stored items that lose devices.
+func (s *site) findDeletion(r *http.Request, named []ids.Object, c api.Cascade) (*deletion, error) {
 	objects, err := s.in(r).PlanDeletion(r.Context(), named, c)
 	if err != nil {
 		return nil, err
 	}
 	d := &deletion{site: s, request: r, cascade: c}
 	d.cascade.Planned = map[ids.Object]bool{}
-	var devices []ids.Object
 	for _, o := range objects {
 		d.cascade.Planned[o.ID] = true
 		d.Targets = append(d.Targets, o.Target())
 		if o.IsDevice {
-			devices = append(devices, o.ID)
+			d.devices = append(d.devices, o.ID)
 		}
 	}
 	d.Effects = deletedDevices(named, objects)
-	if !c.Children { // the plan of a cascade has the notices for its groups instead
-		d.Notices = s.watchFor(r).PreviewRemoval(r.Context(), devices)
-	}
 	return d, nil
 }
 
@@ -85,7 +90,7 @@ func (d *deletion) apply(ctx context.Context, id ids.Object, consent api.Consent
 
 // deleteOne is the handler's part of the routes of Cumulocity's API that delete one managed object.
 func (s *site) deleteOne(r *http.Request, m *platform.ManagedObject, c api.Cascade) (answer, error) {
-	d, err := s.planDeletion(r, []ids.Object{m.ID}, c)
+	d, err := s.findDeletion(r, []ids.Object{m.ID}, c)
 	if err != nil {
 		return answer{}, err
 	}
@@ -96,8 +101,8 @@ func (s *site) deleteOne(r *http.Request, m *platform.ManagedObject, c api.Casca
 			return answer{}, err
 		}
 		d.Add(regrouping)
-	} else if c.Children {
-		d.Notices = s.watchFor(r).PreviewRemoval(r.Context(), slices.Collect(maps.Keys(d.cascade.Planned)))
+	} else {
+		d.Notices = s.watchFor(r).PreviewRemoval(r.Context(), d.devices)
 	}
 	open, stopping, err := s.planStoppingUpdates(r, m.ID)
 	if err != nil {

@@ -19,7 +19,7 @@ func (s *site) deviceRoutes() []route {
 			summary: "Move a device to another tenant, with its measurements, events and alarms", body: shared("Move"), example: `{"tenant":"management"}`,
 			answer: shared("Move"), audit: "device.moved", plans: true, quotaFree: true},
 		{id: "releaseEndpoint", method: "POST", path: platform.DevicesPath + "/{id}/release", serve: need(access.DeviceAdmin, s.releaseEndpoint), scope: denied,
-			summary: "Release an endpoint name; the device's measurements, events and alarms stay with the tenant", audit: "device.released",
+			summary: "Release an endpoint name; the device's measurements, events and alarms stay with the tenant", audit: "device.released", plans: true,
 			quotaFree: true},
 		{id: "getRhythm", method: "GET", path: platform.DevicesPath + "/{id}/rhythm", serve: need(access.InventoryRead, withInput(s.deviceNamed, s.getRhythm)), scope: filtered,
 			summary: "Show when a device last sent messages, when its next check-in is expected, and how it connects", answer: shared("Rhythm")},
@@ -64,7 +64,13 @@ func (s *site) releaseEndpoint(_ http.ResponseWriter, r *http.Request) (answer, 
 			name = list[0].ID
 		}
 	}
-	return answer{}, s.in(r).Release(r.Context(), name)
+	device, loss, err := s.in(r).ReviewRelease(r.Context(), name)
+	if err != nil {
+		return answer{}, err
+	}
+	return s.planExpiry(r, loss, []ids.Object{device}, func(consent api.Consent) (answer, error) {
+		return answer{}, s.in(r).Release(r.Context(), name, consent...)
+	})
 }
 
 // moveDevice takes a name of one's own tenant, or an ID of any.

@@ -43,12 +43,12 @@ func (calm) Self(context.Context) (api.Node, error)    { return self, nil }
 func (calm) Shards(context.Context) ([]api.ShardGroup, error) {
 	return []api.ShardGroup{{Shard: "system", Leader: "n1", Voters: []string{"n1"}, Learners: []string{}}}, nil
 }
-func (calm) Drain(context.Context, string, bool) error         { return nil }
-func (calm) Remove(context.Context, string) error              { return nil }
-func (calm) Recover(context.Context, ids.Shard) error          { return nil }
-func (calm) Reload(context.Context) (map[string]string, error) { return nil, nil }
-func (calm) Format(context.Context) (api.Format, error)        { return api.Format{Level: 1}, nil }
-func (calm) Finalize(context.Context) (api.Format, error)      { return api.Format{Level: 1}, nil }
+func (calm) Drain(context.Context, string, bool, ...string) error { return nil }
+func (calm) Remove(context.Context, string) error                 { return nil }
+func (calm) Recover(context.Context, ids.Shard) error             { return nil }
+func (calm) Reload(context.Context) (map[string]string, error)    { return nil, nil }
+func (calm) Format(context.Context) (api.Format, error)           { return api.Format{Level: 1}, nil }
+func (calm) Finalize(context.Context) (api.Format, error)         { return api.Format{Level: 1}, nil }
 
 func (calm) NoteBackup(context.Context, api.BackupReceipt) error { return nil }
 func (calm) Diagnose(context.Context, bool) (api.Diagnosis, error) {

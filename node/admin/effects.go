@@ -117,6 +117,18 @@ func (s *site) planRegrouping(r *http.Request, changes api.ConfigPlan) (api.Plan
 	return plan, err
 }
 
+// planExpiry returns the plan for a change that causes the given loss, if any, to the sources.
+func (s *site) planExpiry(r *http.Request, loss api.ConfigEffect, sources []ids.Object, apply func(api.Consent) (answer, error)) (answer, error) {
+	if s.Coverage == nil {
+		return planned(api.Plan{Effects: api.Expiring(loss)}, apply)
+	}
+	plan, err := s.Coverage.PlanExpiry(r.Context(), callerOf(r), sources, loss)
+	if err != nil {
+		return answer{}, err
+	}
+	return planned(plan, apply)
+}
+
 // changeGroups returns the plan for changes of groups, which apply carries out.
 func (s *site) changeGroups(r *http.Request, changes api.ConfigPlan, apply func(api.Consent) (answer, error)) (answer, error) {
 	plan, err := s.planRegrouping(r, changes)

@@ -23,13 +23,13 @@ func KeyRoutes(of func(tenant string) credentials.RotationService) RouteSet {
 				scope: denied, selects: byQ, summary: "Count devices by the state of their pre-shared keys", query: "q", answer: keyStatusSchema,
 				parameters: []parameter{{name: "endpointId", schema: tree{"type": "string"}, description: "Counts only this device."},
 					{name: "includeUnknown", schema: tree{"type": "boolean"}, description: includeUnknownNote}}},
-			{id: "rotateKeys", method: "POST", path: credentials.RotatePath, serve: need(changes|access.OperationCreate, h.rotate), scope: denied,
+			{id: "rotateKeys", method: "POST", path: credentials.RotatePath, serve: need(changes|access.OperationCreate, h.rotate), scope: denied, plans: true,
 				summary: "Generate new keys for up to 2000 devices; the command deliverkeys then brings them to the devices",
 				body:    keyRotationSchema, example: keySelectionExample, answer: keyOutcomeSchema, audit: "credentials.rotated", quotaFree: true},
 			{id: "retireKeys", method: "POST", path: credentials.RetirePath, serve: need(changes, h.retire), scope: denied,
 				summary: "End the older keys of up to 2000 devices, together with their sessions",
 				body:    keyRetirementSchema, example: keySelectionExample, answer: keyOutcomeSchema, audit: "credentials.retired", quotaFree: true},
-			{id: "permitPlainBootstrap", method: "POST", path: credentials.PermitPath, serve: need(changes, h.permit), scope: denied,
+			{id: "permitPlainBootstrap", method: "POST", path: credentials.PermitPath, serve: need(changes, h.permit), scope: denied, plans: true,
 				summary: "Let up to 2000 devices fetch their keys by unencrypted bootstrap again, or take that permission back",
 				body:    plainBootstrapSchema, example: `{"filter":"*","allow":"none"}`, answer: keyOutcomeSchema,
 				audit: "credentials.allowed", quotaFree: true},
@@ -119,8 +119,8 @@ func (h keyHandlers) rotate(w http.ResponseWriter, r *http.Request) (answer, err
 	if err != nil {
 		return answer{}, err
 	}
-	outcome, err := h.of(callerOf(r).Tenant).RotateKeys(r.Context(), request)
-	return h.outcomeAnswer(r, request.RotationPage, outcome, err)
+	plan, rotate, err := h.of(callerOf(r).Tenant).PlanRotation(r.Context(), request)
+	return h.planAnswer(r, request.RotationPage, plan, rotate, err)
 }
 
 func (h keyHandlers) retire(w http.ResponseWriter, r *http.Request) (answer, error) {
@@ -129,7 +129,10 @@ func (h keyHandlers) retire(w http.ResponseWriter, r *http.Request) (answer, err
 	if err != nil {
 		return answer{}, err
 	}
-	outcome, err := h.of(callerOf(r).Tenant).RetireKeys(r.Context(), request)
+	if err := consentOf(r).Require(h.doubts(r, request.RotationPage)...); err != nil {
+		return answer{}, err
+	}
+	outcome, err := h.of(callerOf(r).Tenant).RetireKeys(r.Context(), request, consentOf(r))
 	return h.outcomeAnswer(r, request.RotationPage, outcome, err)
 }
 
@@ -139,8 +142,29 @@ func (h keyHandlers) permit(w http.ResponseWriter, r *http.Request) (answer, err
 	if err != nil {
 		return answer{}, err
 	}
-	outcome, err := h.of(callerOf(r).Tenant).PermitPlainBootstrap(r.Context(), request)
-	return h.outcomeAnswer(r, request.RotationPage, outcome, err)
+	plan, permit, err := h.of(callerOf(r).Tenant).PlanPermit(r.Context(), request)
+	return h.planAnswer(r, request.RotationPage, plan, permit, err)
+}
+
+// planAnswer returns the plan for a page together with the doubts about its filter, unless err is set.
+func (h keyHandlers) planAnswer(r *http.Request, page credentials.RotationPage, plan api.Plan, apply credentials.ApplyToKeys, err error) (answer, error) {
+	if err != nil {
+		return answer{}, err
+	}
+	plan.Effects = append(h.doubts(r, page), plan.Effects...)
+	return planned(plan, func(consent api.Consent) (answer, error) {
+		outcome, err := apply(consent)
+		return h.outcomeAnswer(r, page, outcome, err)
+	})
+}
+
+// doubts returns the doubts about the filter of a first page. The filter may select keys even if it selects no device, so
+// a doubtful filter always needs a confirmation.
+func (h keyHandlers) doubts(r *http.Request, page credentials.RotationPage) []platform.Effect {
+	if page.After != 0 {
+		return nil
+	}
+	return h.site.reviewSelection(r, page.Filter).Effects()
 }
 
 // outcomeAnswer responds with the outcome of a change. For the first page, it adds the number of spared devices.
@@ -154,10 +178,10 @@ func (h keyHandlers) outcomeAnswer(r *http.Request, page credentials.RotationPag
 // submitOperation queues an operation. Only a caller who may change keys can accept that it opens plain bootstrap.
 func (s *site) submitOperation(r *http.Request, wanted platform.NewOperation, key api.IdempotencyKey) (platform.Operation, error) {
 	forbidden := callerOf(r).Must(access.CredentialsWrite)
-	if forbidden != nil && api.IsConfirmed(r.Context(), keyring.PlainEffectCode) {
+	if forbidden != nil && consentOf(r).Covers(keyring.PlainEffectCode) {
 		return platform.Operation{}, forbidden
 	}
-	return s.in(r).CreateOperation(r.Context(), wanted, key)
+	return s.in(r).CreateOperation(r.Context(), wanted, key, consentOf(r)...)
 }
 
 // readChange decodes a request, and checks the page that is part of it.
@@ -165,10 +189,6 @@ func (h keyHandlers) readChange(w http.ResponseWriter, r *http.Request, request 
 	err := readStrictJSON(w, r, request)
 	if err == nil {
 		err = checkKeySelection(r, page.RotationSelection)
-	}
-	if err == nil && page.After == 0 {
-		// The filter may select keys even if it selects no device, so a doubtful filter always needs a confirmation.
-		err = consentOf(r).Require(h.site.reviewSelection(r, page.Filter).Effects()...)
 	}
 	return err
 }

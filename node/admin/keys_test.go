@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"dormouse/node/admin"
+	"dormouse/node/api"
 	"dormouse/node/core/system"
 	"dormouse/node/service/credentials"
 )
@@ -16,16 +17,22 @@ func (noKeys) KeyStatus(context.Context, credentials.RotationSelection) (credent
 	return credentials.RotationStatus{}, nil
 }
 
-func (noKeys) RotateKeys(_ context.Context, r credentials.Rotation) (credentials.RotationOutcome, error) {
+func planNothing(page credentials.RotationPage) (api.Plan, credentials.ApplyToKeys, error) {
+	return api.Plan{}, func(api.Consent) (credentials.RotationOutcome, error) {
+		return credentials.RotationOutcome{RotationSelection: page.RotationSelection}, nil
+	}, nil
+}
+
+func (noKeys) PlanRotation(_ context.Context, r credentials.Rotation) (api.Plan, credentials.ApplyToKeys, error) {
+	return planNothing(r.RotationPage)
+}
+
+func (noKeys) RetireKeys(_ context.Context, r credentials.Retirement, _ api.Consent) (credentials.RotationOutcome, error) {
 	return credentials.RotationOutcome{RotationSelection: r.RotationSelection}, nil
 }
 
-func (noKeys) RetireKeys(_ context.Context, r credentials.Retirement) (credentials.RotationOutcome, error) {
-	return credentials.RotationOutcome{RotationSelection: r.RotationSelection}, nil
-}
-
-func (noKeys) PermitPlainBootstrap(_ context.Context, r credentials.Permit) (credentials.RotationOutcome, error) {
-	return credentials.RotationOutcome{RotationSelection: r.RotationSelection}, nil
+func (noKeys) PlanPermit(_ context.Context, r credentials.Permit) (api.Plan, credentials.ApplyToKeys, error) {
+	return planNothing(r.RotationPage)
 }
 
 func init() {

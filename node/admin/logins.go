@@ -111,7 +111,7 @@ func (h loginHandlers) changePolicy(w http.ResponseWriter, r *http.Request, by *
 		err = api.RefuseField(api.ErrUnprocessable, "rejectCommonPasswords", "cannot be turned off, because very common passwords are always rejected.")
 	}
 	if err == nil {
-		err = h.service.SetLoginPolicy(r.Context(), by, change.PolicyChange)
+		err = h.service.SetLoginPolicy(r.Context(), by, change.PolicyChange, consentOf(r)...)
 	}
 	return jsonAnswer("", change.Policy, err)
 }

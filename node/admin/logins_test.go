@@ -28,7 +28,7 @@ func (anyCode) ConfirmEnrolment(context.Context, *access.Principal, login.Factor
 func (anyCode) RemoveFactor(context.Context, *access.Principal, string) error { return nil }
 func (anyCode) ResetFactor(context.Context, *access.Principal, string) error  { return nil }
 func (c anyCode) LoginPolicy(string) (login.Policy, error)                    { return *c.policy, nil }
-func (c anyCode) SetLoginPolicy(_ context.Context, _ *access.Principal, change login.PolicyChange) error {
+func (c anyCode) SetLoginPolicy(_ context.Context, _ *access.Principal, change login.PolicyChange, _ ...string) error {
 	*c.policy = change.Policy
 	return nil
 }

@@ -19,7 +19,7 @@ func (nowhere) UpdateObject(context.Context, ids.Object, platform.ObjectChange) 
 	return m, api.ErrNotFound
 }
 
-func (nowhere) CreateOperation(context.Context, platform.NewOperation, api.IdempotencyKey) (o platform.Operation, err error) {
+func (nowhere) CreateOperation(context.Context, platform.NewOperation, api.IdempotencyKey, ...string) (o platform.Operation, err error) {
 	return o, api.ErrUnprocessable
 }
 

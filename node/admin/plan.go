@@ -19,6 +19,8 @@ type pendingChange struct {
 	apply func(api.Consent) (answer, error)
 	// discard, if set, frees what the plan holds, such as an uploaded file. It is called in place of apply.
 	discard func()
+	// file, if set, is the uploaded file. The token then ignores the rest of the body, such as the boundary of a multipart form.
+	file []byte
 
 	hasWarningsInBody bool
 }
@@ -71,6 +73,10 @@ func (m *route) run(w http.ResponseWriter, r *http.Request) (answer, error) {
 	}
 	if a.pending == nil {
 		return answer{}, errors.New("admin: the route " + m.id + " has returned no plan")
+	}
+	if a.pending.file != nil {
+		body.Reset()
+		body.Write(a.pending.file)
 	}
 	request := api.PlanRequest{
 		Identity: fmt.Sprintf("%q %s %q %q", callerOf(r).Tenant, m.id, r.URL.Path, r.URL.Query().Encode()),

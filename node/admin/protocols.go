@@ -154,7 +154,7 @@ func (s *site) removeProtocol(_ http.ResponseWriter, r *http.Request) (answer, e
 // or with 200 for a dry run.
 func (s *site) uploadProtocols(w http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	how := api.ProtocolUpload{DryRun: q.bool("dryRun"), Replace: q.bool("replace")}
+	how := api.ProtocolUpload{DryRun: q.bool("dryRun"), Replace: q.bool("replace"), Consent: consentOf(r)}
 	if q.err != nil {
 		return answer{}, q.err
 	}

@@ -51,7 +51,7 @@ var (
 		"devices":     "The status of each device is returns, unfinished, exists, otherTenant or blocked.",
 		"groups":      "The groups that are created again, or that an interrupted recovery has left unfinished.",
 		"members":     "The number of existing devices and subgroups that rejoin a group.",
-		"losses":      "The data that expires when the members rejoin. Only a dry run lists a loss that the request has confirmed.",
+		"losses":      "The data that expires when the members rejoin.",
 		"otherTenant": "The tenant in the backup was removed, and the present tenant only has the same ID.",
 	})
 	recoveredHistorySchema = schemaOf[recovery.HistoryResult]("RecoveredHistory", notes{
@@ -70,6 +70,7 @@ func (x recoveryRoutes) recoverDevices(w http.ResponseWriter, r *http.Request) (
 	if err != nil {
 		return answer{}, err
 	}
+	request.Consent = consentOf(r)
 	caller := callerOf(r)
 	if caller.Tenant != access.Management {
 		tenant, err := x.Access.Tenant(caller, caller.Tenant)

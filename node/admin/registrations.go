@@ -106,7 +106,7 @@ func (s *site) registerDevice(w http.ResponseWriter, r *http.Request) (answer, e
 	if err != nil {
 		return answer{}, api.RefuseFaults(err)
 	}
-	id, err := api.Register(r.Context(), b, d.Device, d.details, once)
+	id, err := api.Register(r.Context(), b, d.Device, d.details, once, consentOf(r)...)
 	if err != nil {
 		return answer{}, err
 	}
@@ -147,7 +147,7 @@ func (s *site) changeRegistration(w http.ResponseWriter, r *http.Request, id ids
 		return answer{}, api.RefuseFaults(err)
 	}
 	err = s.editAndWarn(w, r, id, func() (err error) {
-		g, err = b.ChangeRegistration(r.Context(), id, body)
+		g, err = b.ChangeRegistration(r.Context(), id, body, consentOf(r)...)
 		if err == nil && len(details) > 0 {
 			_, err = b.UpdateObject(r.Context(), id, platform.ObjectChange{Fragments: details})
 		}

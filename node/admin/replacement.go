@@ -21,7 +21,8 @@ import (
 type DeviceReplacer interface {
 	PreviewReplacement(ctx context.Context, old, successor ids.Object, at time.Time) (coverage.Takeover, error)
 	Replace(ctx context.Context, old, successor ids.Object, at time.Time) (replacement.View, error)
-	UndoReplacement(ctx context.Context, device ids.Object, isNew bool) error
+	ReviewUndo(ctx context.Context, device ids.Object, isNew bool) (successor ids.Object, loss api.ConfigEffect, err error)
+	UndoReplacement(ctx context.Context, device ids.Object, isNew bool, consent ...string) error
 	Replacement(ctx context.Context, device ids.Object) (replacement.View, error)
 }
 
@@ -47,7 +48,7 @@ func (x replacementRoutes) routes() []route {
 		{id: "replaceDevice", method: "PUT", path: path, scope: denied, serve: need(needs, withJSON(x.replace)),
 			summary: "Replace a device with another one; repeat the request if it was interrupted",
 			body:    replaceRequestSchema, example: replaceExample, answer: replacementSchema, audit: "device.replaced", plans: true},
-		{id: "undoReplacement", method: "DELETE", path: path, scope: denied, serve: need(needs, withInput(x.deviceNamed, x.undo)),
+		{id: "undoReplacement", method: "DELETE", path: path, scope: denied, plans: true, serve: need(needs, withInput(x.deviceNamed, x.undo)),
 			summary: "Undo the replacement of a device, if there is one; cancelled operations stay cancelled",
 			parameters: []parameter{{name: "new", schema: tree{"type": "boolean"}, filter: true,
 				description: "The path names the new device of the replacement instead of the old one."}},
@@ -217,5 +218,12 @@ func (x replacementRoutes) undo(_ http.ResponseWriter, r *http.Request, id ids.O
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	return answer{}, x.of(callerOf(r).Tenant).UndoReplacement(r.Context(), id, isNew)
+	devices := x.of(callerOf(r).Tenant)
+	successor, loss, err := devices.ReviewUndo(r.Context(), id, isNew)
+	if err != nil {
+		return answer{}, err
+	}
+	return x.planExpiry(r, loss, []ids.Object{successor}, func(consent api.Consent) (answer, error) {
+		return answer{}, devices.UndoReplacement(r.Context(), id, isNew, consent...)
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
+	"dormouse/node/api"
 	"dormouse/node/core/system"
 	"dormouse/node/service/coverage"
 )
@@ -26,7 +27,11 @@ func (o *oneReplacement) Replace(_ context.Context, _, successor ids.Object, at 
 	return o.View, nil
 }
 
-func (o *oneReplacement) UndoReplacement(context.Context, ids.Object, bool) error {
+func (*oneReplacement) ReviewUndo(_ context.Context, device ids.Object, _ bool) (ids.Object, api.ConfigEffect, error) {
+	return device, api.ConfigEffect{}, nil
+}
+
+func (o *oneReplacement) UndoReplacement(context.Context, ids.Object, bool, ...string) error {
 	o.ReplacedBy = nil
 	return nil
 }

@@ -170,12 +170,5 @@ func (s *site) changeRetention(r *http.Request, loss api.ConfigEffect, rules []*
 		}
 		sources = append(sources, id)
 	}
-	if s.Coverage == nil {
-		return planned(api.Plan{Effects: api.Expiring(loss)}, apply)
-	}
-	plan, err := s.Coverage.PlanExpiry(r.Context(), callerOf(r), sources, loss)
-	if err != nil {
-		return answer{}, err
-	}
-	return planned(plan, apply)
+	return s.planExpiry(r, loss, sources, apply)
 }

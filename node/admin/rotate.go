@@ -29,11 +29,13 @@ func (s *site) rotateCredentials(w http.ResponseWriter, r *http.Request) (answer
 	if err != nil {
 		return answer{}, err
 	}
-	c, err := s.in(r).Credentials().Rotate(r.Context(), wanted)
-	if err != nil {
-		return answer{}, err
-	}
-	return s.credentialsAnswer(r, c.Endpoint)
+	return planned(api.Plan{}, func(consent api.Consent) (answer, error) {
+		c, err := s.in(r).Credentials().Rotate(r.Context(), wanted, consent...)
+		if err != nil {
+			return answer{}, err
+		}
+		return s.credentialsAnswer(r, c.Endpoint)
+	})
 }
 
 // rotation is a body in which the identity may be left out: it stays then.
@@ -73,10 +75,13 @@ func (s *site) rotateSelected(r *http.Request) (answer, error) {
 	if objects.Cut {
 		return answer{}, refusePage(maxPageBytes, len(objects.Items), 1)
 	}
-	err = confirmPlainRotation(r.Context(), b, objects.Items)
-	if err != nil {
-		return answer{}, err
-	}
+	return planned(planRenewal(r.Context(), b, objects.Items), func(consent api.Consent) (answer, error) {
+		return s.renewAll(r, g, objects, consent)
+	})
+}
+
+func (s *site) renewAll(r *http.Request, g paging, objects api.List[platform.ManagedObject], consent api.Consent) (answer, error) {
+	b := s.in(r)
 	list := api.List[rotated]{Items: make([]rotated, len(objects.Items)), Cursor: objects.Cursor, Total: objects.Total}
 	var wait sync.WaitGroup
 	places := make(chan struct{}, atOnce)
@@ -84,33 +89,36 @@ func (s *site) rotateSelected(r *http.Request) (answer, error) {
 		places <- struct{}{}
 		wait.Go(func() {
 			defer func() { <-places }()
-			list.Items[i] = rotated{m, renew(r.Context(), b, &m, callerOf(r).Actor())}
+			list.Items[i] = rotated{m, renew(r.Context(), b, &m, callerOf(r).Actor(), consent)}
 		})
 	}
 	wait.Wait()
 	return pageOf(r, "devices", mediaRotated, g, list, s.appendRotated, nil)
 }
 
-// confirmPlainRotation rejects the whole request, rather than single devices, if it opens plain bootstrap without consent.
-func confirmPlainRotation(ctx context.Context, b api.Backend, objects []platform.ManagedObject) error {
-	var exposed int64
+// planRenewal asks for the whole request, rather than for single devices, if it opens plain bootstrap.
+func planRenewal(ctx context.Context, b api.Backend, objects []platform.ManagedObject) (plan api.Plan) {
+	var exposed []string
 	for _, m := range objects {
+		plan.Targets = append(plan.Targets, api.DeviceTarget(m.ID, m.Name))
 		registration, err := b.Registration(ctx, m.ID) // after an error, the rotation of that device gives the reason
 		if err == nil && registration.Device.Identity() != "" && keyring.ExposesSecrets(&registration.Device) {
-			exposed++
+			exposed = append(exposed, registration.Device.Endpoint)
 		}
 	}
-	if exposed == 0 {
-		return nil
+	if len(exposed) > 0 {
+		effect := keyring.TriggerEffect(int64(len(exposed)))
+		effect.Devices = exposed
+		plan.Effects = []platform.Effect{effect}
 	}
-	return api.RequireConfirmation(ctx, keyring.TriggerEffect(exposed))
+	return plan
 }
 
-func renew(ctx context.Context, b api.Backend, m *platform.ManagedObject, by string) error {
+func renew(ctx context.Context, b api.Backend, m *platform.ManagedObject, by string, consent api.Consent) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	return b.RenewKey(ctx, m.ID, by)
+	return b.RenewKey(ctx, m.ID, by, consent...)
 }
 
 // appendRotated appends {"id","name","rotated","reason"}.

@@ -28,7 +28,7 @@ func ScrubRoutes(service repair.ScrubAPI, discardReplica func(ctx context.Contex
 		if err != nil {
 			return answer{}, err
 		}
-		err = requireAcceptedLoss(r.Context(), body, platform.Effect{
+		err = requireAcceptedLoss(r, body, platform.Effect{
 			Code:    "discard-replica",
 			Message: "Whatever only this replica has stored is lost. To keep it, first stop the node and run dormouse salvage on its data directory.",
 		})

@@ -180,7 +180,7 @@ func (s *site) createTenant(w http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, err
 	}
 	by := *callerOf(r)
-	t, err := s.Access.CreateTenant(r.Context(), &by, n)
+	t, err := s.Access.CreateTenant(r.Context(), &by, n, consentOf(r)...)
 	if err == nil && first.Name != "" {
 		by.Tenant = t.ID
 		if _, err = s.Access.CreateUser(r.Context(), &by, first); err != nil {

@@ -134,9 +134,9 @@ func trustedCertificateAnswer(r *http.Request, c *pki.Certificate, err error) (a
 	return itemOf(r, mediaTrustedCertificate, c, appendTrustedCertificate, err)
 }
 
-func certificateStep(step func(context.Context, *access.Principal, string) (pki.Certificate, error)) trustHandler {
+func certificateStep(step func(context.Context, *access.Principal, string, ...string) (pki.Certificate, error)) trustHandler {
 	return func(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
-		c, err := step(r.Context(), by, r.PathValue("fingerprint"))
+		c, err := step(r.Context(), by, r.PathValue("fingerprint"), consentOf(r)...)
 		return trustedCertificateAnswer(r, &c, err)
 	}
 }
@@ -183,7 +183,7 @@ func (h trustHandlers) add(w http.ResponseWriter, r *http.Request, by *access.Pr
 	if err := readStrictJSON(w, r, &wanted); err != nil {
 		return answer{}, err
 	}
-	added, err := h.service.Add(r.Context(), by, wanted.Change)
+	added, err := h.service.Add(r.Context(), by, consentOf(r), wanted.Change)
 	if err != nil {
 		return answer{}, err
 	}
@@ -202,7 +202,7 @@ func (h trustHandlers) addSeveral(w http.ResponseWriter, r *http.Request, by *ac
 	for i := range wanted {
 		wanted[i] = body.Certificates[i].Change
 	}
-	added, err := h.service.Add(r.Context(), by, wanted...)
+	added, err := h.service.Add(r.Context(), by, consentOf(r), wanted...)
 	for i := range added {
 		added[i].Self = baseOf(r) + added[i].Self
 	}
@@ -221,12 +221,12 @@ func (h trustHandlers) update(w http.ResponseWriter, r *http.Request, by *access
 	if err := readStrictJSON(w, r, &wanted); err != nil {
 		return answer{}, err
 	}
-	c, err := h.service.Update(r.Context(), by, r.PathValue("fingerprint"), wanted.Change)
+	c, err := h.service.Update(r.Context(), by, r.PathValue("fingerprint"), wanted.Change, consentOf(r)...)
 	return trustedCertificateAnswer(r, &c, err)
 }
 
 func (h trustHandlers) remove(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
-	return answer{}, h.service.Remove(r.Context(), by, r.PathValue("fingerprint"))
+	return answer{}, h.service.Remove(r.Context(), by, r.PathValue("fingerprint"), consentOf(r)...)
 }
 
 func (h trustHandlers) prove(w http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
@@ -234,7 +234,7 @@ func (h trustHandlers) prove(w http.ResponseWriter, r *http.Request, by *access.
 	if err := readStrictJSON(w, r, &signed); err != nil {
 		return answer{}, err
 	}
-	c, err := h.service.Prove(r.Context(), by, r.PathValue("fingerprint"), signed.Signature)
+	c, err := h.service.Prove(r.Context(), by, r.PathValue("fingerprint"), signed.Signature, consentOf(r)...)
 	return trustedCertificateAnswer(r, &c, err)
 }
 
@@ -275,7 +275,7 @@ func (h trustHandlers) revoke(w http.ResponseWriter, r *http.Request) (answer, e
 		if err := readStrictJSON(w, r, &wanted); err != nil {
 			return answer{}, err
 		}
-		return answer{}, h.service.Revoke(r.Context(), callerOf(r), wanted.List)
+		return answer{}, h.service.Revoke(r.Context(), callerOf(r), wanted.List, consentOf(r)...)
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, pki.MaxFile))
 	if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
@@ -287,7 +287,7 @@ func (h trustHandlers) revoke(w http.ResponseWriter, r *http.Request) (answer, e
 	if err != nil {
 		return answer{}, api.Refuse(api.ErrBadRequest, "The request body cannot be read: %v.", err)
 	}
-	count, err := h.service.RevokeAndCount(r.Context(), callerOf(r), body)
+	count, err := h.service.RevokeAndCount(r.Context(), callerOf(r), body, consentOf(r)...)
 	if err == nil {
 		w.Header().Set(pki.NewlyRevokedHeader, strconv.Itoa(count.Newly))
 		w.Header().Set(pki.AlreadyRevokedHeader, strconv.Itoa(count.Already))

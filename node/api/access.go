@@ -51,7 +51,7 @@ type Users interface {
 type Tenants interface {
 	Tenant(by *access.Principal, id string) (access.Tenant, error)
 	Tenants(by *access.Principal, after string, limit int) ([]access.Tenant, error)
-	CreateTenant(ctx context.Context, by *access.Principal, n access.NewTenant) (access.Tenant, error)
+	CreateTenant(ctx context.Context, by *access.Principal, n access.NewTenant, consent ...string) (access.Tenant, error)
 	ChangeTenant(ctx context.Context, by *access.Principal, id string, n access.TenantChange, revision uint64) (access.Tenant, error)
 	RemoveTenant(ctx context.Context, by *access.Principal, id string, revision uint64) error
 }

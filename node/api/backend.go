@@ -54,11 +54,11 @@ type Credentials interface {
 	// ones again change nothing. Others than it has are ErrConflict without
 	// replace, and so is an identity of another endpoint; the sentence begins
 	// with the member that is meant. created says that it had none.
-	Add(ctx context.Context, n platform.NewCredentials, replace bool) (c platform.Credentials, created bool, err error)
+	Add(ctx context.Context, n platform.NewCredentials, replace bool, consent ...string) (c platform.Credentials, created bool, err error)
 	// Rotate gives an endpoint another key, and perhaps another identity, beside the one
 	// that it has: both are good until the new one is first used. ErrNotFound where it has
 	// none; else as Add.
-	Rotate(ctx context.Context, n platform.NewCredentials) (platform.Credentials, error)
+	Rotate(ctx context.Context, n platform.NewCredentials, consent ...string) (platform.Credentials, error)
 	// Remove takes them away, and ends the endpoint's session and registration;
 	// ErrNotFound where it has none.
 	Remove(ctx context.Context, endpoint string) error
@@ -122,7 +122,7 @@ type Control interface {
 	Operation(ctx context.Context, id ids.Operation) (platform.Operation, error)
 	// CreateOperation queues an operation. A text that is no command, and a
 	// device that is none, are ErrUnprocessable; a full queue is ErrLimit.
-	CreateOperation(ctx context.Context, n platform.NewOperation, once IdempotencyKey) (platform.Operation, error)
+	CreateOperation(ctx context.Context, n platform.NewOperation, once IdempotencyKey, consent ...string) (platform.Operation, error)
 	// UpdateOperation cancels a PENDING operation if the change sets the
 	// status FAILED. Any other change is ErrConflict.
 	UpdateOperation(ctx context.Context, id ids.Operation, c platform.OperationChange) (platform.Operation, error)

@@ -25,7 +25,7 @@ type Cluster interface {
 	// Drain starts moving all data off the named node, or cancels that move if keep is true. It returns
 	// once the cluster has agreed on the change, before the data has moved. It may return ErrNotFound
 	// or ErrBusy.
-	Drain(ctx context.Context, name string, keep bool) error
+	Drain(ctx context.Context, name string, keep bool, consent ...string) error
 	// Remove permanently removes the named node from the cluster. It returns ErrConflict if the node is
 	// still running and holds data.
 	Remove(ctx context.Context, name string) error

@@ -36,8 +36,9 @@
 // The header platform.ConfirmHeader carries either the token, which the pages and the terminal send, or bare codes, with
 // which a script accepts effects in advance. A page that shows a plan by itself gets it from client.Client.Preview.
 //
-// A service that must decide something while it applies a change takes a [Consent] as an argument. A simple effect, which
-// follows from the request alone and has no targets, needs no plan: the route passes consentOf(r) to [Consent.Require].
+// A service that must decide something while it applies a change takes a [Consent] as an argument. A method that is mostly
+// called without one takes its codes as variadic last arguments. A simple effect, which follows from the request alone and has
+// no targets, needs no plan: the route passes consentOf(r) on, and the service calls [Consent.Require].
 //
 // # Checking a change of configuration
 //

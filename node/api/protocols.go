@@ -46,6 +46,8 @@ type DeviceProtocol struct {
 type ProtocolUpload struct {
 	DryRun  bool // report what would change, without changing anything
 	Replace bool // allow replacing a different object that has the same ID
+
+	Consent Consent // to turning secret resources into ordinary ones
 }
 
 // UploadedProtocols is the result of uploading a file of object definitions. For a dry run, it

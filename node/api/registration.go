@@ -30,7 +30,7 @@ type Devices interface {
 	// whose message begins with the name of the field. It returns ErrLimit if the tenant has reached
 	// its device limit. Repeating a call with the same idempotency key changes nothing and returns the
 	// first result.
-	Register(ctx context.Context, d provision.Device, once IdempotencyKey) (ids.Object, error)
+	Register(ctx context.Context, d provision.Device, once IdempotencyKey, consent ...string) (ids.Object, error)
 	// MergeDetails stores attributes and a position in the device that has the given endpoint name. The device
 	// keeps its other attributes. Repeating the call is harmless.
 	MergeDetails(ctx context.Context, endpoint string, details provision.Details) error
@@ -45,7 +45,7 @@ type Devices interface {
 	// ChangeRegistration replaces fields of a device's configuration with the fields of the JSON object
 	// change (see provision.Device.Change). A new path moves the device to that group, and the field attributes
 	// takes effect in the same commit as that move. The caller must still store the attributes.
-	ChangeRegistration(ctx context.Context, id ids.Object, change []byte) (Registration, error)
+	ChangeRegistration(ctx context.Context, id ids.Object, change []byte, consent ...string) (Registration, error)
 	// Suspend suspends or resumes a device. The server rejects a suspended device, but keeps its data.
 	Suspend(ctx context.Context, id ids.Object, suspended bool) error
 	// Rhythm returns a device's check-in pattern: when it has contacted the server, and when it is
@@ -64,13 +64,15 @@ type Devices interface {
 	// RenewKey generates a new key for a device in addition to its current key, as Credentials.Rotate
 	// does. It also creates an operation that asks the device to bootstrap, which delivers the new key.
 	// It returns ErrUnprocessable if the device has no key or no bootstrap configuration.
-	RenewKey(ctx context.Context, id ids.Object, by string) error
+	RenewKey(ctx context.Context, id ids.Object, by string, consent ...string) error
 	// Invalidate ends the device's LwM2M registration, so that the device has to register again. It
 	// returns ErrNotFound if the device is not registered.
 	Invalidate(ctx context.Context, id ids.Object) error
 	// Release frees an endpoint name, so that any tenant may add a device with that name. The managed
 	// object remains until that happens.
-	Release(ctx context.Context, endpoint string) error
+	Release(ctx context.Context, endpoint string, consent ...string) error
+	// ReviewRelease returns the device with the name, and its data that only the rule of a group keeps. Release needs consent to that loss.
+	ReviewRelease(ctx context.Context, endpoint string) (device ids.Object, loss ConfigEffect, err error)
 	// MoveDevice moves a device of any tenant, with all of its data, to the given tenant. It returns
 	// ErrUnprocessable if that tenant does not exist.
 	MoveDevice(ctx context.Context, id ids.Object, tenant string) error
@@ -146,21 +148,21 @@ type Taken struct {
 // Register adds a device and, if d.Path is set, puts the device into the group at that path. The group
 // is created first, so that an invalid path fails before the device is added. The device joins the group last, because
 // it may already exist with the attributes of another customer.
-func Register(ctx context.Context, b Backend, d provision.Device, details provision.Details, once IdempotencyKey) (id ids.Object, err error) {
+func Register(ctx context.Context, b Backend, d provision.Device, details provision.Details, once IdempotencyKey, consent ...string) (id ids.Object, err error) {
 	var group ids.Object
 	if d.Path != "" {
 		if group, err = b.EnsureGroup(ctx, d.Path); err != nil {
 			return 0, err
 		}
 	}
-	id, err = b.Register(ctx, d, once)
+	id, err = b.Register(ctx, d, once, consent...)
 	if err == nil && !details.IsEmpty() {
 		err = b.MergeDetails(ctx, d.Endpoint, details)
 	}
 	if err != nil || group == 0 {
 		return id, err
 	}
-	return id, b.AddChild(ctx, group, platform.ChildAssets, id)
+	return id, b.AddChild(ctx, group, platform.ChildAssets, id, consent...)
 }
 
 // RefuseFaults converts the validation errors of a device configuration (provision.Faults) into an

@@ -17,7 +17,7 @@ type membership interface {
 	Nodes(context.Context) ([]api.Node, error)
 	Shards(context.Context) ([]api.ShardGroup, error)
 	ReportedShards() ([]api.ShardGroup, error)
-	Drain(ctx context.Context, name string, keep bool) error
+	Drain(ctx context.Context, name string, keep bool, consent ...string) error
 	Remove(ctx context.Context, name string) error
 	Recover(context.Context, ids.Shard) error
 	Reload(context.Context) (map[string]string, error)

@@ -60,18 +60,18 @@ type gatedDevices struct {
 	gate *jobGate
 }
 
-func (d gatedDevices) Release(ctx context.Context, endpoint string) error {
+func (d gatedDevices) Release(ctx context.Context, endpoint string, consent ...string) error {
 	if err := d.gate.pass(ctx, endpoint); err != nil {
 		return err
 	}
-	return d.Devices.Release(ctx, endpoint)
+	return d.Devices.Release(ctx, endpoint, consent...)
 }
 
-func (d gatedDevices) RegisterAs(ctx context.Context, device provision.Device, details provision.Details, call nodefleet.Call) (ids.Object, error) {
+func (d gatedDevices) RegisterAs(ctx context.Context, device provision.Device, details provision.Details, call nodefleet.Call, consent ...string) (ids.Object, error) {
 	if err := d.gate.pass(ctx, device.Endpoint); err != nil {
 		return 0, err
 	}
-	return d.Devices.RegisterAs(ctx, device, details, call)
+	return d.Devices.RegisterAs(ctx, device, details, call, consent...)
 }
 
 // followJob makes the work end with an operation of the seller's connector device that acts on an endpoint.

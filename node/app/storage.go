@@ -108,9 +108,9 @@ func sizeOfOperation(n *platform.NewOperation) int {
 
 // RegisterAs creates a device, after reserving room for the device in the tenant's storage quota. It
 // implements connector.Devices.
-func (f jobFleet) RegisterAs(ctx context.Context, d provision.Device, details provision.Details, call fleet.Call) (id ids.Object, err error) {
+func (f jobFleet) RegisterAs(ctx context.Context, d provision.Device, details provision.Details, call fleet.Call, consent ...string) (id ids.Object, err error) {
 	err = f.withinQuota(ctx, deviceBytes, func() (err error) {
-		id, err = f.Fleet.RegisterAs(ctx, d, details, call)
+		id, err = f.Fleet.RegisterAs(ctx, d, details, call, consent...)
 		return err
 	})
 	return id, err

@@ -75,7 +75,7 @@ func (c *crew) find(name string) (int, error) {
 	return at, c.fault
 }
 
-func (c *crew) Drain(_ context.Context, name string, keep bool) error {
+func (c *crew) Drain(_ context.Context, name string, keep bool, _ ...string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	at, err := c.find(name)

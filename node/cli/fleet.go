@@ -139,7 +139,7 @@ func (p *people) sendPart(method string, f files, sent part, failed *failedLines
 	if f.update {
 		query.Set("update", "true")
 	}
-	answer, err := p.api.do(method, bulkPath+"?"+query.Encode(), sent.text)
+	answer, err := p.api.withoutTimeout().do(method, bulkPath+"?"+query.Encode(), sent.text)
 	if err != nil {
 		return err
 	}

@@ -251,6 +251,10 @@ func (k *keysCommand) retire() error {
 		if !allowsLockout {
 			return fmt.Errorf("no key was ended. %w", errUnconfirmed(lockout))
 		}
+		now, err := c.Status(context.Background())
+		if err != nil || now.Harms() > status.Harms() {
+			return cmp.Or(err, errors.New("no key was ended, because more devices would now be locked out than the question said"))
+		}
 	}
 	outcome, err := c.Retire(context.Background(), allowsLockout)
 	if err != nil {

@@ -2,11 +2,13 @@ package configfiles
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/rogpeppe/go-internal/diff"
@@ -59,15 +61,13 @@ func (p *Plan) diffFile(file string, before, after []byte) string {
 // Apply makes the changes, and writes a line to out for each. It returns [Problems] and changes nothing if the user
 // lacks a permission, if the tenant lacks room, or if data would be lost and allowLoss is false.
 func (p *Plan) Apply(out io.Writer, allowLoss bool) error {
-	if err := p.s.failure(p.checkAllowed(allowLoss)); err != nil {
+	accepted := acceptLosses(p.changes, allowLoss)
+	if err := p.s.failure(p.checkAllowed(accepted)); err != nil {
 		return err
 	}
-	if allowLoss {
-		p.s.ctx = client.Confirm(p.s.ctx, api.ExpireData, api.DiscardPayloads, subscriptions.DiscardMessages)
-	}
 	for done := 0; done < len(p.changes); {
-		step := p.s.nextStep(p.changes[done:], allowLoss)
-		c, err := step[0], p.s.makeStep(step, allowLoss)
+		step := p.s.nextStep(p.changes[done:], accepted)
+		c, err := step[0], p.s.makeStep(step, accepted)
 		mustReplan := errors.Is(err, errOutdated) && p.replans < maxReplans
 		if err != nil && !mustReplan {
 			what := c.verb() + " the " + c.item().String()
@@ -84,7 +84,7 @@ func (p *Plan) Apply(out io.Writer, allowLoss bool) error {
 		}
 		done += len(step)
 		if mustReplan {
-			if err := p.replan(done, allowLoss); err != nil { // not as Problems, which imply that nothing has changed
+			if err := p.replan(done, accepted); err != nil { // not as Problems, which imply that nothing has changed
 				return fmt.Errorf("%d changes are complete, but the others cannot be made: %v", done, err)
 			}
 		}
@@ -98,7 +98,7 @@ var errOutdated = errors.New("the server has changed in an unexpected way")
 const maxReplans = 3
 
 // replan compares the folder with the server again, and replaces the changes that are not done yet.
-func (p *Plan) replan(done int, allowLoss bool) error {
+func (p *Plan) replan(done int, accepted acceptedLosses) error {
 	rest, err := NewPlan(p.s.ctx, p.s.Options, p.prune)
 	if err != nil {
 		return err
@@ -107,14 +107,14 @@ func (p *Plan) replan(done int, allowLoss bool) error {
 	p.changes = append(p.changes[:done], rest.changes...)
 	p.Unchanged = max(rest.Unchanged-done, 0)
 	p.replans++
-	return p.s.failure(rest.checkAllowed(allowLoss))
+	return p.s.failure(rest.checkAllowed(accepted))
 }
 
 // nextStep returns the first change, and those that are made together with it.
-func (s *session) nextStep(changes []*change, allowLoss bool) []*change {
+func (s *session) nextStep(changes []*change, accepted acceptedLosses) []*change {
 	k := changes[0].item().kind
 	if changes[0].wanted == nil && k.independentRemovals != nil {
-		return s.permittedRemovals(changes[:max(1, k.independentRemovals(s, changes))], allowLoss)
+		return s.permittedRemovals(changes[:max(1, k.independentRemovals(s, changes))], accepted)
 	}
 	n := 0
 	for k.saveMany != nil && n < len(changes) && changes[n].wanted != nil && changes[n].wanted.kind == k {
@@ -128,19 +128,19 @@ func (s *session) nextStep(changes []*change, allowLoss bool) []*change {
 
 // permittedRemovals shortens a step to the removals that pass their check. A removal that fails the check thus becomes a
 // step of its own, which checks it again and reports the reason.
-func (s *session) permittedRemovals(step []*change, allowLoss bool) []*change {
+func (s *session) permittedRemovals(step []*change, accepted acceptedLosses) []*change {
 	if len(step) == 1 {
 		return step
 	}
 	for i, c := range step {
-		if s.recheckRemoval(c.stored, allowLoss) != nil {
+		if s.recheckRemoval(c, accepted) != nil {
 			return step[:max(i, 1)]
 		}
 	}
 	return step
 }
 
-func (p *Plan) checkAllowed(allowLoss bool) error {
+func (p *Plan) checkAllowed(accepted acceptedLosses) error {
 	for _, k := range kinds() {
 		changes := p.changesOf(k)
 		if len(changes) == 0 {
@@ -154,15 +154,19 @@ func (p *Plan) checkAllowed(allowLoss bool) error {
 		}
 	}
 	for _, c := range p.changes {
-		if it := c.item(); it.loss != "" && !allowLoss {
-			message := fmt.Sprintf("to %s the %s, add --allow-data-loss, because %s", c.verb(), it, it.loss)
+		if it := c.item(); it.loss != "" && !accepted.covers(c) {
+			message := fmt.Sprintf("to %s the %s, %s, because %s", c.verb(), it, accepted.remedy(), it.loss)
 			p.s.problems = append(p.s.problems, p.s.pathOf(cmp.Or(it.file, it.kind.name))+": "+message)
 		}
 	}
 	return nil
 }
 
-func (s *session) makeStep(step []*change, allowLoss bool) error {
+func (s *session) makeStep(step []*change, accepted acceptedLosses) error {
+	if slices.ContainsFunc(step, accepted.covers) {
+		defer func(unconfirmed context.Context) { s.ctx = unconfirmed }(s.ctx)
+		s.ctx = client.Confirm(s.ctx, api.ExpireData, api.DiscardPayloads, subscriptions.DiscardMessages)
+	}
 	k := step[0].item().kind
 	wanted := step[0].wanted
 	stored := step[0].stored
@@ -174,7 +178,7 @@ func (s *session) makeStep(step []*change, allowLoss bool) error {
 		return requests.Wait()
 	}
 	if wanted == nil {
-		return s.remove(stored, allowLoss)
+		return s.remove(step[0], accepted)
 	}
 	for _, c := range step {
 		if _, err := s.translate(k, c.wanted.request, toIDs); err != nil {
@@ -193,20 +197,21 @@ func (s *session) makeStep(step []*change, allowLoss bool) error {
 }
 
 // recheckRemoval checks a removal just before it is made, because devices and data may have arrived since the planning.
-func (s *session) recheckRemoval(stored *item, allowLoss bool) error {
-	switch reason, err := s.reasonToKeep(stored); {
+func (s *session) recheckRemoval(c *change, accepted acceptedLosses) error {
+	switch reason, err := s.reasonToKeep(c.stored); {
 	case err != nil:
 		return err
 	case reason != "":
 		return errors.New(reason)
-	case stored.loss != "" && !allowLoss:
-		return errors.New("that now needs --allow-data-loss, because " + stored.loss)
+	case c.stored.loss != "" && !accepted.covers(c):
+		return fmt.Errorf("that now loses data, because %s; %s", c.stored.loss, accepted.remedy())
 	}
 	return nil
 }
 
-func (s *session) remove(stored *item, allowLoss bool) error {
-	if err := s.recheckRemoval(stored, allowLoss); err != nil {
+func (s *session) remove(c *change, accepted acceptedLosses) error {
+	stored := c.stored
+	if err := s.recheckRemoval(c, accepted); err != nil {
 		return err
 	}
 	if stored.kind.remove != nil {

@@ -259,7 +259,7 @@ func (b Backend) unredactedOperation(ctx context.Context, id ids.Operation) (pla
 }
 
 // CreateOperation queues commands for a device in the scope.
-func (b Backend) CreateOperation(ctx context.Context, n platform.NewOperation, once api.IdempotencyKey) (platform.Operation, error) {
+func (b Backend) CreateOperation(ctx context.Context, n platform.NewOperation, once api.IdempotencyKey, consent ...string) (platform.Operation, error) {
 	err := checkOperation(&n)
 	if err == nil {
 		missing := api.Refuse(api.ErrUnprocessable, "deviceId %s is not the ID of a device.", n.Device)
@@ -268,7 +268,7 @@ func (b Backend) CreateOperation(ctx context.Context, n platform.NewOperation, o
 	if err != nil {
 		return platform.Operation{}, err
 	}
-	op, err := b.inner.CreateOperation(ctx, n, keyOfDevice(once, n.Device))
+	op, err := b.inner.CreateOperation(ctx, n, keyOfDevice(once, n.Device), consent...)
 	return redacted(op), err
 }
 

@@ -109,7 +109,7 @@ func (Backend) DeleteOperations(context.Context, api.OperationFilter) error {
 	return ErrDenied
 }
 
-func (Backend) Register(context.Context, provision.Device, api.IdempotencyKey) (none ids.Object, err error) {
+func (Backend) Register(context.Context, provision.Device, api.IdempotencyKey, ...string) (none ids.Object, err error) {
 	return none, ErrDenied
 }
 
@@ -129,7 +129,7 @@ func (Backend) Registration(context.Context, ids.Object) (none api.Registration,
 	return none, ErrDenied
 }
 
-func (Backend) ChangeRegistration(context.Context, ids.Object, []byte) (none api.Registration, err error) {
+func (Backend) ChangeRegistration(context.Context, ids.Object, []byte, ...string) (none api.Registration, err error) {
 	return none, ErrDenied
 }
 
@@ -145,7 +145,7 @@ func (Backend) Record(context.Context, ids.Object, bool) (none time.Time, err er
 	return none, ErrDenied
 }
 
-func (Backend) RenewKey(context.Context, ids.Object, string) error {
+func (Backend) RenewKey(context.Context, ids.Object, string, ...string) error {
 	return ErrDenied
 }
 
@@ -153,7 +153,11 @@ func (Backend) Invalidate(context.Context, ids.Object) error {
 	return ErrDenied
 }
 
-func (Backend) Release(context.Context, string) error {
+func (Backend) ReviewRelease(context.Context, string) (device ids.Object, loss api.ConfigEffect, err error) {
+	return 0, loss, ErrDenied
+}
+
+func (Backend) Release(context.Context, string, ...string) error {
 	return ErrDenied
 }
 
@@ -238,7 +242,7 @@ func (noCredentials) Get(context.Context, string) (none api.DescribedCredentials
 	return none, ErrDenied
 }
 
-func (noCredentials) Rotate(context.Context, platform.NewCredentials) (none platform.Credentials, err error) {
+func (noCredentials) Rotate(context.Context, platform.NewCredentials, ...string) (none platform.Credentials, err error) {
 	return none, ErrDenied
 }
 
@@ -246,6 +250,6 @@ func (noCredentials) Remove(context.Context, string) error {
 	return ErrDenied
 }
 
-func (noCredentials) Add(context.Context, platform.NewCredentials, bool) (none platform.Credentials, created bool, err error) {
+func (noCredentials) Add(context.Context, platform.NewCredentials, bool, ...string) (none platform.Credentials, created bool, err error) {
 	return none, false, ErrDenied
 }

@@ -57,7 +57,7 @@ func (o Alone) Shards(context.Context) ([]api.ShardGroup, error) {
 }
 
 // Drain implements api.Cluster.
-func (o Alone) Drain(context.Context, string, bool) error {
+func (o Alone) Drain(context.Context, string, bool, ...string) error {
 	return api.Refuse(api.ErrConflict, "The node cannot be drained, because there is no other node to move its data to.")
 }
 

@@ -133,13 +133,13 @@ func describeGroup(s shards.Status, wanted []ids.Node, name func(ids.Node) strin
 }
 
 // Drain implements api.Cluster.
-func (o Among) Drain(ctx context.Context, name string, keep bool) error {
+func (o Among) Drain(ctx context.Context, name string, keep bool, consent ...string) error {
 	if !keep {
 		nodes, err := o.Nodes(ctx)
 		if err != nil {
 			return err
 		}
-		err = api.RequireConfirmation(ctx, (&api.Layout{Nodes: nodes}).EffectsOfDrain(name)...)
+		err = api.Consent(consent).Require((&api.Layout{Nodes: nodes}).EffectsOfDrain(name)...)
 		if err != nil {
 			return err
 		}

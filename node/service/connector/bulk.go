@@ -46,7 +46,7 @@ func (w *worker) bulk(ctx context.Context) error {
 	if (j.Kind == connector.Update || j.Kind == connector.Remove) && w.o.Watch != nil {
 		w.watch = w.o.Watch(j.Tenant)
 	}
-	ctx = credentials.WithConsent(ctx, j.Consent)
+	w.consent = credentials.CodesOf(j.Consent)
 	wasResumed := j.Done > 0
 	switch err := w.processFile(ctx, j.Job); {
 	case err == io.EOF:

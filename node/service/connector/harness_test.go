@@ -99,7 +99,7 @@ func (w *world) Current(sealed []byte) bool { return sealed[0] == w.ring }
 
 func (w *world) Rules() provision.Rules { return provision.Rules{} }
 
-func (w *world) RegisterAs(ctx context.Context, d provision.Device, _ provision.Details, call fleet.Call) (ids.Object, error) {
+func (w *world) RegisterAs(ctx context.Context, d provision.Device, _ provision.Details, call fleet.Call, _ ...string) (ids.Object, error) {
 	w.mu.Lock()
 	block := w.block
 	had, found := w.devices[d.Endpoint]
@@ -134,7 +134,7 @@ func (w *world) Object(context.Context, ids.Object) (platform.ManagedObject, err
 }
 func (w *world) DeleteObject(context.Context, ids.Object, api.Cascade) error   { return nil }
 func (w *world) Invalidate(context.Context, ids.Object) error                  { return nil }
-func (w *world) Release(context.Context, string) error                         { return nil }
+func (w *world) Release(context.Context, string, ...string) error              { return nil }
 func (w *world) Suspend(context.Context, ids.Object, bool) error               { return nil }
 func (w *world) CountGroupsOf(string) (int, error)                             { return 1, nil }
 func (w *world) MergeDetails(context.Context, string, provision.Details) error { return nil }
@@ -179,7 +179,7 @@ func (w *world) Differences(d *provision.Device) ([]string, error) {
 	return nil, nil
 }
 
-func (w *world) UpdateFrom(context.Context, provision.Device, ids.Object, map[string]string) error {
+func (w *world) UpdateFrom(context.Context, provision.Device, ids.Object, map[string]string, ...string) error {
 	return api.ErrNotFound
 }
 

@@ -104,7 +104,7 @@ func (w *worker) register(ctx context.Context, line *provision.Line) connector.O
 		if err != nil {
 			return err
 		}
-		id, err := w.devices.RegisterAs(ctx, line.Device, line.Details, call)
+		id, err := w.devices.RegisterAs(ctx, line.Device, line.Details, call, w.consent...)
 		if err == nil && line.Suspended {
 			err = w.devices.Suspend(ctx, id, true) // it was exported as suspended or replaced
 		}
@@ -126,7 +126,7 @@ func (w *worker) rejectBeforeNewGroup(ctx context.Context, line *provision.Line,
 	if err != nil || !isDoomed {
 		return err
 	}
-	_, err = w.devices.RegisterAs(ctx, line.Device, line.Details, call)
+	_, err = w.devices.RegisterAs(ctx, line.Device, line.Details, call, w.consent...)
 	return err
 }
 

@@ -76,7 +76,7 @@ func (w *worker) update(ctx context.Context, line *provision.Line, columns []str
 		}
 		group, err := w.groups.at(ctx, w.devices, path)
 		if err == nil {
-			err = w.devices.UpdateFrom(ctx, line.Device, group, line.Details.Attributes)
+			err = w.devices.UpdateFrom(ctx, line.Device, group, line.Details.Attributes, w.consent...)
 		}
 		if err != nil {
 			return err

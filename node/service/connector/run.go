@@ -133,6 +133,7 @@ type worker struct {
 	id      ids.Operation
 	devices Devices
 	groups  groups
+	consent api.Consent     // of the file's sender, for every line
 	unknown []string        // the unknown columns of the lines that have been read
 	warned  []string        // warnings about their cells
 	watch   *coverage.Watch // nil unless the file updates or removes devices

@@ -22,12 +22,12 @@ type Devices interface {
 	Rules() provision.Rules
 	ExternalID(ctx context.Context, kind, id string) (platform.ExternalID, error)
 	// RegisterAs registers a device with its attributes and its position as one call: made again it does no harm.
-	RegisterAs(ctx context.Context, d provision.Device, details provision.Details, call fleet.Call) (ids.Object, error)
+	RegisterAs(ctx context.Context, d provision.Device, details provision.Details, call fleet.Call, consent ...string) (ids.Object, error)
 	// ForeseesRejection reports whether the stored data suggests that RegisterAs would reject a device.
 	ForeseesRejection(d *provision.Device) (bool, error)
 	// Differences and UpdateFrom are for a line whose device is registered already.
 	Differences(line *provision.Device) (columns []string, err error)
-	UpdateFrom(ctx context.Context, line provision.Device, group ids.Object, attributes map[string]string) error
+	UpdateFrom(ctx context.Context, line provision.Device, group ids.Object, attributes map[string]string, consent ...string) error
 	// CompareDetails compares a line's attributes and position with those of the device that has the endpoint name.
 	// It returns api.ErrNotFound if there is no such device.
 	CompareDetails(endpoint string, line provision.Details) (provision.DetailsChange, error)
@@ -41,7 +41,7 @@ type Devices interface {
 	Object(ctx context.Context, id ids.Object) (platform.ManagedObject, error)
 	DeleteObject(ctx context.Context, id ids.Object, c api.Cascade) error
 	Invalidate(ctx context.Context, id ids.Object) error
-	Release(ctx context.Context, endpoint string) error
+	Release(ctx context.Context, endpoint string, consent ...string) error
 	Credentials() api.Credentials
 	// Migrate writes records of an older format again, some of a shard or those of one
 	// device.

@@ -16,15 +16,11 @@ import (
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
-	"dormouse/node/service/credentials"
 )
 
 // Upload takes a file to its owner in pieces, sealed from here on: it may have keys. The
 // operation is made when its ID is returned.
 func (s *Service) Upload(ctx context.Context, tenant string, u api.BulkFile, file io.Reader) (ids.Operation, error) {
-	if !u.Remove {
-		u.Consent = credentials.ConsentOf(ctx)
-	}
 	piece := make([]byte, connector.PieceSize)
 	n, end := io.ReadFull(file, piece)
 	if err := check(u, piece[:n], end); err != nil {

@@ -49,14 +49,13 @@ var (
 // Add implements api.Credentials. Where it fails between its steps, what it
 // reserved is released if nothing can give the endpoint the identity any more;
 // else the reservation runs out.
-func (s *Store) Add(ctx context.Context, n platform.NewCredentials, replace bool) (platform.Credentials, bool, error) {
-	added, err := addCredentials.Call(ctx, s, addArgs{n, replace, ConsentOf(ctx)})
+func (s *Store) Add(ctx context.Context, n platform.NewCredentials, replace bool, consent ...string) (platform.Credentials, bool, error) {
+	added, err := addCredentials.Call(ctx, s, addArgs{n, replace, ConsentOf(consent)})
 	return added.Credentials, added.Created, AskForConsent(err)
 }
 
 func (s *Store) add(ctx context.Context, at owner.Here, a *addArgs) (added addedResult, err error) {
 	n := a.Credentials
-	ctx = WithConsent(ctx, a.Consent)
 	leave, err := s.enter(n.Endpoint)
 	if err != nil {
 		return added, err
@@ -77,7 +76,7 @@ func (s *Store) add(ctx context.Context, at owner.Here, a *addArgs) (added added
 	} else if s.env.Full() {
 		return added, api.ErrFull
 	}
-	if err := s.set(ctx, at, n, a.Replace, false); err != nil {
+	if err := s.set(ctx, at, n, a.Replace, false, a.Consent); err != nil {
 		return added, translate(n, err)
 	}
 	added.Created = !found
@@ -87,14 +86,13 @@ func (s *Store) add(ctx context.Context, at owner.Here, a *addArgs) (added added
 }
 
 // Rotate implements api.Credentials.
-func (s *Store) Rotate(ctx context.Context, n platform.NewCredentials) (platform.Credentials, error) {
-	added, err := rotateCredentials.Call(ctx, s, addArgs{Credentials: n, Consent: ConsentOf(ctx)})
+func (s *Store) Rotate(ctx context.Context, n platform.NewCredentials, consent ...string) (platform.Credentials, error) {
+	added, err := rotateCredentials.Call(ctx, s, addArgs{Credentials: n, Consent: ConsentOf(consent)})
 	return added.Credentials, AskForConsent(err)
 }
 
 func (s *Store) rotate(ctx context.Context, at owner.Here, a *addArgs) (added addedResult, err error) {
 	n := a.Credentials
-	ctx = WithConsent(ctx, a.Consent)
 	leave, err := s.enter(n.Endpoint)
 	if err != nil {
 		return added, err
@@ -103,7 +101,7 @@ func (s *Store) rotate(ctx context.Context, at owner.Here, a *addArgs) (added ad
 	if _, found, err := s.record(n.Endpoint); err != nil || !found {
 		return added, errors.Join(err, none(n.Endpoint))
 	}
-	if err := s.set(ctx, at, n, false, true); err != nil {
+	if err := s.set(ctx, at, n, false, true, a.Consent); err != nil {
 		return added, translate(n, err)
 	}
 	stored, err := s.Get(ctx, n.Endpoint)
@@ -113,11 +111,11 @@ func (s *Store) rotate(ctx context.Context, at owner.Here, a *addArgs) (added ad
 
 // set gives an endpoint credentials; beside lets those that it has hold as well, until
 // the new ones are first used.
-func (s *Store) set(ctx context.Context, at owner.Here, n platform.NewCredentials, replace, beside bool) error {
+func (s *Store) set(ctx context.Context, at owner.Here, n platform.NewCredentials, replace, beside bool, consent keyring.Consent) error {
 	return s.give(ctx, at, n.Endpoint, []string{n.Identity}, func(until time.Time, reply func([]string, error)) endpoint.Event {
 		return &endpoint.SetCredentials{
 			Endpoint: n.Endpoint, Tenant: s.tenant, Identity: n.Identity, Key: n.Key, Replace: replace, Beside: beside,
-			Consent: ConsentOf(ctx), Until: until, Reply: reply,
+			Consent: consent, Until: until, Reply: reply,
 		}
 	})
 }

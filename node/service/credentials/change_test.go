@@ -191,7 +191,7 @@ func TestRefusedByTheEndpoint(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		n.add("a", "i", "1", false)
 		// Add looks before it reserves; a change by another way comes between.
-		err := n.set(background, n.of("a"), of("a", "j", "2"), false, false)
+		err := n.set(background, n.of("a"), of("a", "j", "2"), false, false, keyring.Consent{})
 		if !errors.Is(err, endpoint.ErrCredentials) || n.claimed("j") != "" || n.claimed("i") != "a" {
 			t.Errorf("%v; j claimed by %q, i by %q", err, n.claimed("j"), n.claimed("i"))
 		}

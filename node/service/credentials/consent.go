@@ -1,8 +1,6 @@
 package credentials
 
 import (
-	"context"
-
 	"dormouse/actors/keyring"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/msgcode"
@@ -47,24 +45,22 @@ func (e keyEffect) reject(name string) *msgcode.Rejection {
 	return msgcode.RejectValue("endpointId", name, e.reason)
 }
 
-// ConsentOf returns the effects that the sender of a request has confirmed.
-func ConsentOf(ctx context.Context) (c keyring.Consent) {
+// ConsentOf returns the form of a request's consent that an endpoint understands.
+func ConsentOf(consent api.Consent) (c keyring.Consent) {
 	for _, e := range keyEffects {
-		*e.field(&c) = api.IsConfirmed(ctx, e.code)
+		*e.field(&c) = consent.Covers(e.code)
 	}
 	return c
 }
 
-// WithConsent returns a context for a shard's leader, which carries the result that [ConsentOf] had on the node that
-// serves the request.
-func WithConsent(ctx context.Context, c keyring.Consent) context.Context {
-	var codes []string
+// CodesOf is the inverse of [ConsentOf].
+func CodesOf(c keyring.Consent) (codes api.Consent) {
 	for _, e := range keyEffects {
 		if *e.field(&c) {
 			codes = append(codes, e.code)
 		}
 	}
-	return api.WithConfirmed(ctx, codes...)
+	return codes
 }
 
 // AskForConsent turns a rejection for lack of consent into a request for confirmation. It returns any other error, and
@@ -77,7 +73,7 @@ func AskForConsent(err error) error {
 		}
 		_, sentence := api.Describe(err)
 		effect := platform.Effect{Code: e.code, Message: sentence + " " + e.danger, Counts: map[string]int64{"devices": 1}}
-		return api.RequireConfirmation(context.Background(), effect) // the empty context confirms nothing
+		return api.Consent{}.Require(effect)
 	}
 	return err
 }

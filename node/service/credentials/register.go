@@ -39,11 +39,10 @@ func NewKey() []byte {
 }
 
 // Announce makes a device the tenant's, with all that its operator says of it: its credentials and its bootstrap account
-// too. It sets the event's Tenant, Consent, Until and Reply itself. A name or an identity that somebody has is
+// too. It sets the event's Tenant, Until and Reply itself. A name or an identity that somebody has is
 // api.ErrConflict, whose sentence begins with the field.
 func (s *Store) Announce(ctx context.Context, at owner.Here, a endpoint.Announce) error {
 	a.Tenant = s.tenant
-	a.Consent = ConsentOf(ctx)
 	d := &a.Device
 	if d.Mode == provision.PSKGenerated && d.PSKKey.IsZero() {
 		d.PSKKey = provision.NewKey(NewKey())

@@ -105,10 +105,13 @@ func (o *RotationOutcome) Add(other RotationOutcome) {
 // RotationService serves the API for one tenant. A request that fails may be repeated.
 type RotationService interface {
 	KeyStatus(context.Context, RotationSelection) (RotationStatus, error)
-	RotateKeys(context.Context, Rotation) (RotationOutcome, error)
-	RetireKeys(context.Context, Retirement) (RotationOutcome, error)
-	PermitPlainBootstrap(context.Context, Permit) (RotationOutcome, error)
+	PlanRotation(context.Context, Rotation) (api.Plan, ApplyToKeys, error)
+	RetireKeys(context.Context, Retirement, api.Consent) (RotationOutcome, error)
+	PlanPermit(context.Context, Permit) (api.Plan, ApplyToKeys, error)
 }
+
+// ApplyToKeys carries out the plan for one page of devices.
+type ApplyToKeys func(api.Consent) (RotationOutcome, error)
 
 // BootstrapRemark is said whenever a key has changed without the device's bootstrap key.
 const BootstrapRemark = "The bootstrap key stays valid, and whoever has it can obtain the new key."

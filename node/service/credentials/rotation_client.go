@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"dormouse/actors/command"
@@ -57,6 +58,29 @@ func (c RotationClient) Rotate(ctx context.Context, r Rotation) (RotationOutcome
 		return RotationOutcome{}, err
 	}
 	return c.changeAll(ctx, RotatePath, c.isStable(), func(p RotationPage) any { return Rotation{p, r.BootstrapKey, r.WithoutBackup} })
+}
+
+// PreviewRotation returns the harmful effects of [RotationClient.Rotate], with the confirmation for all its requests.
+func (c RotationClient) PreviewRotation(ctx context.Context, r Rotation) (*platform.Plan, error) {
+	all := new(platform.Plan)
+	var tokens []string
+	for _, s := range c.Selections {
+		r.RotationPage = RotationPage{RotationSelection: s}
+		plan, err := c.API.Preview(ctx, http.MethodPost, RotatePath, r)
+		if err != nil {
+			return nil, err
+		}
+		for _, e := range plan.Effects {
+			if !slices.ContainsFunc(all.Effects, func(known platform.Effect) bool { return known.Message == e.Message }) {
+				all.Effects = append(all.Effects, e)
+			}
+		}
+		if len(plan.Effects) > 0 {
+			tokens = append(tokens, plan.Token)
+		}
+	}
+	all.Token = strings.Join(tokens, ",")
+	return all, nil
 }
 
 // plainFirst returns the selections, beginning with those that need a confirmation because of a plain bootstrap. If the

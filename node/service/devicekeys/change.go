@@ -1,6 +1,7 @@
 package devicekeys
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -44,22 +45,28 @@ func (a keyChangeArgs) Shard(env *nodeenv.Base) ids.Shard {
 // A repeated rotation only replaces keys that are still waiting.
 var changeKeys = owner.New("changeKeys", owner.Again, (*Service).changeKeys)
 
-// RotateKeys implements credentials.RotationService.
-func (s *Service) RotateKeys(ctx context.Context, r credentials.Rotation) (credentials.RotationOutcome, error) {
+// PlanRotation implements credentials.RotationService.
+func (s *Service) PlanRotation(ctx context.Context, r credentials.Rotation) (api.Plan, credentials.ApplyToKeys, error) {
 	found, err := s.findKeys(ctx, r.RotationSelection, Query{After: r.After, Limit: credentials.RotationPageSize})
 	if err != nil {
-		return credentials.RotationOutcome{}, err
+		return api.Plan{}, nil, err
 	}
-	change := keyChangeArgs{
-		BootstrapKey:        r.ChangesBootstrapKey(),
-		WaitsForBackup:      !r.WithoutBackup && !api.IsConfirmed(ctx, credentials.NoBackupCode),
-		OpensPlainBootstrap: api.IsConfirmed(ctx, keyring.PlainEffectCode),
+	effects, err := s.rotationEffects(ctx, r, found.Devices)
+	rotate := func(consent api.Consent) (credentials.RotationOutcome, error) {
+		return s.changePageOfKeys(ctx, r.RotationPage, found, keyChangeArgs{
+			BootstrapKey:        r.ChangesBootstrapKey(),
+			WaitsForBackup:      !r.WithoutBackup && !consent.Covers(credentials.NoBackupCode),
+			OpensPlainBootstrap: consent.Covers(keyring.PlainEffectCode),
+		}, consent)
 	}
-	err = s.confirmRotation(ctx, r.RotationPage, change, found.Devices)
-	if err != nil {
-		return credentials.RotationOutcome{}, err
+	return api.Plan{Targets: targetsOf(found.Devices), Effects: effects}, rotate, err
+}
+
+func targetsOf(devices []Holder) (targets []platform.Target) {
+	for _, d := range devices {
+		targets = append(targets, api.DeviceTarget(d.ID, d.Endpoint))
 	}
-	return s.changePageOfKeys(ctx, r.RotationPage, found, change)
+	return targets
 }
 
 var noBackupEffect = platform.Effect{
@@ -68,29 +75,28 @@ var noBackupEffect = platform.Effect{
 		"these devices are locked out permanently.",
 }
 
-// confirmRotation returns an error unless the user has accepted the harmful effects of a page of a rotation.
-func (s *Service) confirmRotation(ctx context.Context, p credentials.RotationPage, change keyChangeArgs, devices []Holder) error {
-	var effects []platform.Effect
-	if change.BootstrapKey && !change.WaitsForBackup && !api.IsConfirmed(ctx, credentials.NoBackupCode) {
+// rotationEffects returns the harmful effects of a page of a rotation.
+func (s *Service) rotationEffects(ctx context.Context, r credentials.Rotation, devices []Holder) (effects []platform.Effect, err error) {
+	if r.ChangesBootstrapKey() && r.WithoutBackup {
 		hasAny, err := s.hasAnyBootstrapKey(devices)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if hasAny {
 			effects = append(effects, noBackupEffect)
 		}
 	}
 	// The first page asks for the whole selection. A later page without the confirmation leaves the plain bootstrap closed.
-	if p.After == 0 && !change.OpensPlainBootstrap && !s.env.Settings().PlainBootstrapAlways {
-		status, err := s.KeyStatus(ctx, p.RotationSelection)
+	if r.After == 0 && !s.env.Settings().PlainBootstrapAlways {
+		status, err := s.KeyStatus(ctx, r.RotationSelection)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if status.BootstrapsToOpen() > 0 {
 			effects = append(effects, keyring.TriggerEffect(status.BootstrapsToOpen()))
 		}
 	}
-	return api.RequireConfirmation(ctx, effects...)
+	return effects, nil
 }
 
 func (s *Service) hasAnyBootstrapKey(devices []Holder) (bool, error) {
@@ -104,16 +110,17 @@ func (s *Service) hasAnyBootstrapKey(devices []Holder) (bool, error) {
 }
 
 // RetireKeys implements credentials.RotationService.
-func (s *Service) RetireKeys(ctx context.Context, r credentials.Retirement) (credentials.RotationOutcome, error) {
+func (s *Service) RetireKeys(ctx context.Context, r credentials.Retirement, consent api.Consent) (credentials.RotationOutcome, error) {
 	found, err := s.findKeys(ctx, r.RotationSelection, Query{Terms: "key:old", After: r.After, Limit: credentials.RotationPageSize})
 	if err != nil {
 		return credentials.RotationOutcome{}, err
 	}
-	allowsLockout := r.AllowLockout || api.IsConfirmed(ctx, credentials.LockOutCode)
-	return s.changePageOfKeys(ctx, r.RotationPage, found, keyChangeArgs{Retires: true, AllowLockout: allowsLockout})
+	allowsLockout := r.AllowLockout || consent.Covers(credentials.LockOutCode)
+	return s.changePageOfKeys(ctx, r.RotationPage, found, keyChangeArgs{Retires: true, AllowLockout: allowsLockout}, consent)
 }
 
-func (s *Service) changePageOfKeys(ctx context.Context, p credentials.RotationPage, found Result, change keyChangeArgs) (credentials.RotationOutcome, error) {
+func (s *Service) changePageOfKeys(ctx context.Context, p credentials.RotationPage, found Result, change keyChangeArgs,
+	consent api.Consent) (credentials.RotationOutcome, error) {
 	byShard := map[ids.Shard][]string{}
 	for _, d := range found.Devices {
 		shard := s.env.Shards.OfObject(d.ID)
@@ -129,7 +136,7 @@ func (s *Service) changePageOfKeys(ctx context.Context, p credentials.RotationPa
 	if len(found.Devices) == credentials.RotationPageSize {
 		total.Next = found.Devices[credentials.RotationPageSize-1].ID
 		total.Confirmed = slices.DeleteFunc([]string{credentials.NoBackupCode, keyring.PlainEffectCode}, func(code string) bool {
-			return !api.IsConfirmed(ctx, code)
+			return !consent.Covers(code)
 		})
 	}
 	return total, err
@@ -223,7 +230,7 @@ func (s *Service) retireKeysOf(ctx context.Context, at owner.Here, id ids.Endpoi
 
 // Renew rotates and delivers the key of one device. If it fails after the rotation, the new key waits for the
 // device's next bootstrap.
-func (s *Service) Renew(ctx context.Context, id ids.Object, by string) error {
+func (s *Service) Renew(ctx context.Context, id ids.Object, by string, consent ...string) error {
 	p, _, err := s.read().RequireConfiguration(id)
 	switch {
 	case err != nil:
@@ -233,18 +240,23 @@ func (s *Service) Renew(ctx context.Context, id ids.Object, by string) error {
 	case !p.Device.HasBootstrap():
 		return api.Refuse(api.ErrUnprocessable, "endpointId %q does not use bootstrap, so a new key cannot be delivered to it.", p.Device.Endpoint)
 	}
-	return s.rotateAndDeliver(ctx, id, p.Device.Endpoint, by)
+	return s.rotateAndDeliver(ctx, id, p.Device.Endpoint, by, consent)
 }
 
 // rotateAndDeliver gives one device a new key, and queues the command that delivers it.
-func (s *Service) rotateAndDeliver(ctx context.Context, id ids.Object, name, by string) error {
-	outcome, err := s.RotateKeys(ctx, credentials.Rotation{RotationPage: credentials.RotationPage{RotationSelection: credentials.RotationSelection{Endpoint: name}}})
+func (s *Service) rotateAndDeliver(ctx context.Context, id ids.Object, name, by string, consent api.Consent) error {
+	plan, rotate, err := s.PlanRotation(ctx, credentials.Rotation{Endpoint: name})
+	err = cmp.Or(err, consent.Require(plan.Effects...))
+	if err != nil {
+		return err
+	}
+	outcome, err := rotate(consent)
 	if err != nil {
 		return err
 	}
 	if len(outcome.Rejected) > 0 {
 		return api.Refuse(api.ErrConflict, "The key was not rotated, because %s.", outcome.Rejected[0].Reason)
 	}
-	_, err = s.inventory().CreateOperation(ctx, platform.NewOperation{Device: id, Text: command.DeliverKeys.String(), Creator: by}, api.IdempotencyKey{})
+	_, err = s.inventory().CreateOperation(ctx, platform.NewOperation{Device: id, Text: command.DeliverKeys.String(), Creator: by}, api.IdempotencyKey{}, consent...)
 	return err
 }

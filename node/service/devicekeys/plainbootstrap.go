@@ -14,34 +14,41 @@ import (
 	"dormouse/node/service/credentials"
 )
 
-// PermitPlainBootstrap implements credentials.RotationService.
-func (s *Service) PermitPlainBootstrap(ctx context.Context, r credentials.Permit) (credentials.RotationOutcome, error) {
+// PlanPermit implements credentials.RotationService.
+func (s *Service) PlanPermit(ctx context.Context, r credentials.Permit) (plan api.Plan, permit credentials.ApplyToKeys, err error) {
 	if !slices.Contains([]keyring.PlainPermission{keyring.PlainOnce, keyring.PlainAlways, keyring.PlainUnused, keyring.PlainNone}, r.Allow) {
-		return credentials.RotationOutcome{}, api.Refuse(api.ErrUnprocessable, "allow: must be once, always, unused or none.")
+		return plan, nil, api.Refuse(api.ErrUnprocessable, "allow: must be once, always, unused or none.")
 	}
 	found, err := s.findKeys(ctx, r.RotationSelection, Query{After: r.After, Limit: credentials.RotationPageSize, IsForPlain: true})
 	if err != nil {
-		return credentials.RotationOutcome{}, err
+		return plan, nil, err
 	}
-	if r.Allow == keyring.PlainNone || api.IsConfirmed(ctx, keyring.PlainEffectCode) {
-		return s.changePageOfKeys(ctx, r.RotationPage, found, keyChangeArgs{Permits: r.Allow})
-	}
+	plan.Targets = targetsOf(found.Devices)
+	unchanged := credentials.RotationOutcome{RotationSelection: r.RotationSelection}
+	opens := r.Allow != keyring.PlainNone
 	// A device whose bootstrap is still open needs no permission for one bootstrap, so nothing is stored for it.
 	if r.Allow == keyring.PlainOnce {
-		outcome, err := s.changePageOfKeys(ctx, r.RotationPage, found, keyChangeArgs{ChecksPlainBootstrap: true})
-		if err != nil || len(outcome.Rejected) == 0 {
-			return outcome, err
-		}
+		unchanged, err = s.changePageOfKeys(ctx, r.RotationPage, found, keyChangeArgs{ChecksPlainBootstrap: true}, nil)
+		opens = len(unchanged.Rejected) > 0
+		unchanged.Rejected = nil
 	}
-	return credentials.RotationOutcome{RotationSelection: r.RotationSelection}, s.confirmPermit(ctx, r)
+	if err == nil && opens {
+		plan.Effects, err = s.permitEffects(ctx, r)
+	}
+	return plan, func(consent api.Consent) (credentials.RotationOutcome, error) {
+		if r.Allow != keyring.PlainNone && !consent.Covers(keyring.PlainEffectCode) {
+			return unchanged, nil
+		}
+		return s.changePageOfKeys(ctx, r.RotationPage, found, keyChangeArgs{Permits: r.Allow}, consent)
+	}, err
 }
 
-func (s *Service) confirmPermit(ctx context.Context, r credentials.Permit) error {
+func (s *Service) permitEffects(ctx context.Context, r credentials.Permit) ([]platform.Effect, error) {
 	found, err := s.findKeys(ctx, r.RotationSelection, Query{After: r.After, IsForPlain: true})
 	if err != nil || found.Status.PlainBootstrap == 0 {
-		return err
+		return nil, err
 	}
-	return api.RequireConfirmation(ctx, r.Allow.Effect(found.Status.PlainBootstrap))
+	return []platform.Effect{r.Allow.Effect(found.Status.PlainBootstrap)}, nil
 }
 
 func (s *Service) permitPlainBootstrapOf(ctx context.Context, at owner.Here, id ids.Endpoint, a *keyChangeArgs) (credentials.RotationOutcome, error) {
@@ -58,7 +65,7 @@ func (s *Service) checkPlainBootstrapOf(ctx context.Context, at owner.Here, id i
 
 // ConfirmTrigger reports whether an operation opens its device's plain bootstrap. It returns an error if the user has not
 // accepted that.
-func (s *Service) ConfirmTrigger(ctx context.Context, n *platform.NewOperation) (opens bool, err error) {
+func (s *Service) ConfirmTrigger(n *platform.NewOperation, consent api.Consent) (opens bool, err error) {
 	if !endpoint.TriggersBootstrap(n.Text) || s.env.Settings().PlainBootstrapAlways {
 		return false, nil
 	}
@@ -66,7 +73,7 @@ func (s *Service) ConfirmTrigger(ctx context.Context, n *platform.NewOperation) 
 	if err != nil || !isConfigured || !keyring.ExposesSecrets(&p.Device) || p.Gate.IsAlwaysOpen {
 		return false, err
 	}
-	return true, api.RequireConfirmation(ctx, keyring.TriggerEffect(1))
+	return true, consent.Require(keyring.TriggerEffect(1))
 }
 
 // LearnsOfUsedKey reports whether an imported line says that an existing device has used its key, and this cluster knows

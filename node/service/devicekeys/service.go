@@ -21,7 +21,7 @@ import (
 // Inventory is what the Service needs of a tenant's devices. Package node/service/fleet implements and documents it.
 type Inventory interface {
 	SearchKeys(ctx context.Context, s search.Search, q *Query) (Result, error)
-	CreateOperation(ctx context.Context, n platform.NewOperation, once api.IdempotencyKey) (platform.Operation, error)
+	CreateOperation(ctx context.Context, n platform.NewOperation, once api.IdempotencyKey, consent ...string) (platform.Operation, error)
 }
 
 // Service acts for one tenant. It has no state of its own, and is safe for concurrent use.

@@ -1,7 +1,6 @@
 package devicetypes
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strconv"
@@ -50,7 +49,7 @@ func (s *Service) keepSecrets(tenant string, removed *model.Object) ([]system.Ed
 
 // releaseSecrets requires a confirmation if uploaded definitions turn secret resources into ordinary ones. It returns the
 // edits that forget the secrets of earlier definitions of these objects.
-func (s *Service) releaseSecrets(ctx context.Context, tenant string, uploaded []*model.Object) (edits []system.Edit, err error) {
+func (s *Service) releaseSecrets(consent api.Consent, tenant string, uploaded []*model.Object) (edits []system.Edit, err error) {
 	set := s.Set(access.Stored(tenant))
 	var current []*model.Object
 	for _, p := range set.Protocols() {
@@ -76,7 +75,7 @@ func (s *Service) releaseSecrets(ctx context.Context, tenant string, uploaded []
 			edits = append(edits, secretsKind.Removing(secretsName(o.ID), 0))
 		}
 	}
-	return edits, confirmRevelation(ctx, revealed)
+	return edits, confirmRevelation(consent, revealed)
 }
 
 // lostSecrets names those resources of an object that are no secrets in a registry.
@@ -89,11 +88,11 @@ func lostSecrets(object uint16, resources []uint16, registry *model.Registry) (n
 	return names
 }
 
-func confirmRevelation(ctx context.Context, resources []string) error {
+func confirmRevelation(consent api.Consent, resources []string) error {
 	if len(resources) == 0 {
 		return nil
 	}
-	return api.RequireConfirmation(ctx, platform.Effect{
+	return consent.Require(platform.Effect{
 		Code: revealSecrets,
 		Message: fmt.Sprintf("These resources would stop being secrets: %s. Every reader could then see their values in commands, "+
 			"results and the audit log.", strings.Join(resources, ", ")),

@@ -40,7 +40,7 @@ func (s *Service) Upload(ctx context.Context, by *access.Principal, file []byte,
 	if err != nil || len(edits) == 0 {
 		return u, err
 	}
-	released, err := s.releaseSecrets(ctx, by.Tenant, read.Objects)
+	released, err := s.releaseSecrets(how.Consent, by.Tenant, read.Objects)
 	if err != nil {
 		return u, err
 	}

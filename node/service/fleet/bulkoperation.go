@@ -20,8 +20,7 @@ func (f *Fleet) QueueWithReceipt(ctx context.Context, at owner.Here, n platform.
 	if f.isConnector(n.Device) {
 		return api.Refuse(api.ErrUnprocessable, "The connector device cannot be included in a bulk operation.")
 	}
-	var noKey api.IdempotencyKey
-	_, err := f.queueOperation(context.WithoutCancel(ctx), at, n, noKey, r)
+	_, err := f.queueOperation(context.WithoutCancel(ctx), at, createOperationArgs{Operation: n}, r)
 	return err
 }
 

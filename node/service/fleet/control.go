@@ -8,7 +8,6 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/endpoint"
-	"dormouse/actors/keyring"
 	"dormouse/actors/nodeenv"
 	"dormouse/actors/operations"
 	"dormouse/codec/format"
@@ -78,7 +77,7 @@ func (a createOperationArgs) HasKey() bool { return !a.Key.IsZero() }
 var createOperation = owner.New("createOperation", owner.Keyed, (*Fleet).createOperation)
 
 // CreateOperation queues an operation at its device.
-func (f *Fleet) CreateOperation(ctx context.Context, n platform.NewOperation, once api.IdempotencyKey) (platform.Operation, error) {
+func (f *Fleet) CreateOperation(ctx context.Context, n platform.NewOperation, once api.IdempotencyKey, consent ...string) (platform.Operation, error) {
 	if err := command.CheckNotBlanked(n.Text, f.env.ModelOf(f.whose.tenant)); err != nil {
 		return platform.Operation{}, api.Refuse(api.ErrUnprocessable, "%v", err)
 	}
@@ -91,7 +90,7 @@ func (f *Fleet) CreateOperation(ctx context.Context, n platform.NewOperation, on
 	if n.Fragments.Wakes() && f.isConnector(n.Device) {
 		return platform.Operation{}, api.RefuseWake(whyOnlyLwM2MWakes)
 	}
-	opens, err := f.Keys().ConfirmTrigger(ctx, &n)
+	opens, err := f.Keys().ConfirmTrigger(&n, consent)
 	if err != nil {
 		return platform.Operation{}, err
 	}
@@ -100,9 +99,6 @@ func (f *Fleet) CreateOperation(ctx context.Context, n platform.NewOperation, on
 
 func (f *Fleet) createOperation(ctx context.Context, at owner.Here, a *createOperationArgs) (platform.Operation, error) {
 	n, key := a.Operation, a.Key
-	if a.OpensPlainBootstrap {
-		ctx = api.WithConfirmed(ctx, keyring.PlainEffectCode)
-	}
 	ctx, unlock, err := f.lockKey(ctx, key)
 	if err != nil {
 		return platform.Operation{}, err
@@ -125,11 +121,12 @@ func (f *Fleet) createOperation(ctx context.Context, at owner.Here, a *createOpe
 	if f.isConnector(n.Device) {
 		return f.command(at, n, once(key, f.env.RecordTime(time.Now())))
 	}
-	return f.queueOperation(ctx, at, n, key, nil)
+	return f.queueOperation(ctx, at, *a, nil)
 }
 
 // queueOperation hands an operation to an LwM2M device, or keeps it for an agent. receipt may be nil.
-func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, n platform.NewOperation, key api.IdempotencyKey, receipt endpoint.Receipt) (platform.Operation, error) {
+func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, a createOperationArgs, receipt endpoint.Receipt) (platform.Operation, error) {
+	n, key := a.Operation, a.Key
 	e, err := f.endpointOf(n.Device)
 	other := errors.Is(err, api.ErrNotFound)
 	if other {
@@ -150,7 +147,7 @@ func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, n platform.Ne
 		return f.createAgentOperation(ctx, at, n, once(key, f.env.RecordTime(time.Now())), receipt)
 	}
 	submit := newSubmit(n)
-	submit.OpensPlainBootstrap = api.IsConfirmed(ctx, keyring.PlainEffectCode)
+	submit.OpensPlainBootstrap = a.OpensPlainBootstrap
 	submit.Once, submit.Receipt = once(key, f.env.RecordTime(time.Now())), receipt
 	return f.awaitOperation(ctx, at, e, func(reply func(operations.Operation, error)) endpoint.Event {
 		submit.Reply = func(op operations.Operation, err error) {

@@ -31,12 +31,12 @@ type handover struct {
 }
 
 // handOver adds a device to a group, and takes it out of the group with.Leaves. The caller must store the attributes again.
-func (f *Fleet) handOver(ctx context.Context, device, group ids.Object, with handover) error {
+func (f *Fleet) handOver(ctx context.Context, device, group ids.Object, with handover, consent api.Consent) error {
 	links := []api.ConfigLink{{Group: group, Member: device}}
 	if with.Leaves != 0 {
 		links = append(links, api.ConfigLink{Group: with.Leaves, Member: device, Removed: true})
 	}
-	return f.protectData(ctx, platform.ChildAssets, links, nil, func(ctx context.Context) error {
+	return f.protectData(ctx, platform.ChildAssets, links, consent, func(ctx context.Context) error {
 		old := groups.Link{Object: device, Relation: platform.AssetParents, Other: with.Leaves}
 		stamp, err := f.request().graph().Stamp(old)
 		if err == nil {

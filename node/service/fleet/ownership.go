@@ -214,8 +214,11 @@ var releaseEndpoint = owner.NewVoid("releaseEndpoint", owner.Gone, (*Fleet).rele
 
 // Release gives up the tenant's ownership of an endpoint name, so that another tenant can use the name. It
 // implements api.Devices.
-func (f *Fleet) Release(ctx context.Context, name string) error {
-	err := f.confirmRelease(ctx, f.env.Key.Endpoint(name).Object())
+func (f *Fleet) Release(ctx context.Context, name string, consent ...string) error {
+	_, loss, err := f.ReviewRelease(ctx, name)
+	if err == nil {
+		err = api.Consent(consent).Require(api.Expiring(loss)...)
+	}
 	if err != nil {
 		return err
 	}

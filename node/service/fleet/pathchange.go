@@ -29,7 +29,7 @@ func (l *groupLocator) currentPath(device ids.Object, stored string) (string, er
 
 // changeConfigurationAndGroup applies a change that has the field path. Like an import, it moves the device out of the
 // group of the stored path, and leaves it in its other groups.
-func (f *Fleet) changeConfigurationAndGroup(ctx context.Context, id ids.Object, change platform.Fragments) error {
+func (f *Fleet) changeConfigurationAndGroup(ctx context.Context, id ids.Object, change platform.Fragments, consent api.Consent) error {
 	stored, err := f.readDeviceWithKeys(id)
 	if err != nil {
 		return err
@@ -38,20 +38,20 @@ func (f *Fleet) changeConfigurationAndGroup(ctx context.Context, id ids.Object, 
 	if err != nil {
 		return err
 	}
-	from, to, err := f.planMove(ctx, id, stored.Path, wanted.Path)
+	from, to, err := f.planMove(ctx, id, stored.Path, wanted.Path, consent)
 	if err != nil {
 		return err
 	}
-	err = f.changeConfiguration(ctx, id, change.Without(pathField).Append(nil))
+	err = f.changeConfiguration(ctx, id, change.Without(pathField).Append(nil), consent)
 	if err != nil {
 		return err
 	}
-	return f.moveToGroup(ctx, id, stored.Path, from, to, change.Get(attributesField))
+	return f.moveToGroup(ctx, id, stored.Path, from, to, change.Get(attributesField), consent)
 }
 
 // planMove returns the arguments of moveToGroup for a new path in a device's configuration, and creates the group at that
 // path. A move that lets data expire needs a confirmation.
-func (f *Fleet) planMove(ctx context.Context, device ids.Object, storedPath, path string) (from, to membership, err error) {
+func (f *Fleet) planMove(ctx context.Context, device ids.Object, storedPath, path string, consent api.Consent) (from, to membership, err error) {
 	locator := f.request().newGroupLocator()
 	p, err := locator.place(device, storedPath)
 	switch {
@@ -79,9 +79,9 @@ func (f *Fleet) planMove(ctx context.Context, device ids.Object, storedPath, pat
 	if from.group != 0 && from.group != to.group {
 		links = append(links, api.ConfigLink{Group: from.group, Member: device, Removed: true})
 	}
-	loss, err := f.unconfirmedLoss(ctx, links...)
-	if err == nil && loss.DataLoss != "" {
-		err = api.ConfirmConfigEffects(ctx, loss)
+	loss, err := f.FirstLoss(ctx, links...)
+	if err == nil {
+		err = consent.Require(api.Expiring(loss)...)
 	}
 	return from, to, err
 }

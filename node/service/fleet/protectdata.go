@@ -23,14 +23,6 @@ type Retention interface {
 // before the node starts serving requests.
 func (f *Fleet) ProtectData(r Retention) { f.retention = r }
 
-// unconfirmedLoss returns the first loss of data that changes of groups would cause, unless the request has confirmed it.
-func (f *Fleet) unconfirmedLoss(ctx context.Context, links ...api.ConfigLink) (loss api.ConfigEffect, err error) {
-	if api.IsConfirmed(ctx, api.ExpireData) {
-		return loss, nil
-	}
-	return f.FirstLoss(ctx, links...)
-}
-
 // FirstLoss returns the first loss of data that changes of groups would cause.
 func (f *Fleet) FirstLoss(ctx context.Context, links ...api.ConfigLink) (loss api.ConfigEffect, err error) {
 	if f.retention == nil {
@@ -57,7 +49,7 @@ func (f *Fleet) protectData(ctx context.Context, r platform.Relation, links []ap
 	if !hasGroupRules || consent.Covers(api.ExpireData) {
 		return runToEnd(ctx, change)
 	}
-	loss, err := f.unconfirmedLoss(ctx, links...)
+	loss, err := f.FirstLoss(ctx, links...)
 	if err != nil {
 		return err
 	}
@@ -73,39 +65,42 @@ func (f *Fleet) protectData(ctx context.Context, r platform.Relation, links []ap
 		members, links[0].Group, loss.DataLoss)
 }
 
-// confirmRelease requires a confirmation if only the rule of a group keeps some of a device's history. A released device
-// leaves its groups when another tenant takes its name, and nobody can be asked at that time.
-func (f *Fleet) confirmRelease(ctx context.Context, device ids.Object) error {
+// ReviewRelease implements api.Devices. A released device leaves its groups when another tenant takes its name, and nobody can
+// be asked at that time.
+func (f *Fleet) ReviewRelease(ctx context.Context, name string) (device ids.Object, loss api.ConfigEffect, err error) {
+	device = f.env.Key.Endpoint(name).Object()
 	groups, err := f.request().graph().Related(device, platform.AssetParents)
-	if err != nil || len(groups) == 0 {
-		return err
+	if err == nil && len(groups) > 0 {
+		loss, err = f.lossByLeaving(ctx, device, groups, " if another tenant takes the name, which removes the device from its groups")
 	}
-	return f.confirmLeaving(ctx, device, groups, " if another tenant takes the name, which removes the device from its groups")
+	return device, loss, err
 }
 
-// confirmUndo requires a confirmation if the new device of a replacement needs the groups that an undo takes away from it.
-func (f *Fleet) confirmUndo(ctx context.Context, a *replaceArgs) error {
-	p, err := f.request().planUndo(a)
+// ReviewUndo returns the new device of a replacement, and the data that only those of its groups keep which
+// [Fleet.UndoReplacement] would take away from it.
+func (f *Fleet) ReviewUndo(ctx context.Context, device ids.Object, isNew bool) (successor ids.Object, loss api.ConfigEffect, err error) {
+	p, err := f.request().planUndo(new(f.undoArgs(device, isNew)))
 	if err != nil || p.successor == nil {
-		return nil // the undo itself reports the error, or has no groups to take away
+		return device, loss, nil // the undo itself reports the error, or has no groups to take away
 	}
+	successor = p.successor.ID.Object()
 	groups := p.successor.Record.Replacement().Previous.Groups
-	return f.confirmLeaving(ctx, p.successor.ID.Object(), groups, " when the new device leaves the groups that it has inherited")
+	loss, err = f.lossByLeaving(ctx, successor, groups, " when the new device leaves the groups that it has inherited")
+	return successor, loss, err
 }
 
-// confirmLeaving requires a confirmation if a device's data is kept for a shorter time without some of its groups. The argument when
+// lossByLeaving returns the data of a device that is kept for a shorter time without some of its groups. The argument when
 // ends the description of the loss.
-func (f *Fleet) confirmLeaving(ctx context.Context, device ids.Object, groups []ids.Object, when string) error {
+func (f *Fleet) lossByLeaving(ctx context.Context, device ids.Object, groups []ids.Object, when string) (api.ConfigEffect, error) {
 	var links []api.ConfigLink
 	for _, group := range groups {
 		links = append(links, api.ConfigLink{Group: group, Member: device, Removed: true})
 	}
-	loss, err := f.unconfirmedLoss(ctx, links...)
-	if err != nil || loss.DataLoss == "" {
-		return err
+	loss, err := f.FirstLoss(ctx, links...)
+	if loss.DataLoss != "" {
+		loss.DataLoss += when
 	}
-	loss.DataLoss += when
-	return api.ConfirmConfigEffects(ctx, loss)
+	return loss, err
 }
 
 // NameOfGroup returns the name of one of the tenant's groups.

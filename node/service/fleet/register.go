@@ -27,12 +27,12 @@ type Call uint64
 func (f *Fleet) NewCall() Call { return Call(endpoint.NewSerial(time.Now(), 0, f.env.Random())) }
 
 // Register implements api.Devices.
-func (f *Fleet) Register(ctx context.Context, d provision.Device, once api.IdempotencyKey) (ids.Object, error) {
+func (f *Fleet) Register(ctx context.Context, d provision.Device, once api.IdempotencyKey, consent ...string) (ids.Object, error) {
 	call := f.NewCall()
 	if !once.IsZero() {
 		call = callOf(once)
 	}
-	return f.registerAs(ctx, d, provision.Details{}, call, true)
+	return f.registerAs(ctx, d, provision.Details{}, call, true, consent)
 }
 
 // callOf names what is done under a key. It is less than any NewCall: serials grow.
@@ -42,15 +42,15 @@ func callOf(once api.IdempotencyKey) Call {
 }
 
 // RegisterAs is Register as one call, and also stores the device's attributes and position.
-func (f *Fleet) RegisterAs(ctx context.Context, d provision.Device, details provision.Details, call Call) (ids.Object, error) {
-	return f.registerAs(ctx, d, details, call, false)
+func (f *Fleet) RegisterAs(ctx context.Context, d provision.Device, details provision.Details, call Call, consent ...string) (ids.Object, error) {
+	return f.registerAs(ctx, d, details, call, false, consent)
 }
 
-func (f *Fleet) registerAs(ctx context.Context, d provision.Device, details provision.Details, call Call, watch bool) (ids.Object, error) {
+func (f *Fleet) registerAs(ctx context.Context, d provision.Device, details provision.Details, call Call, watch bool, consent api.Consent) (ids.Object, error) {
 	f.prepareKeyPair(&d)
 	result, err := registerDevice.Call(ctx, f, registerArgs{
 		Endpoint: d.Endpoint, Record: d.AppendRecord(nil), Keys: d.AppendKeys(nil), Call: call, Watch: watch, HasUsedKey: d.HasUsedKey,
-		Details: details, Consent: credentials.ConsentOf(ctx),
+		Details: details, Consent: credentials.ConsentOf(consent),
 	})
 	if err == nil && !result.HasDetails && !details.IsEmpty() {
 		err = f.MergeDetails(ctx, d.Endpoint, details)
@@ -96,13 +96,12 @@ func (f *Fleet) registerDevice(ctx context.Context, at owner.Here, a *registerAr
 		return result, fmt.Errorf("fleet: cannot read a device configuration: %w", err)
 	}
 	d.HasUsedKey = a.HasUsedKey
-	ctx = credentials.WithConsent(ctx, a.Consent)
 	id := f.env.Key.Endpoint(a.Endpoint)
 	former, isKnown, err := f.readFormerReferences(id)
 	if err != nil {
 		return result, err
 	}
-	announce := endpoint.Announce{Device: d, Serial: uint64(a.Call), Unclaimed: a.Unclaimed}
+	announce := endpoint.Announce{Device: d, Serial: uint64(a.Call), Unclaimed: a.Unclaimed, Consent: a.Consent}
 	if isKnown { // a device that has registered without being added keeps the settings that the configuration omits
 		announce.Untouched = new(provision.Device).UntouchedFragments(&d, nil)
 	}
@@ -228,14 +227,14 @@ func (v view) eachRegistration(ctx context.Context, from ids.Object, expected in
 }
 
 // ChangeRegistration implements api.Devices.
-func (f *Fleet) ChangeRegistration(ctx context.Context, id ids.Object, change []byte) (api.Registration, error) {
+func (f *Fleet) ChangeRegistration(ctx context.Context, id ids.Object, change []byte, consent ...string) (api.Registration, error) {
 	fields, err := platform.ParseFragments(change)
 	switch {
 	case err != nil:
 	case fields.Get(pathField) == nil:
-		err = f.changeConfiguration(ctx, id, change)
+		err = f.changeConfiguration(ctx, id, change, consent)
 	default:
-		err = f.changeConfigurationAndGroup(ctx, id, fields)
+		err = f.changeConfigurationAndGroup(ctx, id, fields, consent)
 	}
 	if err != nil {
 		return api.Registration{}, err
@@ -244,8 +243,8 @@ func (f *Fleet) ChangeRegistration(ctx context.Context, id ids.Object, change []
 }
 
 // changeConfiguration changes the stored record of a device's configuration. It does not change the device's groups.
-func (f *Fleet) changeConfiguration(ctx context.Context, id ids.Object, change []byte) error {
-	args := changeRegistrationArgs{ID: id, Change: change, Call: f.NewCall(), Consent: credentials.ConsentOf(ctx)}
+func (f *Fleet) changeConfiguration(ctx context.Context, id ids.Object, change []byte, consent api.Consent) error {
+	args := changeRegistrationArgs{ID: id, Change: change, Call: f.NewCall(), Consent: credentials.ConsentOf(consent)}
 	return credentials.AskForConsent(changeRegistration.Do(ctx, f, args))
 }
 
@@ -278,10 +277,9 @@ func (f *Fleet) changeRegistration(ctx context.Context, at owner.Here, a *change
 	}
 	changed.HasUsedKey = a.HasUsedKey
 	f.prepareKeyPair(&changed)
-	ctx = credentials.WithConsent(ctx, a.Consent)
 	request, _ := platform.ParseFragments(a.Change) // applyChange has checked the syntax
 	return f.credentials.In(f.whose.tenant).Announce(ctx, at, endpoint.Announce{
-		Device: changed, Untouched: current.UntouchedFragments(&changed, request), Serial: uint64(a.Call), Before: p.Serial,
+		Device: changed, Untouched: current.UntouchedFragments(&changed, request), Serial: uint64(a.Call), Before: p.Serial, Consent: a.Consent,
 	})
 }
 
@@ -329,8 +327,8 @@ func (f *Fleet) suspend(ctx context.Context, at owner.Here, a *suspendArgs) erro
 }
 
 // RenewKey implements api.Devices.
-func (f *Fleet) RenewKey(ctx context.Context, id ids.Object, by string) error {
-	return f.Keys().Renew(ctx, id, by)
+func (f *Fleet) RenewKey(ctx context.Context, id ids.Object, by string, consent ...string) error {
+	return f.Keys().Renew(ctx, id, by, consent...)
 }
 
 var invalidate = owner.NewVoid("invalidateRegistration", owner.Gone, (*Fleet).invalidate)

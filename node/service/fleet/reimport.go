@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
+	"dormouse/node/api"
 	"dormouse/node/service/credentials"
 )
 
@@ -46,7 +47,7 @@ func (f *Fleet) Differences(line *provision.Device) (columns []string, err error
 // UpdateFrom changes an existing device to match a line of an import file. The line's Path names the device
 // group that the device should be in, and the argument group is that group's ID. If group is 0, the device's groups
 // stay as they are. If the device moves, it gets the given attributes at the same moment. The caller must still store them.
-func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids.Object, attributes map[string]string) error {
+func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids.Object, attributes map[string]string, consent ...string) error {
 	id := f.env.Key.Endpoint(line.Endpoint).Object()
 	stored, err := f.readDeviceWithKeys(id)
 	if err != nil {
@@ -59,7 +60,7 @@ func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids
 		return err
 	}
 	moves := path != "" && group != 0 && !p.isAt(path)
-	err = f.updateConfiguration(ctx, id, &stored, &line)
+	err = f.updateConfiguration(ctx, id, &stored, &line, consent)
 	if err != nil {
 		return err
 	}
@@ -74,17 +75,17 @@ func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids
 	if len(attributes) > 0 {
 		encoded, _ = json.Marshal(attributes) // a map of strings cannot fail
 	}
-	return f.moveToGroup(ctx, id, stored.Path, from, membership{group, path}, encoded)
+	return f.moveToGroup(ctx, id, stored.Path, from, membership{group, path}, encoded, consent)
 }
 
 // updateConfiguration applies the differences between a line and the stored configuration in one change.
-func (f *Fleet) updateConfiguration(ctx context.Context, id ids.Object, stored, line *provision.Device) (err error) {
+func (f *Fleet) updateConfiguration(ctx context.Context, id ids.Object, stored, line *provision.Device, consent api.Consent) (err error) {
 	line.HasUsedKey, err = f.Keys().LearnsOfUsedKey(line)
 	columns, change := stored.Difference(line)
 	if err != nil || len(columns) == 0 && !line.HasUsedKey {
 		return err
 	}
-	args := changeRegistrationArgs{ID: id, Change: change, Call: f.NewCall(), HasUsedKey: line.HasUsedKey, Consent: credentials.ConsentOf(ctx)}
+	args := changeRegistrationArgs{ID: id, Change: change, Call: f.NewCall(), HasUsedKey: line.HasUsedKey, Consent: credentials.ConsentOf(consent)}
 	return credentials.AskForConsent(changeRegistration.Do(ctx, f, args))
 }
 
@@ -105,14 +106,14 @@ func (f *Fleet) readDeviceWithKeys(id ids.Object) (provision.Device, error) {
 //
 // Until the device has left the old group, its configuration has that group's path. If the move is interrupted,
 // the next import therefore still sees a difference, and completes the move.
-func (f *Fleet) moveToGroup(ctx context.Context, device ids.Object, storedPath string, from, to membership, attributes json.RawMessage) error {
+func (f *Fleet) moveToGroup(ctx context.Context, device ids.Object, storedPath string, from, to membership, attributes json.RawMessage, consent api.Consent) error {
 	store := func(path string) error {
 		if provision.SamePath(path, storedPath) {
 			return nil
 		}
 		storedPath = path
 		change, _ := json.Marshal(map[string]string{"path": path}) // a map of strings cannot fail
-		return f.changeConfiguration(ctx, device, change)
+		return f.changeConfiguration(ctx, device, change, consent)
 	}
 	leaves := from.group != 0 && from.group != to.group
 	if leaves && isImportable(from.path) {
@@ -123,11 +124,11 @@ func (f *Fleet) moveToGroup(ctx context.Context, device ids.Object, storedPath s
 	var err error
 	switch {
 	case to.group != 0 && leaves:
-		err = f.handOver(ctx, device, to.group, handover{Leaves: from.group, Attributes: attributes})
+		err = f.handOver(ctx, device, to.group, handover{Leaves: from.group, Attributes: attributes}, consent)
 	case to.group != 0:
-		err = f.handOver(ctx, device, to.group, handover{Attributes: attributes})
+		err = f.handOver(ctx, device, to.group, handover{Attributes: attributes}, consent)
 	case leaves:
-		err = unlessGone(f.RemoveChild(ctx, from.group, platform.ChildAssets, device))
+		err = unlessGone(f.RemoveChild(ctx, from.group, platform.ChildAssets, device, consent...))
 	}
 	if err != nil {
 		return err

@@ -220,17 +220,17 @@ func (v view) inheritedFields() []string {
 
 // UndoReplacement reverses the replacement in which the device is the old one, or the new one if isNew is true. It does
 // nothing if there is no such replacement. If the other device is gone, it changes only the given device.
-func (f *Fleet) UndoReplacement(ctx context.Context, device ids.Object, isNew bool) error {
-	a := replaceArgs{atCoordinator: f.coordinator(), Old: device}
-	if isNew {
-		a = replaceArgs{atCoordinator: f.coordinator(), New: device}
-	}
-	err := f.confirmUndo(ctx, &a)
-	if err != nil {
-		return err
-	}
-	a.ExpiresData = api.IsConfirmed(ctx, api.ExpireData)
+func (f *Fleet) UndoReplacement(ctx context.Context, device ids.Object, isNew bool, consent ...string) error {
+	a := f.undoArgs(device, isNew)
+	a.ExpiresData = slices.Contains(consent, api.ExpireData)
 	return undoReplacement.Do(ctx, f, a)
+}
+
+func (f *Fleet) undoArgs(device ids.Object, isNew bool) replaceArgs {
+	if isNew {
+		return replaceArgs{atCoordinator: f.coordinator(), New: device}
+	}
+	return replaceArgs{atCoordinator: f.coordinator(), Old: device}
 }
 
 func (f *Fleet) undoReplacement(ctx context.Context, _ owner.Here, a *replaceArgs) error {
@@ -239,15 +239,16 @@ func (f *Fleet) undoReplacement(ctx context.Context, _ owner.Here, a *replaceArg
 		return err
 	}
 	defer unlock()
+	var consent api.Consent
 	if a.ExpiresData {
-		ctx = api.WithConfirmed(ctx, api.ExpireData)
+		consent = api.Consent{api.ExpireData}
 	}
 	p, err := f.request().planUndo(a)
 	if err == nil && p.old != nil {
 		err = f.applyStep(ctx, p.old, replacement.BeginUndo, p.old.Record.Replacement().Next.Link)
 	}
 	if err == nil && p.successor != nil {
-		err = f.giveBack(ctx, p.successor)
+		err = f.giveBack(ctx, p.successor, consent)
 	}
 	if err == nil && p.old != nil {
 		err = f.applyStep(ctx, p.old, replacement.Reinstate, p.old.Record.Replacement().Next.Link)
@@ -256,10 +257,10 @@ func (f *Fleet) undoReplacement(ctx context.Context, _ owner.Here, a *replaceArg
 }
 
 // giveBack takes from a new device what its replacement has given it.
-func (f *Fleet) giveBack(ctx context.Context, device *records) error {
+func (f *Fleet) giveBack(ctx context.Context, device *records, consent api.Consent) error {
 	t := device.Record.Replacement().Previous
 	for _, group := range t.Groups {
-		err := f.RemoveChild(ctx, group, platform.ChildAssets, device.ID.Object())
+		err := f.RemoveChild(ctx, group, platform.ChildAssets, device.ID.Object(), consent...)
 		if err != nil && !errors.Is(err, api.ErrNotFound) {
 			return err
 		}

@@ -375,7 +375,7 @@ func TestRequiringTheFactorNeedsConsentOnlyIfAPasswordStops(t *testing.T) {
 	if len(effects) != 1 || effects[0].Counts["users"] != 1 {
 		t.Fatalf("got %+v", effects)
 	}
-	w.wantError(w.SetLoginPolicy(api.WithConfirmed(t.Context(), RequireFactorEffect), &ann, require), nil)
+	w.wantError(w.SetLoginPolicy(t.Context(), &ann, require, RequireFactorEffect), nil)
 	w.wantError(w.SetLoginPolicy(t.Context(), &ann, PolicyChange{}), nil)
 	w.enrol(ann)
 	w.wantError(w.SetLoginPolicy(t.Context(), &ann, require), nil)

@@ -84,5 +84,5 @@ type Factors interface {
 	RemoveFactor(ctx context.Context, by *access.Principal, password string) error
 	ResetFactor(ctx context.Context, by *access.Principal, user string) error
 	LoginPolicy(tenant string) (Policy, error)
-	SetLoginPolicy(context.Context, *access.Principal, PolicyChange) error
+	SetLoginPolicy(context.Context, *access.Principal, PolicyChange, ...string) error
 }

@@ -18,7 +18,7 @@ func (s *Service) LoginPolicy(tenant string) (p Policy, err error) {
 }
 
 // SetLoginPolicy replaces the policy of the tenant in which the caller acts. It also shortens the existing sessions.
-func (s *Service) SetLoginPolicy(ctx context.Context, by *access.Principal, c PolicyChange) error {
+func (s *Service) SetLoginPolicy(ctx context.Context, by *access.Principal, c PolicyChange, consent ...string) error {
 	needs := access.TenantAdmin
 	if by.Tenant == access.Management { // the policy applies to the platform's administrators
 		needs |= access.PlatformAdmin
@@ -28,7 +28,7 @@ func (s *Service) SetLoginPolicy(ctx context.Context, by *access.Principal, c Po
 		err = c.Check()
 	}
 	if err == nil && c.RequireSecondFactor && !c.Confirm {
-		err = s.confirmRequirement(ctx, by.Tenant)
+		err = s.confirmRequirement(consent, by.Tenant)
 	}
 	if err != nil {
 		return err
@@ -37,7 +37,7 @@ func (s *Service) SetLoginPolicy(ctx context.Context, by *access.Principal, c Po
 }
 
 // confirmRequirement asks for consent if requiring the second factor would stop a password that works today.
-func (s *Service) confirmRequirement(ctx context.Context, tenant string) error {
+func (s *Service) confirmRequirement(consent api.Consent, tenant string) error {
 	policy, err := s.LoginPolicy(tenant)
 	if err != nil || policy.RequireSecondFactor {
 		return err
@@ -57,7 +57,7 @@ func (s *Service) confirmRequirement(ctx context.Context, tenant string) error {
 	if err != nil || users == 0 {
 		return err
 	}
-	return api.RequireConfirmation(ctx, platform.Effect{
+	return consent.Require(platform.Effect{
 		Code: RequireFactorEffect, Counts: map[string]int64{"users": users},
 		Message: fmt.Sprintf("The number of users who have a password but no second factor is %d. They could do nothing but set one up, "+
 			"and all programs and scripts that log in with their passwords would stop working. Give those programs tokens first.", users),

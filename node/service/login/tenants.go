@@ -46,8 +46,8 @@ func (s *Service) Tenant(by *access.Principal, id string) (access.Tenant, error)
 }
 
 // CreateTenant makes a tenant without users.
-func (s *Service) CreateTenant(ctx context.Context, by *access.Principal, n access.NewTenant) (access.Tenant, error) {
-	err := s.confirmReuse(ctx, by, n.ID)
+func (s *Service) CreateTenant(ctx context.Context, by *access.Principal, n access.NewTenant, consent ...string) (access.Tenant, error) {
+	err := s.confirmReuse(consent, by, n.ID)
 	if err != nil {
 		return access.Tenant{}, err
 	}

@@ -1,7 +1,6 @@
 package login
 
 import (
-	"context"
 	"fmt"
 	"strings"
 
@@ -32,7 +31,7 @@ func (c *change) forgetRemoval(id string) {
 
 // confirmReuse returns an error if a new tenant would inherit the settings of a removed one without a confirmation.
 // It leaves a request that is forbidden or invalid to the leader, which rejects it.
-func (s *Service) confirmReuse(ctx context.Context, by *access.Principal, name string) error {
+func (s *Service) confirmReuse(consent api.Consent, by *access.Principal, name string) error {
 	id, err := access.ParseTenantID(name)
 	isValid := err == nil && by.Must(access.PlatformAdmin) == nil
 	if !isValid || s.o.SettingsForTenant == nil {
@@ -55,7 +54,7 @@ func (s *Service) confirmReuse(ctx context.Context, by *access.Principal, name s
 	if err != nil || earlier.Removed == 0 {
 		return err
 	}
-	return api.RequireConfirmation(ctx, platform.Effect{
+	return consent.Require(platform.Effect{
 		Code: InheritSettings,
 		Message: fmt.Sprintf("A tenant with the ID %q was removed earlier. The people or devices that were admitted to it by %s "+
 			"would also be admitted to the new tenant. If that is not intended, choose another ID or change the settings first.",

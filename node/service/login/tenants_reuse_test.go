@@ -1,7 +1,6 @@
 package login
 
 import (
-	"context"
 	"testing"
 
 	"dormouse/node/api"
@@ -12,18 +11,18 @@ func TestANewTenantInheritsSettingsOnlyByConfirmation(t *testing.T) {
 	w := newWorld(t, 1, func(o *options) {
 		o.SettingsForTenant = func(id string) []string { return map[string][]string{"named": {"--oidc-group"}}[id] }
 	})
-	create := func(ctx context.Context, id string) error {
-		_, err := w.CreateTenant(ctx, &w.admin, access.NewTenant{ID: id})
+	create := func(id string, consent ...string) error {
+		_, err := w.CreateTenant(t.Context(), &w.admin, access.NewTenant{ID: id}, consent...)
 		return err
 	}
 	for _, id := range []string{"named", "other"} {
-		w.wantError(create(t.Context(), id), nil)
+		w.wantError(create(id), nil)
 		w.wantError(w.RemoveTenant(t.Context(), &w.admin, id, 0), nil)
 	}
-	w.wantError(create(t.Context(), "other"), nil)
-	effects := api.UnconfirmedEffects(create(t.Context(), "Named"))
+	w.wantError(create("other"), nil)
+	effects := api.UnconfirmedEffects(create("Named"))
 	if len(effects) != 1 || effects[0].Code != InheritSettings {
 		t.Errorf("creating the tenant again has the unconfirmed effects %v", effects)
 	}
-	w.wantError(create(api.WithConfirmed(t.Context(), InheritSettings), "named"), nil)
+	w.wantError(create("named", InheritSettings), nil)
 }

@@ -33,13 +33,12 @@ func TestWhoGetsInWithACertificate(t *testing.T) {
 	belowRevoked, neighbour, pinned := pkitest.NewCA("Below revoked", revokedCA), root.Issue("neighbour"), root.Issue("pinned")
 	w.trust("acme", root, trusted, off, endedRoot, offCA, selfSigned, revokedCA, belowRevoked)
 	w.trust("evil", evil)
-	spareTrusted := api.WithConfirmed(t.Context(), pki.UnknownIssuerEffect)
 	for _, c := range []*pair{off, offCA} {
-		_, err := w.Update(spareTrusted, admin("acme"), fingerprint(c), pki.Change{Status: new(pki.Disabled)})
+		_, err := w.Update(t.Context(), admin("acme"), fingerprint(c), pki.Change{Status: new(pki.Disabled)}, pki.UnknownIssuerEffect)
 		w.must(err)
 	}
 	w.revoke("acme", revoked)
-	w.must(w.Revoke(spareTrusted, admin("acme"), []pki.Revocation{{Serial: revokedCA.SerialNumber.Text(16)}}))
+	w.must(w.Revoke(t.Context(), admin("acme"), []pki.Revocation{{Serial: revokedCA.SerialNumber.Text(16)}}, pki.UnknownIssuerEffect))
 	w.register("acme", "x509", "X.509", nil)
 	w.register("acme", "pinned", "X509", fields{"x509ClientCertificate": pinned.PEM()})
 	w.register("acme", "est", "EST", nil)

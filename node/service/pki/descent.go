@@ -1,7 +1,6 @@
 package pki
 
 import (
-	"context"
 	"crypto/x509"
 	"fmt"
 	"slices"
@@ -20,7 +19,7 @@ import (
 const UnknownIssuerEffect = "unknown-issuer"
 
 // confirmRevocation asks for consent if the entries and edits revoke a CA, and spare a trusted CA that may be below it.
-func (t *tenantTrust) confirmRevocation(ctx context.Context, entries []entry, edits []system.Edit) error {
+func (t *tenantTrust) confirmRevocation(consent api.Consent, entries []entry, edits []system.Edit) error {
 	if len(t.unlinked()) == 0 {
 		return nil
 	}
@@ -34,7 +33,7 @@ func (t *tenantTrust) confirmRevocation(ctx context.Context, entries []entry, ed
 	}
 	newlyRevoked := withoutCAs(after.allRevokedCAs(), t.allRevokedCAs())
 	spared := after.possiblyBelow(after.unlinked(), newlyRevoked)
-	return api.RequireConfirmation(ctx, unknownIssuerEffects(spared,
+	return consent.Require(unknownIssuerEffects(spared,
 		"First add the missing intermediate CAs to the trusted CAs, or revoke each named CA that is below the CA that you are revoking.")...)
 }
 
@@ -47,7 +46,7 @@ func withoutCAs(list, others []*x509.Certificate) []*x509.Certificate {
 
 // confirmChange asks for consent if edits that add, enable or disable trusted certificates could let the devices of a
 // revoked or disabled CA in.
-func (t *tenantTrust) confirmChange(ctx context.Context, edits []system.Edit) error {
+func (t *tenantTrust) confirmChange(consent api.Consent, edits []system.Edit) error {
 	after, err := t.after(edits, t.revoked)
 	if err != nil {
 		return err
@@ -68,7 +67,7 @@ func (t *tenantTrust) confirmChange(ctx context.Context, edits []system.Edit) er
 				namesOf(renewed)),
 		})
 	}
-	return api.RequireConfirmation(ctx, effects...)
+	return consent.Require(effects...)
 }
 
 // unknownIssuerEffects returns the effect that names the given CAs, or no effect if there are none.

@@ -1,7 +1,6 @@
 package pki_test
 
 import (
-	"context"
 	"crypto/x509"
 	"strings"
 	"testing"
@@ -21,12 +20,12 @@ func (w *world) wantEffect(err error, code, name string) {
 	}
 }
 
-func (w *world) addBundle(ctx context.Context, status string, bundle ...*pair) error {
+func (w *world) addBundle(consent api.Consent, status string, bundle ...*pair) error {
 	var wanted []pki.Change
 	for _, c := range bundle {
 		wanted = append(wanted, pki.Change{PEM: new(c.PEM()), Status: &status})
 	}
-	_, err := w.Add(ctx, admin("acme"), wanted...)
+	_, err := w.Add(w.Context(), admin("acme"), consent, wanted...)
 	return err
 }
 
@@ -59,7 +58,7 @@ func TestDisablingSparesNoLowerCAInSilence(t *testing.T) {
 	f := newFamily(t, day, day, day)
 	lowest := pkitest.NewCA("Lowest", f.middle)
 	f.trust("acme", lowest)
-	f.must(f.addBundle(t.Context(), pki.Disabled, pkitest.NewCA("Staged", nil)))
+	f.must(f.addBundle(nil, pki.Disabled, pkitest.NewCA("Staged", nil)))
 	f.wantEffect(f.update("acme", f.root, disable), pki.UnknownIssuerEffect, "Lowest")
 	f.want(atServer, chain(f.root.Issue("a")), "in as a")
 
@@ -78,7 +77,7 @@ func TestASparedCAStillRejectsAChainThatLeadsToTheRevokedRoot(t *testing.T) {
 	f.trust("acme", lowest, foreign)
 	whole := chain(lowest.Issue("a"), lowest, f.middle)
 	d := f.connect(atServer, whole)
-	f.must(f.RevokeFile(api.WithConfirmed(t.Context(), pki.UnknownIssuerEffect), admin("acme"), f.root.Raw))
+	f.must(f.RevokeFile(t.Context(), admin("acme"), f.root.Raw, pki.UnknownIssuerEffect))
 	d.want("a", "closed: "+endpoint.WhyRevoked)
 	f.want(atServer, whole, "revoked for acme")
 
@@ -127,13 +126,13 @@ func TestARevocationOutlastsTheRemovalOfTheCA(t *testing.T) {
 
 	region := pkitest.NewCA("Region", f.root)
 	plant := pkitest.NewCA("Plant", region)
-	f.wantEffect(f.addBundle(t.Context(), pki.Enabled, plant), pki.UnknownIssuerEffect, "Plant")
-	f.must(f.addBundle(t.Context(), pki.Enabled, plant, region))
+	f.wantEffect(f.addBundle(nil, pki.Enabled, plant), pki.UnknownIssuerEffect, "Plant")
+	f.must(f.addBundle(nil, pki.Enabled, plant, region))
 	f.remove(region)
 	f.want(atServer, chain(plant.Issue("a")), "revoked for acme")
 
 	dormant := pkitest.NewCA("Dormant", pkitest.NewCA("Unseen", f.root))
-	f.must(f.addBundle(t.Context(), pki.Disabled, dormant))
+	f.must(f.addBundle(nil, pki.Disabled, dormant))
 	f.wantEffect(f.update("acme", dormant, pki.Change{Status: new(pki.Enabled)}), pki.UnknownIssuerEffect, "Dormant")
 
 	namesake := pkitest.NewCA("Root", nil)
@@ -160,7 +159,7 @@ func TestARemovedRevokedCAReturnsOnlyByConfirmation(t *testing.T) {
 	f.remove(f.root)
 
 	renewed := renew(f.root)
-	f.wantEffect(f.addBundle(t.Context(), pki.Enabled, renewed), pki.ReadmitEffect, "Root")
-	f.must(f.addBundle(api.WithConfirmed(t.Context(), pki.ReadmitEffect), pki.Enabled, renewed))
+	f.wantEffect(f.addBundle(nil, pki.Enabled, renewed), pki.ReadmitEffect, "Root")
+	f.must(f.addBundle(api.Consent{pki.ReadmitEffect}, pki.Enabled, renewed))
 	f.want(atServer, chain(f.leaf), "in as a")
 }

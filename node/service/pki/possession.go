@@ -36,8 +36,8 @@ func (r *record) markProven(now time.Time) {
 
 // RenewCode generates a new verification code for the proof of possession of a trusted certificate, and
 // returns the updated certificate.
-func (s *Service) RenewCode(ctx context.Context, by *access.Principal, fingerprint string) (Certificate, error) {
-	return s.change(ctx, by, fingerprint, func(r *record, _ *x509.Certificate) error {
+func (s *Service) RenewCode(ctx context.Context, by *access.Principal, fingerprint string, consent ...string) (Certificate, error) {
+	return s.change(ctx, by, fingerprint, consent, func(r *record, _ *x509.Certificate) error {
 		r.renewCode(time.Now())
 		return nil
 	})
@@ -46,8 +46,8 @@ func (s *Service) RenewCode(ctx context.Context, by *access.Principal, fingerpri
 // Prove checks a proof of possession for a trusted certificate, and marks the certificate as proven.
 // signedCode is the base64 signature of the current verification code, made with the certificate's
 // private key.
-func (s *Service) Prove(ctx context.Context, by *access.Principal, fingerprint, signedCode string) (Certificate, error) {
-	return s.change(ctx, by, fingerprint, func(r *record, c *x509.Certificate) error {
+func (s *Service) Prove(ctx context.Context, by *access.Principal, fingerprint, signedCode string, consent ...string) (Certificate, error) {
+	return s.change(ctx, by, fingerprint, consent, func(r *record, c *x509.Certificate) error {
 		signature, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(signedCode), ""))
 		switch {
 		case err != nil || len(signature) == 0:
@@ -67,11 +67,11 @@ func (s *Service) Prove(ctx context.Context, by *access.Principal, fingerprint, 
 
 // Approve marks a trusted certificate as proven without a signature. It allows a platform administrator
 // to vouch for a tenant that does not have the CA's private key.
-func (s *Service) Approve(ctx context.Context, by *access.Principal, fingerprint string) (Certificate, error) {
+func (s *Service) Approve(ctx context.Context, by *access.Principal, fingerprint string, consent ...string) (Certificate, error) {
 	if err := by.Must(access.PlatformAdmin); err != nil {
 		return Certificate{}, err
 	}
-	return s.change(ctx, by, fingerprint, func(r *record, _ *x509.Certificate) error {
+	return s.change(ctx, by, fingerprint, consent, func(r *record, _ *x509.Certificate) error {
 		r.markProven(time.Now())
 		return nil
 	})

@@ -125,7 +125,7 @@ func TestARenewedCAKeepsItsProofAndRegistration(t *testing.T) {
 			w.want(atServer, chain(old.Issue("new")), "in as new")
 
 			w.must(w.prove("evil", old, old))
-			_, err := w.Add(t.Context(), admin("evil"), pki.Change{PEM: new(renewed.PEM()), Status: new(pki.Enabled), AutoRegistration: new(true)})
+			_, err := w.Add(t.Context(), admin("evil"), nil, pki.Change{PEM: new(renewed.PEM()), Status: new(pki.Enabled), AutoRegistration: new(true)})
 			if !errors.Is(err, api.ErrConflict) {
 				t.Errorf("a renewal registers for a second tenant: %v", err)
 			}

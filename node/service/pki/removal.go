@@ -1,7 +1,6 @@
 package pki
 
 import (
-	"context"
 	"crypto/x509"
 	"fmt"
 	"slices"
@@ -17,7 +16,7 @@ import (
 const ReadmitEffect = "readmit-devices"
 
 // confirmRemoval asks for consent if devices are locked out only for as long as a certificate is among the trusted ones.
-func (t *tenantTrust) confirmRemoval(ctx context.Context, removed *authority, edits []system.Edit, now time.Time) error {
+func (t *tenantTrust) confirmRemoval(consent api.Consent, removed *authority, edits []system.Edit, now time.Time) error {
 	after, err := t.after(edits, t.revoked)
 	if err != nil {
 		return err
@@ -48,7 +47,7 @@ func (t *tenantTrust) confirmRemoval(ctx context.Context, removed *authority, ed
 	if len(sentences) == 0 {
 		return nil
 	}
-	return api.RequireConfirmation(ctx, platform.Effect{
+	return consent.Require(platform.Effect{
 		Code: ReadmitEffect, Counts: map[string]int64{"authorities": int64(len(freed) + len(unknown))},
 		Message: strings.Join(sentences, " ") + " To keep the devices out, first revoke each CA whose devices are concerned.",
 	})

@@ -31,7 +31,7 @@ func TestARemovalLetsNoDeviceInUnlessConfirmed(t *testing.T) {
 				if len(effects) != 1 || effects[0].Code != pki.ReadmitEffect {
 					t.Fatalf("the removal gives %v", err)
 				}
-				f.must(f.Remove(api.WithConfirmed(t.Context(), pki.ReadmitEffect), admin("acme"), removed))
+				f.must(f.Remove(t.Context(), admin("acme"), removed, pki.ReadmitEffect))
 				f.want(atServer, chain(f.leaf, f.middle), "in as a")
 			})
 		})

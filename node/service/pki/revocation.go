@@ -163,10 +163,10 @@ func (s *Service) Revocations(tenant string) (list []Revocation, err error) {
 }
 
 // Revoke permanently revokes the listed serial numbers for all CAs of the caller's tenant.
-func (s *Service) Revoke(ctx context.Context, by *access.Principal, list []Revocation) error {
+func (s *Service) Revoke(ctx context.Context, by *access.Principal, list []Revocation, consent ...string) error {
 	entries, err := entriesOfSerials(list)
 	if err == nil {
-		_, err = s.revoke(ctx, by, revocationRequest{entries: entries})
+		_, err = s.revoke(ctx, by, revocationRequest{entries: entries}, consent)
 	}
 	return err
 }

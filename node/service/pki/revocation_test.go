@@ -134,7 +134,7 @@ func TestCertificateAndListOfVersion1(t *testing.T) {
 		w.must(err)
 		return file
 	}
-	_, err := w.Add(t.Context(), admin("acme"), pki.Change{PEM: new("text\r\n" + string(read("ca.pem"))), Status: new(pki.Enabled)})
+	_, err := w.Add(t.Context(), admin("acme"), nil, pki.Change{PEM: new("text\r\n" + string(read("ca.pem"))), Status: new(pki.Enabled)})
 	w.must(err)
 	device, err := pemfile.Certificates(read("device-v1.pem"))
 	if w.must(err); device[0].Version != 1 {
@@ -176,7 +176,7 @@ func TestWhatCannotBeTrusted(t *testing.T) {
 		root.Issue("a").PEM(): "Upload the certificate of its issuer", root.PEM() + pkitest.NewCA("Below", root).PEM(): "bulk",
 		root.KeyPEM(): "private key", root.PEM()[:200]: "END", root.PEM(): "8 certificates with the subject",
 	} {
-		if _, err := w.Add(t.Context(), admin("acme"), pki.Change{PEM: &text, Status: new(pki.Enabled)}); err == nil || !strings.Contains(err.Error(), cause) {
+		if _, err := w.Add(t.Context(), admin("acme"), nil, pki.Change{PEM: &text, Status: new(pki.Enabled)}); err == nil || !strings.Contains(err.Error(), cause) {
 			t.Errorf("%v, want %q", err, cause)
 		}
 	}
@@ -199,7 +199,7 @@ func FuzzRevocationFile(f *testing.F) {
 }
 
 // RevokeFile is RevokeAndCount without the count.
-func (w *world) RevokeFile(ctx context.Context, by *access.Principal, file []byte) error {
-	_, err := w.RevokeAndCount(ctx, by, file)
+func (w *world) RevokeFile(ctx context.Context, by *access.Principal, file []byte, consent ...string) error {
+	_, err := w.RevokeAndCount(ctx, by, file, consent...)
 	return err
 }

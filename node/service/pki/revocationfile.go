@@ -38,7 +38,7 @@ var certificateIssuer = asn1.ObjectIdentifier{2, 5, 29, 29}
 //   - X.509 revocation lists and certificates, each signed by a trusted CA or by an intermediate CA
 //     that is also in the file
 //   - Cumulocity IoT's CSV format, with a serial number in hex and an optional date on each line
-func (s *Service) RevokeAndCount(ctx context.Context, by *access.Principal, file []byte) (RevocationCount, error) {
+func (s *Service) RevokeAndCount(ctx context.Context, by *access.Principal, file []byte, consent ...string) (RevocationCount, error) {
 	current, err := s.current()
 	if err != nil {
 		return RevocationCount{}, err
@@ -47,7 +47,7 @@ func (s *Service) RevokeAndCount(ctx context.Context, by *access.Principal, file
 	if err != nil {
 		return RevocationCount{}, err
 	}
-	return s.revoke(ctx, by, r)
+	return s.revoke(ctx, by, r, consent)
 }
 
 // requestOfFile detects the format of an uploaded revocation file, and returns what the file revokes.

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
 )
@@ -82,7 +83,7 @@ type revocationRequest struct {
 }
 
 // revoke stores the revocations of a request, once the sender has confirmed any CAs that they might wrongly spare.
-func (s *Service) revoke(ctx context.Context, by *access.Principal, r revocationRequest) (RevocationCount, error) {
+func (s *Service) revoke(ctx context.Context, by *access.Principal, r revocationRequest, consent api.Consent) (RevocationCount, error) {
 	current, err := s.current()
 	if err != nil {
 		return RevocationCount{}, err
@@ -94,7 +95,7 @@ func (s *Service) revoke(ctx context.Context, by *access.Principal, r revocation
 			edits = append(edits, t.editsRemembering(c)...)
 		}
 	}
-	err = t.confirmRevocation(ctx, r.entries, edits)
+	err = t.confirmRevocation(consent, r.entries, edits)
 	if err != nil {
 		return RevocationCount{}, err
 	}

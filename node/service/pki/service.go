@@ -135,7 +135,7 @@ func (s *Service) lookUp(tenant, fingerprint string) (*snapshot, *authority, err
 
 // Add atomically adds trusted certificates to the caller's tenant, and returns them. If any certificate
 // is rejected, none is added.
-func (s *Service) Add(ctx context.Context, by *access.Principal, wanted ...Change) (added []Certificate, err error) {
+func (s *Service) Add(ctx context.Context, by *access.Principal, consent api.Consent, wanted ...Change) (added []Certificate, err error) {
 	current, err := s.current()
 	if err != nil {
 		return nil, err
@@ -164,7 +164,7 @@ func (s *Service) Add(ctx context.Context, by *access.Principal, wanted ...Chang
 		edits = append(edits, certificateKind.Creating(Fingerprint(c), a.record))
 	}
 	certificates := all[len(t.certificates):]
-	err = s.admit(ctx, by, t, append(edits, t.editsForgetting(certificates)...))
+	err = s.admit(ctx, by, t, append(edits, t.editsForgetting(certificates)...), consent)
 	if err != nil {
 		return nil, err
 	}
@@ -251,8 +251,8 @@ func (r *record) apply(w Change) error {
 
 // Update changes the name, status or auto-registration setting of a trusted certificate, and returns
 // the updated certificate.
-func (s *Service) Update(ctx context.Context, by *access.Principal, fingerprint string, w Change) (Certificate, error) {
-	return s.change(ctx, by, fingerprint, func(r *record, c *x509.Certificate) error {
+func (s *Service) Update(ctx context.Context, by *access.Principal, fingerprint string, w Change, consent ...string) (Certificate, error) {
+	return s.change(ctx, by, fingerprint, consent, func(r *record, c *x509.Certificate) error {
 		if w.PEM != nil {
 			if same, err := parseCA(*w.PEM); err != nil || !same.Equal(c) {
 				return unprocessable("certInPemFormat cannot be changed. Add the new certificate, and then remove this certificate.")
@@ -265,7 +265,7 @@ func (s *Service) Update(ctx context.Context, by *access.Principal, fingerprint 
 // change updates a trusted certificate: it calls the function edit on a copy of the certificate's record,
 // stores the result, and returns the updated certificate. It rejects a change that would let two tenants
 // register devices automatically with the same CA.
-func (s *Service) change(ctx context.Context, by *access.Principal, fingerprint string, edit func(*record, *x509.Certificate) error) (Certificate, error) {
+func (s *Service) change(ctx context.Context, by *access.Principal, fingerprint string, consent api.Consent, edit func(*record, *x509.Certificate) error) (Certificate, error) {
 	current, a, err := s.lookUp(by.Tenant, fingerprint)
 	if err != nil {
 		return Certificate{}, err
@@ -278,7 +278,7 @@ func (s *Service) change(ctx context.Context, by *access.Principal, fingerprint 
 	if err != nil {
 		return Certificate{}, err
 	}
-	err = s.admit(ctx, by, current.tenant(by.Tenant), edits)
+	err = s.admit(ctx, by, current.tenant(by.Tenant), edits, consent)
 	if err != nil {
 		return Certificate{}, err
 	}
@@ -286,8 +286,8 @@ func (s *Service) change(ctx context.Context, by *access.Principal, fingerprint 
 }
 
 // admit commits edits that add or change trusted certificates, once the sender has confirmed any harmful effect.
-func (s *Service) admit(ctx context.Context, by *access.Principal, t *tenantTrust, edits []system.Edit) error {
-	err := t.confirmChange(ctx, edits)
+func (s *Service) admit(ctx context.Context, by *access.Principal, t *tenantTrust, edits []system.Edit, consent api.Consent) error {
+	err := t.confirmChange(consent, edits)
 	if err != nil {
 		return err
 	}
@@ -297,7 +297,7 @@ func (s *Service) admit(ctx context.Context, by *access.Principal, t *tenantTrus
 // Remove deletes a trusted certificate. DTLS sessions that depend on it end, but trusted CAs issued by
 // it remain, so a removal that would let devices in needs a confirmation. A revoked CA is remembered, and
 // keeps the CAs below it revoked. If the certificate is the tenant's own CA, the CA's private key is deleted too.
-func (s *Service) Remove(ctx context.Context, by *access.Principal, fingerprint string) error {
+func (s *Service) Remove(ctx context.Context, by *access.Principal, fingerprint string, consent ...string) error {
 	current, a, err := s.lookUp(by.Tenant, fingerprint)
 	if err != nil {
 		return err
@@ -307,7 +307,7 @@ func (s *Service) Remove(ctx context.Context, by *access.Principal, fingerprint 
 	if a.revoked && len(t.certificatesOf(a.identity)) == 1 {
 		edits = append(edits, t.editsRemembering(a.cert)...)
 	}
-	err = t.confirmRemoval(ctx, a, edits, time.Now())
+	err = t.confirmRemoval(consent, a, edits, time.Now())
 	if err != nil {
 		return err
 	}

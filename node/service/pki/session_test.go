@@ -269,7 +269,7 @@ func TestARenewalUndoesNothingInSilence(t *testing.T) {
 	}
 	w.must(w.Remove(t.Context(), admin("acme"), fingerprint(renewed)))
 	w.must(w.RevokeFile(t.Context(), admin("acme"), old.Raw))
-	if _, err := w.Add(t.Context(), admin("acme"), pki.Change{PEM: new(renewed.PEM()), Status: new(pki.Enabled)}); err == nil || !strings.Contains(err.Error(), "revoked") {
+	if _, err := w.Add(t.Context(), admin("acme"), nil, pki.Change{PEM: new(renewed.PEM()), Status: new(pki.Enabled)}); err == nil || !strings.Contains(err.Error(), "revoked") {
 		t.Errorf("renewing a revoked CA: %v", err)
 	}
 }

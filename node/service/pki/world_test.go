@@ -149,7 +149,7 @@ func fingerprint(c *pair) string { return pki.Fingerprint(c.Certificate) }
 func (w *world) trust(tenant string, authorities ...*pair) {
 	w.Helper()
 	for _, c := range authorities {
-		_, err := w.Add(w.Context(), admin(tenant), pki.Change{PEM: new(c.PEM()), Status: new(pki.Enabled)})
+		_, err := w.Add(w.Context(), admin(tenant), nil, pki.Change{PEM: new(c.PEM()), Status: new(pki.Enabled)})
 		w.must(err)
 	}
 }

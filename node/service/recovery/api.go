@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/human"
+	"dormouse/node/api"
 )
 
 // The paths of the two routes, and the media type of the history.
@@ -51,7 +52,8 @@ type Request struct {
 	WithoutUnverifiedKeys bool `json:"withoutUnverifiedKeys,omitempty"`
 	FillsExisting         bool `json:"existing,omitempty"` // history follows also for the devices that exist
 
-	IsOtherTenant bool `json:"-"` // the route derives it from TenantCreated; see Result
+	IsOtherTenant bool        `json:"-"` // the route derives it from TenantCreated; see Result
+	Consent       api.Consent `json:"-"` // the route takes it from the header
 }
 
 // Device is a device from a backup. It has Records if it is an LwM2M device, and otherwise Object.

@@ -58,8 +58,7 @@ type recoverer struct {
 }
 
 // Recover brings devices back from a backup, with their groups, relations and external IDs. They stay unfinished until
-// FinishRecovery is called, and repeating the call completes only such devices. The context must confirm the effects of
-// the request.
+// FinishRecovery is called, and repeating the call completes only such devices. The request needs consent to its effects.
 func (s *Service) Recover(ctx context.Context, request *Request) (Result, error) {
 	r := &recoverer{Service: s, request: request, byID: map[ids.Object]*returningDevice{}}
 	r.result.IsOtherTenant = request.IsOtherTenant
@@ -75,7 +74,7 @@ func (s *Service) Recover(ctx context.Context, request *Request) (Result, error)
 	}
 	var summary Summary
 	summary.Include(&r.result)
-	err = api.RequireConfirmation(ctx, summary.Effects(request.WithoutUnverifiedKeys, request.FillsExisting)...)
+	err = request.Consent.Require(summary.Effects(request.WithoutUnverifiedKeys, request.FillsExisting)...)
 	if err == nil {
 		err = r.inheritPasts(ctx)
 	}
@@ -287,7 +286,7 @@ func (r *recoverer) createFamily(ctx context.Context, head ids.Object, family []
 	switch {
 	case r.request.WithoutUnverifiedKeys:
 		a.Unverified = endpoint.WithholdUnverified
-	case api.IsConfirmed(ctx, ConfirmUnverifiedKeys):
+	case r.request.Consent.Covers(ConfirmUnverifiedKeys):
 		a.Unverified = endpoint.RestoreUnverified
 	}
 	for _, d := range family {

@@ -72,8 +72,8 @@ func addRefusal(notes *[]string, what string, err error) error {
 }
 
 // ensureLink makes a relation, which may be given from either end, unless it exists.
-func (s *Service) ensureLink(ctx context.Context, l groups.Link) error {
-	v := s.read()
+func (r *recoverer) ensureLink(ctx context.Context, l groups.Link) error {
+	v := r.read()
 	exists, err := v.Exists(l.Other)
 	if err != nil || !exists {
 		return err
@@ -85,7 +85,7 @@ func (s *Service) ensureLink(ctx context.Context, l groups.Link) error {
 	if err != nil || stamp != 0 {
 		return err
 	}
-	return s.inventory().AddChild(ctx, l.Other, l.Relation.Reverse(), l.Object)
+	return r.inventory().AddChild(ctx, l.Other, l.Relation.Reverse(), l.Object, r.request.Consent...)
 }
 
 // groupRecoverer finds or creates the groups of one request.

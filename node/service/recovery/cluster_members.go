@@ -45,7 +45,7 @@ func (r *recoverer) planMembers(ctx context.Context, planned *groupRecoverer) er
 		}
 	}
 	r.result.Members = int64(len(r.rejoining))
-	if len(r.rejoining) == 0 || !r.request.DryRun && api.IsConfirmed(ctx, api.ExpireData) {
+	if len(r.rejoining) == 0 {
 		return nil
 	}
 	loss, err := r.inventory().FirstLoss(ctx, links...)
@@ -170,5 +170,5 @@ func (r *recoverer) addMembers(ctx context.Context, group ids.Object, name strin
 		defer mu.Unlock()
 		r.result.Members--
 		return addRefusal(&r.result.Notes, fmt.Sprintf("The member %q did not rejoin the group %q.", r.rejoining[member], name), err)
-	})
+	}, r.request.Consent...)
 }

@@ -33,9 +33,12 @@ func withoutSecurity(name string) provision.Device {
 func (w *world) keepBootstrapOpen() { w.permit(keyring.PlainAlways) }
 
 func (w *world) permit(p keyring.PlainPermission) {
-	_, err := w.Fleet.Keys().PermitPlainBootstrap(w.confirming("plain-bootstrap"), credentials.Permit{
+	_, permit, err := w.Fleet.Keys().PlanPermit(w.t.Context(), credentials.Permit{
 		RotationPage: credentials.RotationPage{RotationSelection: credentials.RotationSelection{Endpoint: "m"}}, Allow: p,
 	})
+	if err == nil {
+		_, err = permit(api.Consent{keyring.PlainEffectCode})
+	}
 	w.step(err)
 }
 
@@ -268,7 +271,7 @@ func TestRecoveryNeedsAConfirmationAndAnOwnBackup(t *testing.T) {
 		w.expectRefusal(recovery.ConfirmRecovery)
 
 		j := w.job()
-		j.Cluster = w.Recovery.In("other")
+		j.Cluster = consenting{w.Recovery.In("other")}
 		_, err := j.Preview(w.t.Context(), all)
 		w.equal("another tenant is refused", errors.Is(err, api.ErrUnprocessable), true)
 

@@ -130,11 +130,21 @@ func (w *world) backUp() {
 }
 
 func (w *world) job() *recovery.Job {
-	return &recovery.Job{Source: w.backup, Cluster: w.Recovery}
+	return &recovery.Job{Source: w.backup, Cluster: consenting{w.Recovery}}
 }
 
 func (w *world) confirming(codes ...string) context.Context {
-	return api.WithConfirmed(w.t.Context(), append(codes, recovery.ConfirmRecovery)...)
+	return context.WithValue(w.t.Context(), consentKey{}, append(codes, recovery.ConfirmRecovery))
+}
+
+type consentKey struct{}
+
+// consenting stands for the API's client and route, which carry the codes of a context to the request.
+type consenting struct{ recovery.Cluster }
+
+func (c consenting) Recover(ctx context.Context, r *recovery.Request) (recovery.Result, error) {
+	r.Consent, _ = ctx.Value(consentKey{}).([]string)
+	return c.Cluster.Recover(ctx, r)
 }
 
 var all = recovery.Selection{IsAll: true}

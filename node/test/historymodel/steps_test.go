@@ -231,6 +231,14 @@ func (w *world) backUp() {
 	w.compare()
 }
 
+// consenting accepts the effects of every recovery.
+type consenting struct{ recovery.Cluster }
+
+func (c consenting) Recover(ctx context.Context, r *recovery.Request) (recovery.Result, error) {
+	r.Consent = api.Consent{recovery.ConfirmRecovery, recovery.ConfirmUnverifiedKeys}
+	return c.Cluster.Recover(ctx, r)
+}
+
 // recover recovers one device or all devices of a tenant from any earlier backup.
 func (w *world) recover() {
 	if len(w.backups) == 0 {
@@ -269,7 +277,7 @@ func (w *world) recover() {
 					Records: b.store, Time: b.time, Tenant: access.Stored(tenant),
 					Seal: env.Seal, Key: env.Key, Shards: env.Shards,
 				},
-				Cluster: w.node.Recovery.In(access.Stored(tenant)), FillsExisting: fills,
+				Cluster: consenting{w.node.Recovery.In(access.Stored(tenant))}, FillsExisting: fills,
 			}
 			preview, err := job.Preview(ctx, selection)
 			if err == nil && job.HasWork(preview) {

@@ -26,7 +26,6 @@ import (
 	"dormouse/internal/testkit/storetest"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
-	"dormouse/node/service/recovery"
 	"dormouse/node/service/telemetry"
 )
 
@@ -205,7 +204,7 @@ func (w *world) perform(r request) {
 	after.noteExpired()
 	ctx, cancel := context.WithCancel(w.node.ctx)
 	defer cancel()
-	ctx = api.WithConfirmed(ctx, api.EffectEraseData, recovery.ConfirmRecovery, recovery.ConfirmUnverifiedKeys)
+	ctx = api.WithConfirmed(ctx, api.EffectEraseData)
 	if w.oneIn(3) {
 		w.interrupt(ctx, cancel, r, after)
 		return

@@ -137,7 +137,11 @@ func (p keysPage) confirm(v *web.Visit, command string, c web.Confirmation) (web
 	}
 	c.Effect = subject + c.Effect
 	c.Back = web.Link{Name: "Keys", Address: p.Address("")}
-	c.Warnings = append(c.Warnings, p.Status.Warnings...)
+	for _, warning := range p.Status.Warnings {
+		if c.Plan == nil || !strings.Contains(strings.Join(c.Plan.Paragraphs, " "), warning) { // the plan has the doubts about the filter
+			c.Warnings = append(c.Warnings, warning)
+		}
+	}
 	if c.Count == 0 {
 		c.Obstacle = subject + noSuchKey
 	}
@@ -167,6 +171,10 @@ func showRotation(v *web.Visit) (web.View, error) {
 		c.Warnings = []string{"No key can be delivered to " + words.Count(lacking, "device") + " without bootstrap. " +
 			"You must install the new key on such a device yourself."}
 	}
+	plan, err := p.client(v).PreviewRotation(v.Context(), requestedRotation(v))
+	if err == nil && len(plan.Effects) > 0 { // after an error, the rotation itself asks or fails
+		c.Plan = web.ShowPlan(v, plan)
+	}
 	if p.Status.WithBootstrap == 0 {
 		return p.confirm(v, "rotate", c)
 	}
@@ -180,6 +188,10 @@ func showRotation(v *web.Visit) (web.View, error) {
 	return p.confirm(v, "rotate", c)
 }
 
+func requestedRotation(v *web.Visit) credentials.Rotation {
+	return credentials.Rotation{WithoutBackup: v.URL.Query().Has(withoutBackup)}
+}
+
 func rotateKeys(v *web.Visit) (string, error) {
 	p, err := loadKeys(v)
 	if err != nil {
@@ -189,7 +201,7 @@ func rotateKeys(v *web.Visit) (string, error) {
 		return "", web.InvalidInput(noSuchKey)
 	}
 	c := p.client(v)
-	outcome, err := c.Rotate(v.Context(), credentials.Rotation{WithoutBackup: v.URL.Query().Has(withoutBackup)})
+	outcome, err := c.Rotate(v.Context(), requestedRotation(v))
 	if err != nil {
 		return "", interruption(c, outcome, err)
 	}
