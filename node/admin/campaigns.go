@@ -371,14 +371,19 @@ func (h campaignHandlers) start(w http.ResponseWriter, r *http.Request) (answer,
 		return answer{}, err
 	}
 	var review coverage.FilterResult
+	var deleted []platform.Effect
 	if draft.State == rollout.Draft {
 		review = h.reviewFilters(r, &draft.Plan)
+		deleted, err = h.site.in(r).Packages().ReviewInstallation(draft.Plan.Operation())
+	}
+	if err != nil {
+		return answer{}, err
 	}
 	var doubts []platform.Effect
 	if !onlyReads(draft.Plan.Prototype) {
 		doubts = review.Effects()
 	}
-	plan := api.Plan{Effects: doubts, Notices: review.Warnings}
+	plan := api.Plan{Effects: append(doubts, deleted...), Notices: review.Warnings}
 	plan.Versions = map[string]string{"campaign": string(platform.Encode([]any{draft.Plan, draft.Exclusions}))}
 	return plannedWithWarnings(plan, func(api.Consent) (answer, error) {
 		c, err := h.of(r).Start(r.Context(), callerOf(r), draft.ID)

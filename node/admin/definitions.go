@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/service/definitions"
 )
@@ -120,7 +121,10 @@ func (h definitionHandlers[C, V]) create(_ http.ResponseWriter, r *http.Request,
 	if err != nil {
 		return answer{}, err
 	}
-	plan, warnings := h.plan(r, &draft)
+	plan, warnings, err := h.plan(r, &draft)
+	if err != nil {
+		return answer{}, err
+	}
 	return planned(plan, func(api.Consent) (answer, error) {
 		made, err := draft.Save(r.Context(), warnings)
 		a, err := jsonAnswer("", made, err)
@@ -133,7 +137,10 @@ func (h definitionHandlers[C, V]) update(_ http.ResponseWriter, r *http.Request,
 	if err != nil {
 		return answer{}, err
 	}
-	plan, warnings := h.plan(r, &draft)
+	plan, warnings, err := h.plan(r, &draft)
+	if err != nil {
+		return answer{}, err
+	}
 	return planned(plan, func(api.Consent) (answer, error) {
 		changed, err := draft.Save(r.Context(), warnings)
 		return jsonAnswer("", changed, err)
@@ -142,7 +149,7 @@ func (h definitionHandlers[C, V]) update(_ http.ResponseWriter, r *http.Request,
 
 // plan returns the plan of a change, and the warnings for its response. A definition that sends operations needs the consent
 // of a bulk operation, even if its filter selects no device at present, because nobody can confirm its later runs.
-func (h definitionHandlers[C, V]) plan(r *http.Request, draft *definitions.Draft[V]) (plan api.Plan, warnings []string) {
+func (h definitionHandlers[C, V]) plan(r *http.Request, draft *definitions.Draft[V]) (plan api.Plan, warnings []string, err error) {
 	plan.Versions = map[string]string{h.kind.Noun + "/" + draft.Name: strconv.FormatUint(draft.Revision, 10)}
 	warnings = h.site.reviewSelector(r, h.kind.Name, draft.Name, draft.Selector)
 	switch {
@@ -153,11 +160,14 @@ func (h definitionHandlers[C, V]) plan(r *http.Request, draft *definitions.Draft
 		if !onlyReads(draft.Operation) {
 			plan.Effects = result.Effects()
 		}
+		var deleted []platform.Effect
+		deleted, err = h.site.in(r).Packages().ReviewInstallation(draft.Operation)
+		plan.Effects = append(plan.Effects, deleted...)
 		plan.Add(h.site.planHazards(r, &draft.Review))
 	case draft.Filter != "":
 		warnings = append(warnings, h.site.warnOfExclusions(r, draft.Filter)...)
 	}
-	return plan, warnings
+	return plan, warnings, err
 }
 
 func (h definitionHandlers[C, V]) remove(_ http.ResponseWriter, r *http.Request) (answer, error) {

@@ -41,17 +41,9 @@ func (unreadableObjects) Object(context.Context, ids.Object) (platform.ManagedOb
 	return platform.ManagedObject{}, api.Refuse(api.ErrBusy, "The shard has no leader.")
 }
 
-// losingData finds that every plan loses data.
-type losingData struct{ coverage.API }
-
-func (losingData) Confirm(ctx context.Context, _ *access.Principal, _ api.ConfigPlan) error {
-	return api.ConfirmConfigEffects(ctx, api.ConfigEffect{DataLoss: "the readings of the group's devices expire"})
-}
-
 func TestAFailedReadDoesNotSkipTheConfirmationOfADeletion(t *testing.T) {
 	w := newWorld(t, func(o *admin.Options) {
 		decorate(o, func(b api.Backend) api.Backend { return unreadableObjects{b} })
-		o.Coverage = losingData{}
 	})
-	w.want(409, "DELETE", platform.ObjectsPath+"/7", "")
+	w.want(503, "DELETE", platform.ObjectsPath+"/7", "")
 }

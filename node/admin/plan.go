@@ -102,7 +102,6 @@ func (c *pendingChange) settle(w http.ResponseWriter, r *http.Request, request a
 	if err != nil {
 		return answer{}, err
 	}
-	api.ExtendConfirmed(r.Context(), consent)
 	a, err := c.apply(consent)
 	if err == nil && !wasShown && !c.hasWarningsInBody && r.Header.Get(api.PreviewedHeader) == "" {
 		addWarningHeaders(w, c.plan.Notices)

@@ -116,7 +116,7 @@ func (s *site) serve(res resource, w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, r, res.area, err)
 		return
 	}
-	r, slot, err := s.takeSlot(res, w, withConfirmations(caller))
+	r, slot, err := s.takeSlot(res, w, caller)
 	defer slot.free()
 	if err != nil {
 		s.refuse(w, r, res.area, err)

@@ -105,11 +105,6 @@ func Discarding(n int, whose string) []platform.Effect {
 	return []platform.Effect{{Code: DiscardPayloads, Message: message, Counts: map[string]int64{"payloads": int64(n)}}}
 }
 
-// ConfirmConfigEffects returns an error if one of the effects deletes data, and the sender of the request has not confirmed that.
-func ConfirmConfigEffects(ctx context.Context, effects ...ConfigEffect) error {
-	return RequireConfirmation(ctx, Expiring(effects...)...)
-}
-
 // Expiring combines the losses of data among the effects into one harmful effect. The result is empty if there are none.
 func Expiring(effects ...ConfigEffect) []platform.Effect {
 	var losses []string

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -58,32 +57,3 @@ type unconfirmedError struct {
 }
 
 func (e *unconfirmedError) Unwrap() error { return e.error }
-
-type confirmedKey struct{}
-
-// WithConfirmed returns a context for a request whose sender has accepted the effects with the given codes.
-func WithConfirmed(ctx context.Context, codes ...string) context.Context {
-	return context.WithValue(ctx, confirmedKey{}, new(Consent(codes)))
-}
-
-// ExtendConfirmed replaces the codes in a context of [WithConfirmed] once a plan has been approved.
-func ExtendConfirmed(ctx context.Context, approved Consent) {
-	if consent, ok := ctx.Value(confirmedKey{}).(*Consent); ok {
-		*consent = approved
-	}
-}
-
-func consentIn(ctx context.Context) Consent {
-	if consent, ok := ctx.Value(confirmedKey{}).(*Consent); ok {
-		return *consent
-	}
-	return nil
-}
-
-// IsConfirmed is [Consent.Covers] for the consent in a context. New code takes a Consent as an argument.
-func IsConfirmed(ctx context.Context, code string) bool { return consentIn(ctx).Covers(code) }
-
-// RequireConfirmation is [Consent.Require] for the consent in a context. New code takes a Consent as an argument.
-func RequireConfirmation(ctx context.Context, effects ...platform.Effect) error {
-	return consentIn(ctx).Require(effects...)
-}

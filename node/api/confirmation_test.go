@@ -12,7 +12,7 @@ import (
 func TestConsentCoversOnlyItsOwnEffect(t *testing.T) {
 	effects := []platform.Effect{{Code: "a", Message: "A happens."}, {Code: "b", Message: "B happens."}}
 	for confirmed, want := range map[string]string{"": "a b", "a": "b", "b": "a", "c": "a b", "b a": ""} {
-		err := RequireConfirmation(WithConfirmed(t.Context(), strings.Fields(confirmed)...), effects...)
+		err := Consent(strings.Fields(confirmed)).Require(effects...)
 		var open []string
 		for _, effect := range UnconfirmedEffects(err) {
 			open = append(open, effect.Code)

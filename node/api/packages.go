@@ -23,6 +23,9 @@ type Packages interface {
 	// software packages.
 	SoftwarePackages(ctx context.Context, deviceType string) (FirmwarePackages, error)
 	SoftwarePackage(ctx context.Context, id ids.Object) (FirmwarePackage, error)
+	// ReviewInstallation returns an effect if an operation prototype installs a file that has been deleted from the repository. The
+	// server retains such an image, so a retry or a draft could otherwise install a release that has been withdrawn.
+	ReviewInstallation(prototype []byte) ([]platform.Effect, error)
 	// UpdatesUsing returns the updates that would still install the package, version or file with the given ID, and that
 	// can be stopped. The result is empty for any other managed object.
 	UpdatesUsing(ctx context.Context, id ids.Object) (OpenUpdates, error)

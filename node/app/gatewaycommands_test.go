@@ -67,7 +67,7 @@ func TestCommandsFindEndDevices(t *testing.T) {
 	}))
 	says(cli.Done, "prefix: none, it has left", "devices", "show", "urn:dev:yard:1")
 	says(cli.Done, `urn:dev:yard:1 was deleted.\n$`, "devices", "remove", "urn:dev:yard:1")
-	if _, told := run(cli.Failed, "", "devices", "remove", "yard"); !strings.Contains(told, "This concerns urn:dev:yard:0. To go ahead") {
+	if _, told := run(cli.Failed, "", "devices", "remove", "yard"); !strings.Contains(told, "This concerns yard/urn:dev:yard:0. To go ahead") {
 		t.Errorf("the deletion of a gateway without consent says %q", told)
 	}
 	says(cli.Done, "The same applies to its end device", "devices", "remove", "yard", "--confirm", "delete-devices")

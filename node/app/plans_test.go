@@ -20,8 +20,12 @@ import (
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
+	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/service/credentials"
+	"dormouse/node/service/dataout/mail"
+	"dormouse/node/service/dataout/subscriptions"
 	"dormouse/node/service/historyimport"
+	"dormouse/node/service/schedules"
 )
 
 // plannedRequest is a request whose plan becomes outdated before it is confirmed.
@@ -30,7 +34,7 @@ type plannedRequest struct {
 	header             []string
 
 	outdate func() // changes the targets, or a definition that the request uses
-	watch   string // a path whose response shows whether the request has been carried out
+	watch   string // a path whose response shows whether the request has been carried out; the default is the audit log
 }
 
 // planWorld is a node with the meter a, which has a reading, in the group Street.
@@ -59,8 +63,9 @@ var readingTime = time.Now().Truncate(time.Hour).AddDate(0, 0, -5)
 
 // meter adds a device with a reading to the group Street.
 func (w *planWorld) meter(name string) string {
-	w.cli("devices add " + name + " securityMode=NO_SEC path=Street")
+	w.cli("devices add " + name + " securityMode=NO_SEC")
 	id := w.awaitDevice(name)
+	w.post(objectPath(w.street)+"/childAssets", `{"managedObject":{"id":%q}}`, id)
 	w.postReading(id, readingTime, 1)
 	return id
 }
@@ -97,6 +102,35 @@ func (w *planWorld) decoding(method, path, body string, header ...string) planne
 	return plannedRequest{method: method, path: path, body: body, header: header, watch: api.DecodersPath,
 		outdate: func() { w.do("PUT", tankPath, `{"keepDays":30}`) }}
 }
+
+// edited returns a request that uses the definition at a path, which somebody else changes with the given body.
+func (w *planWorld) edited(definition, change, method, suffix, body string) plannedRequest {
+	return plannedRequest{method: method, path: definition + suffix, body: body, outdate: func() { w.do("PUT", definition, change) }}
+}
+
+func (w *planWorld) schedule() (path string) {
+	w.post(schedules.Path, `{"name":"night","command":"read /3/0/9","filter":"*","cron":"@yearly"}`)
+	return schedules.Path + "/night"
+}
+
+// subscribed returns a request for a subscription that is edited, and gets a waiting message.
+func (w *planWorld) subscribed(method, suffix, body string) plannedRequest {
+	w.post(subscriptions.Path, `{"name":"all","kinds":["measurements"],"paused":true,"target":{"type":"webhook","url":"http://127.0.0.1:1/"}}`)
+	return plannedRequest{method: method, path: subscriptions.Path + "/all" + suffix, body: body, outdate: func() {
+		w.do("PUT", subscriptions.Path+"/all", `{"kinds":["measurements","alarms"]}`)
+		w.addB()
+	}}
+}
+
+func (w *planWorld) draft() (path string) {
+	return rollout.Path + "/" + w.post(rollout.Path, `{"targets":{"filter":"*"},`+rebootPrototype+`}`)
+}
+
+const (
+	toReboot = `{"command":"exec /3/0/4"}`
+	// sparingB is a filter that is doubtful until the meter b exists.
+	sparingB = `"filter":"-endpoint:b"`
+)
 
 const objectCount = platform.ObjectsPath + "/count"
 
@@ -170,6 +204,73 @@ var planCases = map[string]func(*planWorld) plannedRequest{
 		return plannedRequest{method: "POST", path: historyimport.Path + "?replace=true&type=c8y_Temperature", body: file,
 			header: []string{"Content-Type", "text/csv"}, outdate: w.addB, watch: platform.MeasurementsPath}
 	},
+	"eraseDevice": func(w *planWorld) plannedRequest {
+		return plannedRequest{method: "POST", path: erasurePath("a"), body: `{"includeReplaced":true,"until":"` + stampOf(daysAgo(1)) + `"}`,
+			watch: platform.MeasurementsPath, outdate: func() {
+				w.addB()
+				w.cli("devices replace b a --confirm overwrite-details,drop-consumption")
+			}}
+	},
+	"repeatErasures": func(w *planWorld) plannedRequest {
+		const erasure = `{"tenant":"management","endpoint":%q,"source":%q,"until":%q}`
+		until := stampOf(daysAgo(1))
+		body := fmt.Sprintf(`{"erasures":[`+erasure+","+erasure+"]}", "a", w.a, until, "b", w.meter("b"), until)
+		return plannedRequest{method: "POST", path: api.ErasuresPath, body: body, watch: platform.MeasurementsPath + "?source=" + w.a,
+			outdate: func() { w.cli("devices erase b --confirm erase-data --until " + until) }}
+	},
+	"replaceDevice": func(w *planWorld) plannedRequest {
+		w.cli("devices add spare securityMode=NO_SEC")
+		path := platform.DeviceAddress(w.a, "replacement")
+		return plannedRequest{method: "PUT", path: path, body: `{"device":"spare"}`, watch: path,
+			outdate: func() { w.postReading(w.awaitDevice("spare"), readingTime, 1) }}
+	},
+	"deleteTenant": func(w *planWorld) plannedRequest {
+		w.cli("tenants add t2")
+		return plannedRequest{method: "DELETE", path: platform.TenantsPath + "/t2", watch: platform.TenantsPath, outdate: func() {
+			w.cli("tenants remove t2")
+			w.cli("tenants add t2")
+		}}
+	},
+	"deleteSubscription": func(w *planWorld) plannedRequest { return w.subscribed("DELETE", "", "") },
+	"rewindSubscription": func(w *planWorld) plannedRequest {
+		return w.subscribed("POST", "/rewind", `{"time":"`+stampOf(daysAgo(1))+`"}`)
+	},
+	"createBulkOperation": func(w *planWorld) plannedRequest {
+		return plannedRequest{method: "POST", path: platform.BulkOperationsPath, body: "{" + sparingB + "," + rebootPrototype + "}", outdate: w.addB}
+	},
+	"updateBulkOperation": func(w *planWorld) plannedRequest {
+		id := w.post(platform.BulkOperationsPath, `{%s,"startDate":%q,"operationPrototype":{"c8y_Command":{"text":"read /3/0"}}}`, sparingB, stampOf(daysAgo(-1)))
+		return plannedRequest{method: "PUT", path: platform.BulkOperationsPath + "/" + id, body: "{" + rebootPrototype + "}", outdate: w.addB}
+	},
+	"startCampaign": func(w *planWorld) plannedRequest {
+		return w.edited(w.draft(), `{"targets":{"filter":"endpoint:a"}}`, "POST", "/start", "{}")
+	},
+	"excludeFromCampaign": func(w *planWorld) plannedRequest {
+		b := w.meter("b")
+		c := w.meter("c")
+		campaign := w.draft()
+		w.do("POST", campaign+"/start", "{}")
+		r := plannedRequest{method: "POST", path: campaign + "/exclude", body: `{"filter":"endpoint:a"}`,
+			outdate: func() { w.post(campaign+"/exclude", `{"devices":[%q,%q]}`, b, c) }}
+		check(w.t, apptest.Eventually(func() error { // the campaign selects its devices in the background
+			if _, plan := w.send(r, platform.PreviewHeader, "true"); !strings.Contains(plan.Summary, "1 of 3") {
+				return fmt.Errorf("the plan is %+v", plan)
+			}
+			return nil
+		}))
+		return r
+	},
+	"createSchedule": func(w *planWorld) plannedRequest {
+		return plannedRequest{method: "POST", path: schedules.Path, body: `{"name":"night","command":"exec /3/0/4","cron":"@yearly",` + sparingB + "}", outdate: w.addB}
+	},
+	"updateSchedule": func(w *planWorld) plannedRequest {
+		return w.edited(w.schedule(), toReboot, "PUT", "", `{"cron":"@monthly"}`)
+	},
+	"runSchedule": func(w *planWorld) plannedRequest { return w.edited(w.schedule(), toReboot, "POST", "/runs", "") },
+	"updateReport": func(w *planWorld) plannedRequest {
+		w.post(mail.ReportsPath, `{"name":"use","type":"consumption","query":"series=W.use&unit=l&kind=total","every":"day","format":"csv","to":["a@example.com"],"paused":true}`)
+		return w.edited(mail.ReportsPath+"/use", `{"to":["b@example.com"]}`, "PUT", "", `{"every":"month"}`)
+	},
 	"rotateKeys": func(w *planWorld) plannedRequest { return w.rekeying(credentials.RotatePath, `{"filter":"*"}`) },
 	"rotateCredentials": func(w *planWorld) plannedRequest {
 		return w.rekeying(platform.CredentialsPath+"/rotate?fragmentType=lwm2mEndpoint", "")
@@ -190,7 +291,7 @@ func (w *planWorld) send(r plannedRequest, header, value string) (reply apptest.
 }
 
 func (w *planWorld) state(r plannedRequest) string {
-	reply := must[apptest.Reply](w.t)(w.api.Do("GET", r.watch, "", r.header...))
+	reply := must[apptest.Reply](w.t)(w.api.Do("GET", cmp.Or(r.watch, "/audit/auditRecords?pageSize=2000"), "", r.header...))
 	return fmt.Sprint(reply.Status, " ", string(reply.Body))
 }
 

@@ -89,6 +89,8 @@ func (noPackages) SoftwarePackage(context.Context, ids.Object) (none api.Firmwar
 	return none, ErrDenied
 }
 
+func (noPackages) ReviewInstallation([]byte) ([]platform.Effect, error) { return nil, ErrDenied }
+
 func (noPackages) UpdatesUsing(context.Context, ids.Object) (none api.OpenUpdates, err error) {
 	return none, ErrDenied
 }

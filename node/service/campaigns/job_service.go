@@ -29,6 +29,7 @@ type Fleet interface {
 	GroupTree(ctx context.Context) (groups.Tree, error)
 	TenantOfLocal(id ids.Object) (tenant string, found bool, err error)
 
+	Packages() api.Packages
 	CheckOperation(ctx context.Context, n platform.NewOperation) (platform.NewOperation, error)
 	QueueWithReceipt(ctx context.Context, at owner.Here, n platform.NewOperation, r endpoint.Receipt) error
 	Operation(ctx context.Context, id ids.Operation) (platform.Operation, error)

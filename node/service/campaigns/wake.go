@@ -1,6 +1,7 @@
 package campaigns
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -23,26 +24,36 @@ type WakeCosts interface {
 
 // ReviewCreation implements api.BulkOperations.
 func (s *Service) ReviewCreation(ctx context.Context, r platform.BulkRequest, once api.IdempotencyKey) ([]platform.Effect, error) {
-	if r.Selection.FailedParent == 0 && !platform.PrototypeWakes(r.Prototype) {
-		return nil, nil
+	if !platform.PrototypeWakes(r.Prototype) && r.Selection.FailedParent == 0 {
+		deleted, err := s.store.Fleet().Packages().ReviewInstallation(r.Prototype)
+		if err != nil || len(deleted) == 0 {
+			return nil, err
+		}
 	}
 	err := s.prepareCreation(ctx, &r, once)
 	if err != nil {
 		return nil, err
 	}
-	return s.reviewWake(ctx, r.Prototype, func(devices Selector) error { return devices.Run(ctx, &r.Selection) })
+	deleted, deletedErr := s.store.Fleet().Packages().ReviewInstallation(r.Prototype)
+	calls, err := s.reviewWake(ctx, r.Prototype, func(devices Selector) error { return devices.Run(ctx, &r.Selection) })
+	return append(deleted, calls...), cmp.Or(deletedErr, err)
 }
 
 // ReviewUpdate implements api.BulkOperations.
 func (s *Service) ReviewUpdate(ctx context.Context, id int64, r platform.BulkRequest) ([]platform.Effect, error) {
-	if !platform.PrototypeWakes(r.Prototype) {
+	if r.Prototype == nil {
 		return nil, nil
 	}
 	j, err := s.prepareUpdate(ctx, id, &r)
-	if err != nil || platform.PrototypeWakes(j.Prototype) {
+	if err != nil {
 		return nil, err
 	}
-	return s.reviewWake(ctx, r.Prototype, func(devices Selector) error { return devices.EarlierJob(ctx, id, Planned) })
+	deleted, err := s.store.Fleet().Packages().ReviewInstallation(r.Prototype)
+	if err != nil || platform.PrototypeWakes(j.Prototype) {
+		return deleted, err
+	}
+	calls, err := s.reviewWake(ctx, r.Prototype, func(devices Selector) error { return devices.EarlierJob(ctx, id, Planned) })
+	return append(deleted, calls...), err
 }
 
 // reviewWake returns the effect of a prototype that wakes devices, unless none of them can be called. The function find runs

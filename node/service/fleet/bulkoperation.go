@@ -39,14 +39,10 @@ func (f *Fleet) CheckOperation(ctx context.Context, n platform.NewOperation) (pl
 	if err != nil {
 		return n, err
 	}
-	lines, err := command.Parse(asText.Text)
-	if err != nil {
+	if _, err := command.Parse(asText.Text); err != nil {
 		return n, api.Refuse(api.ErrUnprocessable, "%v", err)
 	}
 	complete, err := f.Updates().Complete(ctx, asText, true)
-	if err == nil {
-		err = f.Updates().ConfirmDeletedFiles(ctx, lines)
-	}
 	if err != nil {
 		return n, err
 	}

@@ -99,20 +99,23 @@ func updatesInShard(v inventory.Reader, shard ids.Shard, isWanted func(version, 
 	return open, errors.Join(updatesErr, jobsErr)
 }
 
-// ConfirmDeletedFiles requires a confirmation if a command installs a file that has been deleted from the repository. The
-// server retains such an image, so a retry or a draft could otherwise install a release that has been withdrawn.
-func (s *Service) ConfirmDeletedFiles(ctx context.Context, lines []command.Line) error {
+// ReviewInstallation implements api.Packages.
+func (s *Service) ReviewInstallation(prototype []byte) ([]platform.Effect, error) {
+	// An invalid prototype installs nothing, and the creation of its operations reports the error.
+	n, _ := platform.ParsePrototype(prototype)
+	n, _ = n.ForLwM2M()
+	lines, _ := command.Parse(n.Text)
 	for _, line := range lines {
 		for _, p := range line.Packages() {
 			file, err := describeFile(s.read(), p.URL)
 			if err != nil {
-				return err
+				return nil, err
 			}
 			if file != nil && file.Missing {
 				message := fmt.Sprintf("Devices would install %s %s, although its file has been deleted from the repository.", p.Name, p.Version)
-				return api.RequireConfirmation(ctx, platform.Effect{Code: "install-deleted-package", Message: message})
+				return []platform.Effect{{Code: "install-deleted-package", Message: message}}, nil
 			}
 		}
 	}
-	return nil
+	return nil, nil
 }

@@ -204,7 +204,6 @@ func (w *world) perform(r request) {
 	after.noteExpired()
 	ctx, cancel := context.WithCancel(w.node.ctx)
 	defer cancel()
-	ctx = api.WithConfirmed(ctx, api.EffectEraseData)
 	if w.oneIn(3) {
 		w.interrupt(ctx, cancel, r, after)
 		return
@@ -240,7 +239,7 @@ func (w *world) interrupt(ctx context.Context, cancel func(), r request, after *
 		w.adoptPieces(after)
 	case r.needsRepeating && err != nil:
 		w.logf("  repeated")
-		w.check(r.send(api.WithConfirmed(w.node.ctx, api.EffectEraseData)))
+		w.check(r.send(w.node.ctx))
 		w.model = after
 	case err == nil || w.hasTakenEffect(after):
 		w.model = after

@@ -61,7 +61,7 @@ func (h *harmfulRequests) asError(selected int) error {
 	}
 	slices.Sort(h.confirmations)
 	plan := &platform.Plan{Effects: sums, IsChanged: len(sums) == 0, Token: strings.Join(slices.Compact(h.confirmations), ",")}
-	body := platform.Encode(platform.Fault{Plan: plan})
+	body := platform.Encode(platform.Fault{Unconfirmed: sums, Plan: plan})
 	return &web.Error{Status: http.StatusConflict, Message: plan.Paragraphs()[0], Body: string(body)}
 }
 
