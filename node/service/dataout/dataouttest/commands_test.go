@@ -17,6 +17,7 @@ import (
 	"github.com/eclipse/paho.golang/packets"
 	"github.com/eclipse/paho.golang/paho"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/domain/decoder"
 	"dormouse/node/app/apptest"
 	"dormouse/node/config"
@@ -223,7 +224,7 @@ func TestCommandsOfAnEarlierSessionNeverRun(t *testing.T) {
 		func() { change(string(off)) },
 		func() { change(`{"commandTopic":"elsewhere",` + broker.target(token)[1:]) },
 		func() {
-			in.call(http.StatusNoContent, http.MethodDelete, subscriptions.Path+"/s", "")
+			in.call(http.StatusNoContent, http.MethodDelete, subscriptions.Path+"/s", "", platform.ConfirmHeader, subscriptions.DiscardMessages)
 			in.subscribeWithCommands(http.StatusCreated, string(off))
 		},
 	} {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/eclipse/paho.golang/packets"
 
+	"dormouse/codec/platform"
 	"dormouse/node/config"
 	"dormouse/node/service/dataout/subscriptions"
 )
@@ -95,6 +96,6 @@ func TestShortSessionIsReported(t *testing.T) {
 		text, _ := json.Marshal(to)
 		in.subscribeWithCommands(http.StatusCreated, string(text))
 		in.awaitWarning(want)
-		in.call(http.StatusNoContent, http.MethodDelete, subscriptions.Path+"/s", "")
+		in.call(http.StatusNoContent, http.MethodDelete, subscriptions.Path+"/s", "", platform.ConfirmHeader, subscriptions.DiscardMessages)
 	}
 }
