@@ -4,6 +4,7 @@
 //	Recorder   writes one device's data; its Mark is stored with the device's contact record, so
 //	           that a measurement like the previous one is written without any read
 //	Place      reads one device's data in order of time
+//	Reader     reads the measurements of many devices in decoded batches
 //	Packer     compacts the measurements of past time buckets, and removes expired data
 //	Transfer   moves a device's data to its new tenant, step by step
 //

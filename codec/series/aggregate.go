@@ -79,35 +79,51 @@ func ParseFunction(s string) (Function, error) {
 	return "", fmt.Errorf("series: %.20q is not a valid aggregation function: it must be one of %s", s, strings.Join(names, ", "))
 }
 
-// Aggregate holds running statistics of the values in one interval. The zero value contains no values.
-type Aggregate struct {
+// Extent holds the count, the limits and the mean of some values. The zero value contains no values.
+type Extent struct {
 	Min   Number  `json:"min"`
 	Max   Number  `json:"max"`
 	Count int     `json:"count"`
-	Sum   Number  `json:"sum"`  // exact if all values are decimals
 	Mean  float64 `json:"mean"` // computed with Welford's algorithm
-	Rest  float64 `json:"rest"` // the sum of squared differences from the mean, for Welford's algorithm
+}
+
+// Add updates the statistics with the value n.
+func (e *Extent) Add(n Number) {
+	switch {
+	case e.Count == 0:
+		e.Min = n
+		e.Max = n
+	case n.kind == e.Min.kind && n.kind == e.Max.kind && n.kind <= maxPlaces:
+		e.Min.bits = uint64(min(int64(e.Min.bits), int64(n.bits)))
+		e.Max.bits = uint64(max(int64(e.Max.bits), int64(n.bits)))
+	case n.Compare(e.Max) > 0:
+		e.Max = n
+	case n.Compare(e.Min) < 0:
+		e.Min = n
+	}
+	e.Count++
+	v := n.Float64()
+	d := v - e.Mean
+	if count := float64(e.Count); math.IsInf(d, 0) {
+		e.Mean += v/count - e.Mean/count
+	} else {
+		e.Mean += d / count
+	}
+}
+
+// Aggregate holds running statistics of the values in one interval. The zero value contains no values.
+type Aggregate struct {
+	Extent
+	Sum  Number  `json:"sum"`  // exact if all values are decimals
+	Rest float64 `json:"rest"` // the sum of squared differences from the mean, for Welford's algorithm
 }
 
 // Add updates the statistics with the value n.
 func (a *Aggregate) Add(n Number) {
-	if a.Count == 0 {
-		a.Min = n
-		a.Max = n
-	} else if n.Compare(a.Min) < 0 {
-		a.Min = n
-	} else if n.Compare(a.Max) > 0 {
-		a.Max = n
-	}
-	a.Count++
-	a.Sum = a.Sum.plus(n)
 	v := n.Float64()
 	d := v - a.Mean
-	if count := float64(a.Count); math.IsInf(d, 0) {
-		a.Mean += v/count - a.Mean/count
-	} else {
-		a.Mean += d / count
-	}
+	a.Extent.Add(n)
+	a.Sum = a.Sum.plus(n)
 	a.Rest = min(a.Rest+d*(v-a.Mean), math.MaxFloat64) // JSON cannot hold an infinity
 }
 

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math"
+	"slices"
+	"sync"
 
 	"dormouse/codec/wire"
 )
@@ -225,42 +227,27 @@ func ParseChunkBetween(b []byte, first, from, to int64, wanted func(shape uint32
 
 // ParseChunkInto is like ParseChunkBetween, but overwrites the memory of spare with its result as far as that fits.
 func ParseChunkInto(spare []Point, b []byte, first, from, to int64, wanted func(shape uint32, column int) bool) ([]Point, error) {
-	f := wire.NewFields(b)
-	if f.Byte() != chunkVersion {
-		return nil, ErrRecord
+	batch := chunkBatches.Get().(*Batch)
+	defer func() {
+		batch.Values = nil // the points keep them
+		batch.Reset()
+		chunkBatches.Put(batch)
+	}()
+	batch.Values = []Number{}
+	err := batch.AddChunk(b, first, from, to, wanted)
+	if err != nil {
+		return nil, err
 	}
-	count := f.Uvarint() + 1
-	if f.CutOff() || count == 0 || count > MaxChunk {
-		return nil, ErrRecord
+	points := slices.Grow(spare[:0], len(batch.Entries))
+	for i := range batch.Entries {
+		e := &batch.Entries[i]
+		points = append(points, Point{e.Time, e.N, batch.Row(e)})
 	}
-	c := columns{count: int(count), points: spare[:0]}
-	times := f.Bytes()
-	ns := f.Bytes()
-	kinds := f.Bytes()
-	others := f.Bytes()
-	device := f.Bytes()
-	if f.CutOff() || !c.readTimes(times, first, from, to) {
-		return nil, ErrRecord
-	}
-	if len(c.points) == 0 {
-		return c.points, nil
-	}
-	if !c.readNs(ns) || !c.readKinds(kinds) || !c.readOthers(others) || !c.readDevice(device) {
-		return nil, ErrRecord
-	}
-	for k := range c.kinds {
-		for column := range c.kinds[k].values {
-			bytes := f.Bytes()
-			if f.CutOff() || (wanted == nil || wanted(c.kinds[k].shape, column)) && !c.read(k, column, bytes) {
-				return nil, ErrRecord
-			}
-		}
-	}
-	if f.Err() != nil {
-		return nil, ErrRecord
-	}
-	return c.points, nil
+	return points, nil
 }
+
+// chunkBatches has the batches through which chunks are decoded into points.
+var chunkBatches = sync.Pool{New: func() any { return new(Batch) }}
 
 // ChunkLen returns the number of rows in the encoded chunk b, or 0 if b does not start with a valid
 // chunk header.

@@ -4,6 +4,7 @@
 //	row     one measurement: the number of its shape, and a value for each series
 //	shape   the structure that similar measurements share: type, fragments, series and units
 //	chunk   up to MaxChunk rows of one device, encoded column by column
+//	batch   decoded rows and chunks of one device, for reading many of them
 //
 // Rows are written individually as devices report them. When a time span (Bucket) has ended, its rows
 // are packed into chunks, in which a value takes about two bytes. Values keep the precision with which

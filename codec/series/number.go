@@ -1,6 +1,7 @@
 package series
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -64,6 +65,14 @@ func fromFloat(v float64, size int) (Number, error) {
 		return Number{}, ErrNumber
 	}
 	if n, ok := shortDecimal(v, size); ok {
+		return n, nil
+	}
+	if abs := math.Abs(v); size == 64 && abs < 1e8 { // with maxPlaces, such a decimal has at most 15 digits
+		scaled := math.Floor(abs*1e7 + 0.5)
+		if scaled/1e7 != abs {
+			return Number{math.Float64bits(v), float}, nil
+		}
+		n, _ := decimal(uint64(scaled), maxPlaces, v < 0)
 		return n, nil
 	}
 	return parseNumber(strconv.FormatFloat(v, 'e', -1, size))
@@ -205,6 +214,9 @@ func (n Number) Compare(o Number) int {
 			return 1
 		}
 		return 0
+	}
+	if a, b := n.Float64(), o.Float64(); a != b || n == o { // rounding never reverses an order
+		return cmp.Compare(a, b)
 	}
 	return n.rational().Cmp(o.rational())
 }

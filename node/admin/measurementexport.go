@@ -7,6 +7,7 @@ import (
 	"io"
 	"iter"
 	"net/http"
+	"sync"
 	"time"
 
 	"dormouse/codec/series"
@@ -115,11 +116,17 @@ func newExportStream(w http.ResponseWriter) *downloadStream {
 }
 
 // compressedStream compresses a download if the client accepts that. It sets no header before the first write.
+//
+// A goroutine compresses each write while the caller produces the next one. It works only in memory, so an abandoned stream
+// never touches the response again.
 type compressedStream struct {
 	file       *downloadStream
 	isAccepted bool
-	gzip       *gzip.Writer
-	pending    bytes.Buffer // joins the compressor's small writes
+
+	compressing sync.WaitGroup // owns the following fields while it runs
+	gzip        *gzip.Writer
+	input       []byte
+	pending     bytes.Buffer // joins the compressor's small writes
 }
 
 func (c *compressedStream) Write(b []byte) (int, error) {
@@ -134,10 +141,16 @@ func (c *compressedStream) Write(b []byte) (int, error) {
 		c.file.w.Header().Set("Content-Encoding", "gzip")
 		c.gzip = gzipWriters.Get().(*gzip.Writer)
 		c.gzip.Reset(&c.pending)
+		_, _ = c.gzip.Write(nil) // writes the header of the format, with which the response begins at once
 	}
-	n, _ := c.gzip.Write(b) // writing to memory cannot fail
+	c.compressing.Wait()
 	_, err := c.pending.WriteTo(c.file)
-	return n, err
+	if err != nil {
+		return 0, err
+	}
+	c.input = append(c.input[:0], b...)
+	c.compressing.Go(func() { _, _ = c.gzip.Write(c.input) }) // writing to memory cannot fail
+	return len(b), nil
 }
 
 // Close ends a complete file. It must not be called after a failure, because the end of the compressed data would make
@@ -149,6 +162,7 @@ func (c *compressedStream) Close() error {
 	if c.gzip == nil {
 		return nil
 	}
+	c.compressing.Wait()
 	_ = c.gzip.Close() // writing to memory cannot fail
 	c.gzip.Reset(io.Discard)
 	gzipWriters.Put(c.gzip)

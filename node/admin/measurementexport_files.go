@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"slices"
-	"strconv"
 
 	"dormouse/actors/changelog"
 	"dormouse/codec/platform"
@@ -148,11 +147,31 @@ func (x *measurementExport) writeSummaries(to io.Writer) (err error) {
 type summaryRows struct {
 	table.Writer
 	times timeCells
+
+	series  series.Series // of the latest row
+	name    string        // of that series
+	numbers []byte
+	cells   []table.Cell
 }
 
 func (r *summaryRows) Write(s *api.Summary) error {
+	if s.Series != r.series || r.name == "" {
+		r.series = s.Series
+		r.name = readingfile.SeriesName(s.Series)
+	}
 	mean, _ := series.Double(s.Mean) // a mean is finite
-	return r.Row(r.times.of(s.Start), table.Text(s.Source.String()), table.Text(s.SourceName), table.Text(readingfile.SeriesName(s.Series)),
-		table.Number(strconv.Itoa(s.Count)), table.Number(s.Min.String()), table.Number(s.Max.String()), table.Number(mean.String()),
-		table.Number(s.Last.String()), table.Text(s.Series.Unit), table.Text(s.Endpoint))
+	numbers := [...]series.Number{series.Uint(uint64(s.Source)), series.Int(int64(s.Count)), s.Min, s.Max, mean, s.Last}
+	var ends [len(numbers)]int
+	r.numbers = r.numbers[:0]
+	for i, n := range numbers {
+		r.numbers = n.AppendText(r.numbers)
+		ends[i] = len(r.numbers)
+	}
+	texts := string(r.numbers) // one allocation for all cells
+	r.cells = append(r.cells[:0], r.times.of(s.Start), table.Text(texts[:ends[0]]), table.Text(s.SourceName), table.Text(r.name))
+	for i := 1; i < len(ends); i++ {
+		r.cells = append(r.cells, table.Number(texts[ends[i-1]:ends[i]]))
+	}
+	r.cells = append(r.cells, table.Text(s.Series.Unit), table.Text(s.Endpoint))
+	return r.Row(r.cells...)
 }

@@ -33,6 +33,6 @@ type Summary struct {
 	SourceName string
 	Endpoint   string
 	Series     series.Series
-	series.Aggregate
+	series.Extent
 	Last series.Number // the newest value; of several with the same time, the one that was stored last
 }

@@ -27,6 +27,8 @@ func (a *App) newTelemetry() *telemetry.Service {
 		Kept:     ages.Kept,
 		Reload:   ages.ForgetTenant,
 		Snapshot: func() (telemetry.Snapshot, error) { return a.store.Moment() },
+		TempDir:  a.config.Data,
+		HasRoom:  a.hasRoomForTempFile,
 	})
 	a.env.Ages = func(tenant string, device ids.Object) endpoint.Ages { return service.In(tenant).Ages(device) }
 	ages.Stores = retention.Stores{

@@ -67,13 +67,16 @@ func (m *Meter) dropErased() {
 
 // dropInvalid removes the invalid readings, and flags their periods.
 func (m *Meter) dropInvalid() {
-	m.Readings = slices.DeleteFunc(m.Readings, func(r Reading) bool {
-		if !r.valid {
+	before := len(m.ignored)
+	for i := range m.Readings {
+		if r := &m.Readings[i]; !r.valid {
 			m.flag(r.at, Discarded)
 			m.ignored = append(m.ignored, r.at)
 		}
-		return !r.valid
-	})
+	}
+	if len(m.ignored) > before {
+		m.Readings = slices.DeleteFunc(m.Readings, func(r Reading) bool { return !r.valid })
+	}
 }
 
 // bookIntervals adds each reading to its period.

@@ -27,15 +27,22 @@ type Reading struct {
 
 // NewReading returns the reading of a measurement that is stored under the given time. If that is the time of its
 // arrival, deviceTime is the device's own timestamp, and otherwise 0.
-func NewReading(stored, deviceTime int64, value series.Number) Reading {
-	r := Reading{at: stored, stored: stored, approximate: value.Float64()}
+func NewReading(stored, deviceTime int64, value series.Number) (r Reading) {
+	r.Set(stored, deviceTime, value)
+	return r
+}
+
+// Set makes a zero Reading the result of [NewReading]. For many readings, that is much faster than copying each.
+func (r *Reading) Set(stored, deviceTime int64, value series.Number) {
+	r.at = stored
+	r.stored = stored
+	r.approximate = value.Float64()
 	isThisYear := stored-deviceTime < reading.MaxDelay.Milliseconds()
 	if deviceTime != 0 && isThisYear && reading.Trusted(time.UnixMilli(deviceTime), time.UnixMilli(stored)) {
 		r.at = deviceTime
 	}
 	r.amount, r.valid = amountOf(value, r.approximate)
 	r.valid = r.valid && !isErrorCode(r.approximate)
-	return r
 }
 
 // Time returns the time for which the reading counts, unless other readings show that the device's clock stands still.
@@ -59,6 +66,9 @@ func isErrorCode(value float64) bool {
 // inTimeOrder takes readings in the order of the store, sorts them by the times for which they count, and keeps only
 // the last reading for each time. It reuses their memory. See Meter.OwnFrom for the argument ownFrom.
 func inTimeOrder(readings []Reading, ownFrom int64) []Reading {
+	if areOrdinary(readings) {
+		return readings
+	}
 	if slices.ContainsFunc(readings, func(r Reading) bool { return r.isMoved() }) {
 		distrustStoppedClock(readings)
 		for i := 1; i < len(readings); i++ {
@@ -83,6 +93,19 @@ func inTimeOrder(readings []Reading, ownFrom int64) []Reading {
 		same = next
 	}
 	return kept
+}
+
+// areOrdinary reports whether each reading counts for the time under which it is stored, and no two have the same time.
+func areOrdinary(readings []Reading) bool {
+	previous := int64(math.MinInt64)
+	for i := range readings {
+		r := &readings[i]
+		if r.isMoved() || r.at == previous {
+			return false
+		}
+		previous = r.at
+	}
+	return true
 }
 
 // distrustStoppedClock makes consecutive readings count for their arrival if their value changes while their timestamp

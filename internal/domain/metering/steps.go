@@ -41,14 +41,30 @@ func hasFall(steps []step) bool {
 }
 
 // stepBetween returns the step between two totals.
-func stepBetween(from, to *Reading, rollover float64) step {
-	a, b := from.approximate, to.approximate
-	s := step{at: to.at, length: to.at - from.at, size: b - a, dial: a, drastic: a != b && min(a, b) < max(a, b)/2}
+func stepBetween(from, to *Reading, rollover float64) (s step) {
+	s.setBetween(from, to, rollover)
+	return s
+}
+
+// setBetween makes a zero step the step between two totals. For many steps, that is much faster than copying each.
+func (s *step) setBetween(from, to *Reading, rollover float64) {
+	a := from.approximate
+	b := to.approximate
+	s.at = to.at
+	s.length = to.at - from.at
+	s.size = b - a
+	s.dial = a
+	s.drastic = a < b && a < b/2 || b < a && b < a/2
 	if b < a && RollsOver(a, b, rollover) {
 		s.size += rollover
 		s.flags = Rollover
 	}
-	return s
+}
+
+// addStep appends a zero step, and returns it.
+func (m *Meter) addStep() *step {
+	m.steps = append(m.steps, step{})
+	return &m.steps[len(m.steps)-1]
 }
 
 // findSteps sets m.steps. For a total, the step with the index i leads from reading i to reading i+1.
@@ -57,7 +73,10 @@ func (m *Meter) findSteps() {
 	if m.plan.Kind == Interval {
 		length := m.plan.interval()
 		for i := range m.Readings {
-			m.steps = append(m.steps, step{at: m.Readings[i].at, length: length, size: m.Readings[i].approximate})
+			s := m.addStep()
+			s.at = m.Readings[i].at
+			s.length = length
+			s.size = m.Readings[i].approximate
 		}
 		return
 	}
@@ -65,12 +84,12 @@ func (m *Meter) findSteps() {
 	small := m.smallAmount()
 	stepsBelowZero := 0
 	for i := 1; i < len(m.Readings); i++ {
-		s := stepBetween(&m.Readings[i-1], &m.Readings[i], rollover)
-		s.wide = math.Abs(s.size) > max(small, s.dial/10)
-		if s.size != 0 && max(s.dial, s.dial+s.size) < 0 {
+		s := m.addStep()
+		s.setBetween(&m.Readings[i-1], &m.Readings[i], rollover)
+		s.wide = math.Abs(s.size) > small && math.Abs(s.size) > s.dial/10
+		if s.size != 0 && s.dial < 0 && s.dial+s.size < 0 {
 			stepsBelowZero++
 		}
-		m.steps = append(m.steps, s)
 	}
 	for i := 0; i < len(m.steps) && stepsBelowZero > 1; i++ { // 0 is an ordinary value for a net total that counts below it
 		m.steps[i].drastic = false

@@ -4,6 +4,7 @@ package parallel
 import (
 	"cmp"
 	"context"
+	"runtime"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -28,6 +29,10 @@ func Run(ctx context.Context, tasks ...func(context.Context)) {
 	}
 	running.Wait()
 }
+
+// Width returns how many concurrent calls a long job needs to keep the processors busy, although one call waits for the disk
+// or another node. It has an upper limit, because each call takes memory.
+func Width() int { return min(runtime.GOMAXPROCS(0)+1, 8) }
 
 // UntilError calls f for each item, with at most limit calls at once. The first error cancels the running calls and
 // prevents further ones. UntilError returns the cause of ctx if ctx has ended, and otherwise that error.

@@ -264,6 +264,9 @@ func (c *computation) visitBlock(ctx context.Context, block []device, visit func
 	for i := 0; i < len(block) && err == nil; i++ {
 		c.addToWhole(all[i].Periods)
 		err = visit(&block[i], &all[i])
+		if err == nil {
+			err = owner.Pause(ctx)
+		}
 	}
 	return err
 }
@@ -319,7 +322,7 @@ func (c *computation) readBlock(ctx context.Context, block []device, plan *meter
 		for i := range d.IDs {
 			results[index[d.IDs[i]]] = part.Devices[i]
 		}
-		return owner.Pause(ctx) // only an export has a pass, and it makes one call at a time
+		return nil
 	})
 	for i := 0; i < len(results) && err == nil; i++ {
 		err = c.flagUnpaired(&results[i])
@@ -332,6 +335,7 @@ func (c *computation) readPart(ctx context.Context, d fleetseries.Devices, plan 
 	request := Request{
 		Devices: d, Series: c.query.Series, Unit: c.query.Unit, Plan: *plan, WithGroups: c.query.ByGroup,
 		MaxRead: c.limits.values - read.Load(), Tolerance: c.query.Tolerance.Milliseconds(), WithReadings: c.query.WithReadings,
+		IsExport: c.limits.isExport,
 	}
 	part, err := c.Reader.ReadConsumption(ctx, request)
 	if errors.Is(err, api.ErrUnknown) { // its message is meant for changes, not for reads

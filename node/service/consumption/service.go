@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/util/parallel"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/scope"
@@ -37,15 +38,15 @@ type limits struct {
 	devices, rows, values int64
 	callsAtOnce           int // the number of concurrent calls to the leaders of shards
 	advice                string
+	isExport              bool
 }
 
 var jsonLimits = limits{MaxDevices, MaxRows, MaxValues, 4,
-	"Choose a shorter range or fewer devices, or use the export, which has higher limits."}
+	"Choose a shorter range or fewer devices, or use the export, which has higher limits.", false}
 
-// exportLimits returns the limits for a file. An export makes one call at a time, so that it never occupies more than
-// one core.
+// exportLimits returns the limits for a file.
 func exportLimits(q *Query, format string) *limits {
-	l := &limits{MaxExportDevices, math.MaxInt64, math.MaxInt64, 1, "Choose a shorter range or fewer devices."}
+	l := &limits{MaxExportDevices, math.MaxInt64, math.MaxInt64, parallel.Width(), "Choose a shorter range or fewer devices.", true}
 	switch {
 	case q.ByGroup:
 		l.rows = MaxGroupRows

@@ -34,6 +34,7 @@ type Request struct {
 
 	Tolerance    int64 `json:"tolerance,omitempty"` // see metering.Service
 	WithReadings bool  `json:"withReadings,omitempty"`
+	IsExport     bool  `json:"export,omitempty"` // the leader gives way to devices
 }
 
 // Part is the response to a Request.

@@ -10,7 +10,6 @@ import (
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
-	"dormouse/codec/wire"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/telemetry/fleetseries"
 )
@@ -20,9 +19,19 @@ var (
 	countSeries = owner.New("countSeries", owner.Again, onSnapshot((*Service).countSeries))
 )
 
-// bandReaders is a semaphore that limits the number of concurrent reads for multi-device charts (readBands)
-// in this process, so that charts leave processor time for the devices.
+// bandReaders is a semaphore that limits the number of concurrent reads for multi-device charts and consumption queries
+// in this process, so that they leave processor time for the devices.
 var bandReaders = make(chan struct{}, max(2, runtime.GOMAXPROCS(0)/2))
+
+// awaitTurnToRead takes a place in bandReaders. Unless it fails, the caller must call done when it has finished reading.
+func awaitTurnToRead(ctx context.Context) (done func(), err error) {
+	select {
+	case bandReaders <- struct{}{}:
+		return func() { <-bandReaders }, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
 
 // maxRecalled limits how many of a device's earlier measurements are searched to find the last values before
 // a chart's time range.
@@ -96,32 +105,19 @@ func (s *Service) readBands(ctx context.Context, _ owner.Here, r *fleetseries.Re
 	if r.Edges.Buckets() < 1 || r.Edges.Buckets() > fleetseries.MaxBuckets || !slices.IsSorted(r.Edges) {
 		return part, owner.RequestError("the time intervals in the request are missing, too many, or not in ascending order")
 	}
-	select {
-	case bandReaders <- struct{}{}:
-		defer func() { <-bandReaders }()
-	case <-ctx.Done():
-		return part, ctx.Err()
-	}
-	tenant, found, err := history.TenantOf(s.local(), r.In, s.tenant)
-	if err != nil || !found {
-		return part, err
-	}
-	all := history.Everyone{State: s.local(), Shard: r.In, Tenant: tenant}
-	first, last, found, err := all.Span(wire.ClassMeasurement, wire.ClassChunk)
-	if err != nil || !found {
-		return part, err
-	}
-	shared, err := s.isShared(r.In)
+	done, err := awaitTurnToRead(ctx)
 	if err != nil {
 		return part, err
 	}
-	kept := s.kept()
-	for _, id := range r.IDs {
-		device := bandReader{
-			request: r, part: &part, kept: &kept, oldest: max(kept.Oldest(Measurements), first.Start()), end: last.End(),
-			place: history.Place{State: all.State, Shard: r.In, Tenant: tenant, Device: id},
-		}
-		if err := device.read(ctx, shared); err != nil {
+	defer done()
+	stored, err := s.measurementsIn(ctx, &r.Devices, r.Edges.From()-fleetseries.Lookback, r.Edges.To())
+	if err != nil {
+		return part, err
+	}
+	defer stored.close()
+	for i := 0; i < len(r.IDs) && !stored.isEmpty(); i++ {
+		device := bandReader{shardMeasurements: stored, request: r, part: &part, place: stored.placeOf(r.IDs[i])}
+		if err := device.readDevice(); err != nil {
 			return fleetseries.Part{}, err
 		}
 	}
@@ -131,11 +127,10 @@ func (s *Service) readBands(ctx context.Context, _ owner.Here, r *fleetseries.Re
 // bandReader reads the measurements of one device for a multi-device chart, and adds their values to the
 // shard's result, a fleetseries.Part.
 type bandReader struct {
-	request     *fleetseries.Request
-	part        *fleetseries.Part
-	kept        *Kept
-	oldest, end int64 // the shard has no visible measurement outside this time range
-	place       history.Place
+	shardMeasurements
+	request *fleetseries.Request
+	part    *fleetseries.Part
+	place   history.Place
 
 	shapes  *history.ShapeTable
 	columns [][]trackedColumn // the requested columns of each shape in shapes.Own
@@ -150,8 +145,8 @@ type trackedColumn struct {
 	track *fleetseries.Track
 }
 
-func (b *bandReader) read(ctx context.Context, shared bool) error {
-	table, shapes, err := loadShapes(ctx, &b.place, shared)
+func (b *bandReader) readDevice() error {
+	table, shapes, err := loadShapes(b.ctx, &b.place, b.shared)
 	if err != nil {
 		return err
 	}
@@ -163,7 +158,7 @@ func (b *bandReader) read(ctx context.Context, shared bool) error {
 	if len(b.tracks) == 0 && len(table.Own) < history.MaxShapes { // with MaxShapes shapes, further shapes may be stored inside the rows
 		return nil
 	}
-	if err := b.readRange(ctx); err != nil {
+	if err := b.readRange(); err != nil {
 		return err
 	}
 	for _, track := range b.tracks {
@@ -194,6 +189,18 @@ func (b *bandReader) columnsOf(shape *series.Shape) (columns []trackedColumn) {
 		columns = append(columns, trackedColumn{at, b.index[key]})
 	}
 	return columns
+}
+
+// columnsOfLayouts appends the requested columns for each layout of some readings to dst.
+func (b *bandReader) columnsOfLayouts(dst [][]trackedColumn, some *readings) [][]trackedColumn {
+	for _, shape := range some.Shapes {
+		var columns []trackedColumn
+		if shape != nil {
+			columns = b.columnsOf(shape)
+		}
+		dst = append(dst, columns)
+	}
+	return dst
 }
 
 // wantedColumns returns the columns of a measurement that match the request. It returns no columns for
@@ -236,7 +243,7 @@ func (b *bandReader) recall(recent []earlierValue, start int64) error {
 		return nil
 	}
 	read := int64(0)
-	for p, err := range b.place.Points(max(b.request.Edges.From()-fleetseries.Lookback, b.oldest), min(start, b.end), true, nil) {
+	for p, err := range b.place.Points(max(b.request.Edges.From()-fleetseries.Lookback, b.from), min(start, b.to), true, nil) {
 		if err != nil {
 			return err
 		}
@@ -258,7 +265,7 @@ func (b *bandReader) recall(recent []earlierValue, start int64) error {
 // readRange reads the device's measurements in a chart's time range, and accumulates the values per sensor.
 // If the chart also needs the last values before the range, reading starts slightly earlier. That is cheap,
 // because those values are usually in a stored chunk that has to be parsed anyway.
-func (b *bandReader) readRange(ctx context.Context) error {
+func (b *bandReader) readRange() error {
 	from := b.request.Edges.From()
 	to := b.request.Edges.To()
 	recalled := b.request.HoldUntil == 0
@@ -267,28 +274,30 @@ func (b *bandReader) readRange(ctx context.Context) error {
 		start -= min(time.Hour.Milliseconds(), (to-from)/24)
 	}
 	var recent []earlierValue
-	for p, err := range b.place.Points(max(start, b.oldest), min(to, b.end), false, nil) {
-		limitErr := b.part.CountRead(1)
-		err = cmp.Or(err, limitErr)
-		if err == nil && b.part.Read%4096 == 0 {
-			err = ctx.Err()
-		}
-		if err == nil && !recalled && p.Time >= from {
-			recalled = true
-			err = b.recall(recent, start)
+	var columns [][]trackedColumn // for each layout
+	for some, err := range b.between(b.place.Device, start, to) {
+		if err == nil {
+			err = b.part.CountRead(int64(len(some.Entries)))
 		}
 		if err != nil {
 			return err
 		}
-		columns, err := b.wantedColumns(p)
-		if err != nil {
-			return err
-		}
-		for _, c := range columns {
-			if !recalled {
-				recent = append(recent, earlierValue{c.track, p.Time, p.Values[c.at]})
-			} else if err := c.track.Add(p.Time, p.Values[c.at]); err != nil {
-				return err
+		columns = b.columnsOfLayouts(columns[:0], some)
+		for i := range some.Entries {
+			e := &some.Entries[i]
+			if !recalled && e.Time >= from {
+				recalled = true
+				if err := b.recall(recent, start); err != nil {
+					return err
+				}
+			}
+			values := some.Values[e.First:]
+			for _, c := range columns[e.Layout] {
+				if !recalled {
+					recent = append(recent, earlierValue{c.track, e.Time, values[c.at]})
+				} else if err := c.track.Add(e.Time, values[c.at]); err != nil {
+					return err
+				}
 			}
 		}
 	}

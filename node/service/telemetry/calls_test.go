@@ -43,6 +43,11 @@ func TestArgumentsAreGolden(t *testing.T) {
 			Shapes: [][]byte{{1}}, Devices: []ids.Object{7}, Names: []string{"n"}, Rows: []byte{2}, Rest: &blockArgs{findArgs{In: 3, From: 1, To: 2}, 9, 5},
 		},
 
+		`{"shard":3,"from":1,"to":2,"limit":0,"every":{"count":1,"unit":100},"zone":"UTC","begin":{"Device":7,"Time":1,"N":2},"onlyRange":true}`: runArgs{
+			findArgs{In: 3, From: 1, To: 2}, series.Interval{Count: 1, Unit: 'd'}, "UTC", series.Key{Device: 7, Time: 1, N: 2}, true,
+		},
+		`{"texts":"AQ==","rows":"Ag==","next":{"Device":7,"Time":0,"N":0},"from":1,"to":2}`: run{[]byte{1}, []byte{2}, &series.Key{Device: 7}, 1, 2},
+
 		`{"shard":0,"from":0,"to":0,"limit":1,"groups":[7,9]}`: reportArgs{Limit: 1, Groups: []ids.Object{7, 9}},
 		`{"shard":3,"groups":[7]}`:                             groupAlarmsArgs{shardArgs{3}, []ids.Object{7}, nil},
 		`{"shard":3,"groups":[7],"candidates":[8]}`:            groupAlarmsArgs{shardArgs{3}, []ids.Object{7}, []ids.Object{8}},

@@ -32,11 +32,16 @@
 // changed, and the next request reads only those sources and the alarms that it returns. A table that is not used for ten
 // minutes is dropped.
 //
-// # Exporting measurements
+// # Reading many devices
 //
-// [Service.EachMeasurement] needs neither index. It asks each shard for a block, which has the shard's next
-// measurements in their stored encoding and in list order, and merges the blocks. A shard fills a block with one scan
-// over its devices.
+// Exports, summaries, consumption and charts need neither index. They share one reader of a shard (shardreader.go), which
+// follows the order of the store, and decodes each record once. Its cost for a device does not depend on the size of the
+// fleet.
+//
+// An export must turn that order into the order by time. It asks all shards concurrently for runs, each of which has the
+// sorted measurements or summaries of some consecutive devices. It keeps the runs in a spool, which overflows into a
+// temporary file, and then merges them. If they exceed the spool or the disk, the export divides its range into windows of
+// time, and reads the devices once for each window.
 //
 // # Reporting losses
 //

@@ -1,184 +1,188 @@
 package telemetry
 
 import (
-	"container/heap"
 	"context"
+	"errors"
 
+	"dormouse/actors/history"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+	"dormouse/internal/util/parallel"
 	"dormouse/node/api"
 	"dormouse/node/core/listing"
 	"dormouse/node/core/owner"
 )
 
-const (
-	// exportBytes is the memory that the running exports of a node share for the blocks of all shards.
-	exportBytes = 32 << 20
-	// Beginning with minBlockBytes, a shard's blocks grow by the factor growth, up to their share of exportBytes and
-	// to maxBlockBytes. Large blocks are cheaper, because each visits all devices.
-	minBlockBytes = 32 << 10
-	maxBlockBytes = 1 << 20
-	// measurementsPerStep is the number of measurements after which an export gives way to devices.
-	measurementsPerStep = 512
-)
+// windowGrowth is the factor by which the length of a window changes at most.
+const windowGrowth = 4
 
-// EachMeasurement calls visit for each measurement that matches the filter, in the order of [Service.Measurements]. It
-// holds one block of each shard at a time, and gives way to devices. It implements api.Telemetry.
+// errWindowTooLong ends the loading of a window whose runs take more space than they may.
+var errWindowTooLong = errors.New("telemetry: the window of an export has too many measurements")
+
+// EachMeasurement calls visit for each measurement that matches the filter, in the order of [Service.Measurements]. It gives
+// way to devices, and implements api.Telemetry.
 func (s *Service) EachMeasurement(ctx context.Context, f api.MeasurementFilter, visit func(*api.StoredMeasurement) error) error {
-	return s.eachInBlocks(ctx, f, shardHeap{revert: f.Revert}, visit)
-}
-
-// eachInBlocks is EachMeasurement by means of blocks, in the order that the empty heap defines.
-func (s *Service) eachInBlocks(ctx context.Context, f api.MeasurementFilter, order shardHeap, visit func(*api.StoredMeasurement) error) error {
-	f, err := s.simplifySelection(f)
+	x, err := s.newExport(f)
 	if err != nil {
 		return err
 	}
-	return s.Options.Door.Pacer.Run(ctx, owner.ExportWork, func(ctx context.Context) error {
-		shards := listing.ShardRange(0, ids.Shard(s.Env.Shards))
-		if f.HasSource {
-			err := s.checkSource(f.Source)
-			if err != nil {
-				return err
-			}
-			shards = []ids.Shard{s.Env.Shards.OfObject(f.Source)}
-		}
-		s.exportedShards.Add(int64(len(shards)))
-		defer s.exportedShards.Add(-int64(len(shards)))
-		return s.mergeShards(ctx, findArgsOf(f), shards, order, visit)
-	})
+	return x.each(ctx, visit)
 }
 
-// mergeShards visits the measurements of several shards in the order of the heap open, which must be empty.
-func (s *Service) mergeShards(ctx context.Context, a findArgs, shards []ids.Shard, open shardHeap, visit func(*api.StoredMeasurement) error) error {
-	for len(shards) > 0 {
-		together := len(shards)
-		if s.Options.Door.Pacer.AreDevicesActive() { // concurrent reads would occupy all processors, and pause only rarely
-			together = 1
-		}
-		err := s.openShards(ctx, a, shards[:together], &open)
-		if err != nil {
-			return err
-		}
-		shards = shards[together:]
+// export turns the order of the store, which is by device, into the order by time. It takes one window of time after
+// another, puts all runs of the window into a spool, and merges them. The first window is the whole range, so most exports
+// read each record once.
+type export struct {
+	service *Service
+	args    runArgs // their times are those that have not been exported yet
+	shards  []ids.Shard
+	periods *periodFinder // nil unless the export has summaries, whose periods a window must not divide
+
+	span       int64 // the length of the next window in milliseconds
+	shardBytes int64 // the size of one shard's runs at which a window is given up for a shorter one
+}
+
+func (s *Service) newExport(f api.MeasurementFilter) (*export, error) {
+	f, err := s.simplifySelection(f)
+	if err != nil {
+		return nil, err
 	}
-	for count := 1; open.Len() > 0; count++ {
-		first := open.readers[0]
-		err := visit(&first.current)
-		if err == nil && count%measurementsPerStep == 0 {
-			err = owner.Pause(ctx)
-		}
+	x := &export{
+		service: s, args: runArgs{findArgs: findArgsOf(f)}, shards: listing.ShardRange(0, ids.Shard(s.Env.Shards)),
+		span: series.MaxTime + 1, shardBytes: s.exportLimits.spool / int64(s.Env.Shards),
+	}
+	if f.HasSource {
+		x.shards = []ids.Shard{s.Env.Shards.OfObject(f.Source)}
+		err = s.checkSource(f.Source)
+	}
+	return x, err
+}
+
+// each visits all measurements or summaries in list order.
+func (x *export) each(ctx context.Context, visit func(*api.StoredMeasurement) error) error {
+	x.args.From = max(x.args.From, 0)
+	x.args.To = min(x.args.To, series.MaxTime+1)
+	for x.args.From < x.args.To {
+		err := x.eachInWindow(ctx, visit)
 		if err != nil {
 			return err
-		}
-		found, err := s.advance(ctx, first)
-		switch {
-		case err != nil:
-			return err
-		case found:
-			open.notePeriod(first)
-			heap.Fix(&open, 0)
-		default:
-			heap.Pop(&open)
 		}
 	}
 	return nil
 }
 
-// openShards reads the first blocks of some shards concurrently, and adds the readers of those that have any
-// measurements to the heap.
-func (s *Service) openShards(ctx context.Context, a findArgs, shards []ids.Shard, open *shardHeap) error {
-	return listing.AskAllInOrder(s.State, shards, func(shard ids.Shard) (*shardReader, error) {
-		a, isNeeded := a.in(s.Env.Shards, shard)
-		if !isNeeded {
-			return new(shardReader), nil
-		}
-		r := &shardReader{rest: &blockArgs{findArgs: a, Bytes: minBlockBytes}}
-		return r, s.loadBlock(ctx, r)
-	}, func(r *shardReader) (more bool, err error) {
-		found, err := s.advance(ctx, r)
-		if err != nil {
-			return false, err
-		}
-		if found {
-			open.notePeriod(r)
-			heap.Push(open, r)
-		}
-		return true, owner.Pause(ctx)
-	})
-}
-
-// shardReader is the position of an export in one shard.
-type shardReader struct {
-	blockReader
-	rest   *blockArgs // selects what follows the block; nil at the end
-	period int64      // the start of the current measurement's period, if the heap has periods
-}
-
-// grow chooses the size of the next block, which may have up to share bytes, and adapts the estimated span.
-func (a *blockArgs) grow(share int) {
-	bytes := max(minBlockBytes, min(growth*a.Bytes, share, maxBlockBytes))
-	a.Span = min(a.Span, maxSpan) * int64(bytes) / int64(max(a.Bytes, 1))
-	a.Bytes = bytes
-}
-
-// advance moves r to the next measurement of its shard, and reports whether there is one.
-func (s *Service) advance(ctx context.Context, r *shardReader) (found bool, err error) {
-	for r.isAtEnd() {
-		if r.rest == nil {
-			return false, nil
-		}
-		err = s.loadBlock(ctx, r)
-		if err == nil {
-			err = owner.Pause(ctx)
-		}
-		if err != nil {
-			return false, err
-		}
+// eachInWindow exports the next window, unless that proves too long. In either case, it chooses the length of the next one.
+func (x *export) eachInWindow(ctx context.Context, visit func(*api.StoredMeasurement) error) error {
+	w := x.window(x.span)
+	canShrink := w != x.window(1)
+	runs := x.service.newSpool(len(x.shards))
+	defer runs.close()
+	err := x.load(ctx, w, runs, canShrink)
+	largest := runs.largestShard()
+	if canShrink && (errors.Is(err, errWindowTooLong) || runs.isFull) {
+		x.shardBytes = min(x.shardBytes, largest)
+		err = x.narrowToMeasurements(ctx)
+		x.span = max(1, min(w.To-w.From, x.args.To-x.args.From)/windowGrowth)
+		return err
 	}
-	return true, r.next()
-}
-
-// loadBlock gives r the next block of its shard. It may run concurrently for different shards.
-func (s *Service) loadBlock(ctx context.Context, r *shardReader) error {
-	r.rest.grow(exportBytes / int(s.exportedShards.Load()))
-	b, err := readBlock.Call(ctx, s, *r.rest)
 	if err != nil {
 		return err
 	}
-	r.rest = b.Rest
-	r.blockReader, err = newBlockReader(b)
+	factor := min(windowGrowth, float64(x.shardBytes)/2/float64(max(largest, 1)))
+	x.span = max(1, int64(factor*float64(w.To-w.From)))
+	if w.Reverse {
+		x.args.To = w.From
+	} else {
+		x.args.From = w.To
+	}
+	return x.service.Options.Door.Pacer.Run(ctx, owner.ExportWork, func(ctx context.Context) error {
+		return runs.merge(ctx, w.Reverse, visit)
+	})
+}
+
+// window returns the first times that remain. It has at most the given length, but at least one whole period.
+func (x *export) window(span int64) history.Window {
+	w := history.Window{From: x.args.From, To: x.args.To, Reverse: x.args.Revert}
+	switch {
+	case w.To-w.From <= span:
+	case w.Reverse:
+		w.From = w.To - span
+	case x.periods == nil:
+		w.To = w.From + span
+	default:
+		w.To = min(w.To, max(x.periods.of(w.From).end, x.periods.of(w.From+span).start))
+	}
+	return w
+}
+
+// load puts all runs of a window into the spool.
+func (x *export) load(ctx context.Context, w history.Window, runs *spool, canShrink bool) error {
+	return x.inEachShard(ctx, func(ctx context.Context, index int, a runArgs) error {
+		a.From = w.From
+		a.To = w.To
+		for {
+			next, err := x.service.askForRun(ctx, a)
+			if err != nil {
+				return err
+			}
+			size, err := runs.add(index, &next)
+			if err != nil || next.Next == nil {
+				return err
+			}
+			if canShrink && size > x.shardBytes {
+				return errWindowTooLong
+			}
+			a.Begin = *next.Next
+		}
+	})
+}
+
+// narrowToMeasurements removes the times before the first and after the last time bucket that has any measurements.
+func (x *export) narrowToMeasurements(ctx context.Context) error {
+	ranges := make([]run, len(x.shards))
+	err := x.inEachShard(ctx, func(ctx context.Context, index int, a runArgs) (err error) {
+		a.OnlyRange = true
+		ranges[index], err = x.service.askForRun(ctx, a)
+		return err
+	})
+	x.args.From, x.args.To = x.args.To, x.args.From
+	for _, r := range ranges {
+		if r.From < r.To {
+			x.args.From = min(x.args.From, r.From)
+			x.args.To = max(x.args.To, r.To)
+		}
+	}
 	return err
 }
 
-// shardHeap is a heap.Interface whose top is the reader with the first measurement in list order.
-type shardHeap struct {
-	readers []*shardReader
-	revert  bool
-	// periods, if set, changes the order: within each period, the measurements of one shard follow those of another.
-	periods *periodFinder
+// inEachShard calls ask concurrently for the shards that have any selected devices, with their indexes in x.shards.
+func (x *export) inEachShard(ctx context.Context, ask func(ctx context.Context, index int, a runArgs) error) error {
+	return parallel.UntilError(ctx, parallel.Width(), x.shards, func(ctx context.Context, shard ids.Shard) error {
+		a := x.args
+		var isNeeded bool
+		a.findArgs, isNeeded = a.in(x.service.Env.Shards, shard)
+		if !isNeeded {
+			return nil
+		}
+		return ask(ctx, int(shard-x.shards[0]), a)
+	})
 }
 
-// notePeriod must be called whenever r has advanced.
-func (h *shardHeap) notePeriod(r *shardReader) {
-	if h.periods != nil {
-		r.period = h.periods.startOf(r.current.Time)
+// askForRun calls readRun. A node of release 0.7.0 lacks that method, so this node then reads the shard's records from it.
+func (s *Service) askForRun(ctx context.Context, a runArgs) (run, error) {
+	result, err := readRun.Call(ctx, s, a)
+	var rejection interface{ Code() uint16 }
+	if s.Env.FormatLevel() >= format.Ninth || !errors.As(err, &rejection) {
+		return result, err
 	}
+	remote := *s
+	remote.frozen = liveState{listing.Request(s.State)}
+	return remote.readRun(ctx, owner.Here{}, &a)
 }
 
-func (h *shardHeap) Len() int      { return len(h.readers) }
-func (h *shardHeap) Swap(i, j int) { h.readers[i], h.readers[j] = h.readers[j], h.readers[i] }
-func (h *shardHeap) Push(r any)    { h.readers = append(h.readers, r.(*shardReader)) }
+// liveState takes the place of a snapshot for a shard that another node leads.
+type liveState struct{ wire.Reader }
 
-func (h *shardHeap) Less(i, j int) bool {
-	a, b := h.readers[i], h.readers[j]
-	if h.periods != nil { // shards are ranges of IDs, so any device stands for its shard
-		return a.period < b.period || a.period == b.period && a.current.Device < b.current.Device
-	}
-	return compareKeys(a.current.Key, b.current.Key, h.revert) < 0
-}
-
-func (h *shardHeap) Pop() any {
-	last := h.readers[len(h.readers)-1]
-	h.readers = h.readers[:len(h.readers)-1]
-	return last
-}
+func (liveState) Close() error { return nil }

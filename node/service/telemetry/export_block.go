@@ -1,19 +1,31 @@
 package telemetry
 
 import (
+	"context"
 	"encoding/binary"
-	"slices"
+	"errors"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
-	"dormouse/codec/wire"
 	"dormouse/node/api"
+	"dormouse/node/core/owner"
 )
+
+// Only nodes of release 0.7.0 call readBlock. They merge one stream of blocks from each shard.
+var _ = owner.New("readBlock", owner.Again, (*Service).readBlock)
+
+// blockArgs are the arguments of a call that asks one shard for the next block of an export. Of findArgs, the filter
+// and the position apply.
+type blockArgs struct {
+	findArgs
+	Bytes int   `json:"bytes"`          // the approximate size of the block, which has at least one measurement if any match
+	Span  int64 `json:"span,omitempty"` // the estimated number of milliseconds that fill a block, or 0 if that is unknown
+}
 
 // block is a shard's next measurements of an export, in list order (docs/formats/calls.md).
 type block struct {
 	Shapes    [][]byte     `json:"shapes,omitempty"`
-	Devices   []ids.Object `json:"devices,omitempty"`   // sorted
+	Devices   []ids.Object `json:"devices,omitempty"`
 	Names     []string     `json:"names,omitempty"`     // of Devices
 	Endpoints []string     `json:"endpoints,omitempty"` // the endpoint names of Devices
 	// Rows has for each measurement the difference from the previous time, the index of the device, the sequence
@@ -22,98 +34,71 @@ type block struct {
 	Rest *blockArgs `json:"rest,omitempty"` // the arguments for the next block; nil after the last one
 }
 
-// rowOverhead is the usual number of bytes that block.Rows has for a measurement in addition to its row.
-const rowOverhead = 7
+var errBlockFull = errors.New("telemetry: the block is full")
 
-// encodeBlock returns a block without names for the collected measurements, which must be sorted.
-func (c *collectorMemory) encodeBlock() (b block) {
-	isUsed := make([]bool, len(c.visited))
-	for i := range c.items {
-		isUsed[c.items[i].visit] = true
+// readBlock returns the beginning of an export of one shard.
+func (s *Service) readBlock(ctx context.Context, _ owner.Here, a *blockArgs) (block, error) {
+	most := s.exportLimits.run
+	budget := min(max(a.Bytes, 1), most)
+	x := export{service: s, args: runArgs{findArgs: a.findArgs}, shards: []ids.Shard{a.In}, span: a.Span, shardBytes: 3 * int64(most)}
+	if a.Span <= 0 {
+		x.span = series.MaxTime + 1
 	}
-	for visit, device := range c.visited {
-		if isUsed[visit] {
-			b.Devices = append(b.Devices, device)
+	after, isResumed := series.ParseID(a.After)
+	if isResumed && a.Revert {
+		x.args.To = min(a.To, after.Time+1)
+	} else if isResumed {
+		x.args.From = max(a.From, after.Time)
+	}
+	b := blockBuilder{devices: map[ids.Object]int{}, shapes: map[*series.Shape]int{}}
+	err := x.each(ctx, func(m *api.StoredMeasurement) error {
+		if len(b.Rows) >= budget || b.textBytes >= most {
+			return errBlockFull
 		}
-	}
-	slices.Sort(b.Devices)
-	b.Devices = slices.Compact(b.Devices)
-	devices := make([]int, len(c.visited)) // the index in b.Devices for each visit
-	for visit, device := range c.visited {
-		devices[visit], _ = slices.BinarySearch(b.Devices, device)
-	}
-	b.Rows = make([]byte, 0, len(c.rows)+rowOverhead*len(c.items))
-	shapes := map[*kind]int{}
-	previous := &collected{}
-	shape := 0
-	for i := range c.items {
-		m := &c.items[i]
-		if m.kind != previous.kind {
-			var isKnown bool
-			shape, isKnown = shapes[m.kind]
-			if !isKnown {
-				shape = len(b.Shapes)
-				shapes[m.kind] = shape
-				b.Shapes = append(b.Shapes, m.kind.stored)
-			}
+		if !isResumed || compareKeys(m.Key, after, a.Revert) > 0 {
+			b.add(m)
 		}
-		b.Rows = binary.AppendVarint(b.Rows, m.key.Time-previous.key.Time)
-		for _, number := range [...]int{devices[m.visit], int(m.key.N), shape, int(m.to - m.from)} {
-			b.Rows = binary.AppendUvarint(b.Rows, uint64(number))
-		}
-		b.Rows = append(b.Rows, c.rows[m.from:m.to]...)
-		previous = m
+		return nil
+	})
+	if !errors.Is(err, errBlockFull) {
+		return b.block, err
 	}
-	return b
+	b.Rest = &blockArgs{a.findArgs, a.Bytes, x.span}
+	b.Rest.After = b.last.ID()
+	return b.block, nil
 }
 
-// blockReader decodes the measurements of a block one at a time. The zero value is at its end.
-type blockReader struct {
-	current api.StoredMeasurement
-
-	block  block // without the rows that have been read
-	shapes []series.Shape
+type blockBuilder struct {
+	block
+	devices   map[ids.Object]int    // their indexes
+	shapes    map[*series.Shape]int // likewise
+	textBytes int
+	last      series.Key
+	row       []byte
 }
 
-func newBlockReader(b block) (r blockReader, err error) {
-	if len(b.Names) != len(b.Devices) || len(b.Endpoints) != len(b.Devices) {
-		return r, series.ErrRecord
+func (b *blockBuilder) add(m *api.StoredMeasurement) {
+	device, isKnown := b.devices[m.Device]
+	if !isKnown {
+		device = len(b.Devices)
+		b.devices[m.Device] = device
+		b.Devices = append(b.Devices, m.Device)
+		b.Names = append(b.Names, m.SourceName)
+		b.Endpoints = append(b.Endpoints, m.Endpoint)
+		b.textBytes += len(m.SourceName) + len(m.Endpoint)
 	}
-	r.block = b
-	r.shapes = make([]series.Shape, len(b.Shapes))
-	for i := 0; i < len(b.Shapes) && err == nil; i++ {
-		r.shapes[i], err = series.ParseShape(b.Shapes[i])
+	shape, isKnown := b.shapes[m.Shape]
+	if !isKnown {
+		shape = len(b.Shapes)
+		b.shapes[m.Shape] = shape
+		b.Shapes = append(b.Shapes, m.Shape.Append(nil))
+		b.textBytes += len(b.Shapes[shape])
 	}
-	return r, err
-}
-
-func (r *blockReader) isAtEnd() bool { return len(r.block.Rows) == 0 }
-
-// next decodes the next measurement into r.current.
-func (r *blockReader) next() error {
-	f := wire.NewFields(r.block.Rows)
-	m := &r.current
-	m.Time += f.Varint()
-	device := f.Uvarint()
-	m.N = uint16(f.Uvarint())
-	shape := f.Uvarint()
-	row := f.Bytes()
-	if f.CutOff() || device >= uint64(len(r.block.Devices)) || shape >= uint64(len(r.shapes)) {
-		return series.ErrRecord
+	b.row = m.Row.Append(b.row[:0])
+	b.Rows = binary.AppendVarint(b.Rows, m.Time-b.last.Time)
+	for _, number := range [...]int{device, int(m.N), shape, len(b.row)} {
+		b.Rows = binary.AppendUvarint(b.Rows, uint64(number))
 	}
-	r.block.Rows = f.Rest()
-	m.Device = r.block.Devices[device]
-	m.SourceName = r.block.Names[device]
-	m.Endpoint = r.block.Endpoints[device]
-	m.Shape = &r.shapes[shape]
-	return parseValues(row, m)
-}
-
-// parseValues decodes a stored row into m, whose shape must be set.
-func parseValues(row []byte, m *api.StoredMeasurement) error {
-	err := series.ParseRow(row, &m.Row)
-	if err == nil && len(m.Row.Values) != len(m.Shape.Series) {
-		return series.ErrRecord
-	}
-	return err
+	b.Rows = append(b.Rows, b.row...)
+	b.last = m.Key
 }

@@ -7,103 +7,210 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/node/api"
+	"dormouse/node/core/owner"
 )
 
-// maxOpenSummaries limits the summaries that are computed at once, which are those of one period in one shard.
-const maxOpenSummaries = 500_000
+// maxOpenSummaries limits the series of one device in one period. Their indexes must fit into a sequence number.
+const maxOpenSummaries = 50_000
 
-// EachSummary calls visit for the summaries of the measurements that match the filter. It implements api.Telemetry.
-//
-// It reads each measurement once. Within a period, it finishes one shard before it begins the next, so it holds only
-// one shard's summaries.
+// In a run, a summary has the form of a measurement at the beginning of its period. Its shape has only its series, and its
+// row has these values.
+const (
+	summaryCount = iota
+	summaryMin
+	summaryMax
+	summaryMean
+	summaryLast
+	summaryValues
+)
+
+// EachSummary calls visit for the summaries of the measurements that match the filter. The shards compute them, so only
+// the results are sent and sorted. It implements api.Telemetry.
 func (s *Service) EachSummary(ctx context.Context, f api.MeasurementFilter, periods api.Periods, visit func(*api.Summary) error) error {
 	f.Revert = false
-	z := summarizer{periods: &periodFinder{Periods: periods, time: -1}, visit: visit, open: map[summaryKey]*api.Summary{}}
-	err := s.eachInBlocks(ctx, f, shardHeap{periods: z.periods}, func(m *api.StoredMeasurement) error {
-		return z.add(m, s.Env.Shards.OfObject(m.Device))
-	})
+	x, err := s.newExport(f)
 	if err != nil {
 		return err
+	}
+	x.args.Every = periods.Length
+	x.args.Zone = periods.Zone.String()
+	x.periods = &periodFinder{Periods: periods}
+	var summary api.Summary
+	return x.each(ctx, func(m *api.StoredMeasurement) error {
+		v := m.Row.Values
+		if len(v) != summaryValues || len(m.Shape.Series) != 1 {
+			return series.ErrRecord
+		}
+		summary = api.Summary{
+			Start: m.Time, Source: m.Device, SourceName: m.SourceName, Endpoint: m.Endpoint, Series: m.Shape.Series[0],
+			Count: int(v[summaryCount].Float64()), Min: v[summaryMin], Max: v[summaryMax], Mean: v[summaryMean].Float64(), Last: v[summaryLast],
+		}
+		return visit(&summary)
+	})
+}
+
+// period is the range [start, end) of Unix milliseconds.
+type period struct{ start, end int64 }
+
+// periodFinder finds the periods of times. It remembers them, because the calendar is slow and devices share their periods.
+type periodFinder struct {
+	api.Periods
+	known  []period // sorted
+	latest int      // the index of the latest result
+}
+
+// of returns the period that contains a time.
+func (p *periodFinder) of(ms int64) period {
+	p.latest++
+	if p.latest < len(p.known) && p.known[p.latest].start <= ms && ms < p.known[p.latest].end {
+		return p.known[p.latest]
+	}
+	p.latest, _ = slices.BinarySearchFunc(p.known, ms, func(known period, ms int64) int { return cmp.Compare(known.end-1, ms) })
+	if p.latest == len(p.known) || ms < p.known[p.latest].start {
+		p.known = slices.Insert(p.known, p.latest, p.compute(ms))
+	}
+	return p.known[p.latest]
+}
+
+func (p *periodFinder) compute(ms int64) period {
+	startOf := func(ms int64) int64 { return p.Length.StartIn(time.UnixMilli(ms), p.Zone).UnixMilli() }
+	found := period{start: startOf(ms)}
+	found.end = found.start
+	for step := time.Hour.Milliseconds(); found.end <= ms; step *= 2 {
+		found.end = startOf(ms + step)
+	}
+	for earlier := startOf(found.end - 1); earlier > ms; earlier = startOf(earlier - 1) {
+		found.end = earlier
+	}
+	return found
+}
+
+// summarizer adds the summaries of one device after another to a run.
+type summarizer struct {
+	run     *runBuilder
+	periods periodFinder
+
+	series  map[series.Series]*openSummary
+	shapes  map[*series.Shape][]*openSummary // for each of their values
+	columns [][]*openSummary                 // the entry of shapes for each layout of the current readings
+
+	begin  series.Key // of the current device; N is the number of summaries to omit from the period at that time
+	period period
+	open   []*openSummary // those that have values in the period
+}
+
+// openSummary is the summary of one series of the current device in the current period.
+type openSummary struct {
+	shape series.Shape // has only that series
+	series.Extent
+	last series.Number
+}
+
+func newSummarizer(run *runBuilder, a *runArgs) (*summarizer, error) {
+	zone, err := api.LoadZone(a.Zone)
+	if err != nil {
+		return nil, err
+	}
+	if !slices.Contains(slices.Collect(maps.Values(api.SummaryPeriods)), a.Every) {
+		return nil, owner.RequestError("the request for summaries has an unknown period")
+	}
+	return &summarizer{
+		run: run, periods: periodFinder{Periods: api.Periods{Length: a.Every, Zone: zone}},
+		series: map[series.Series]*openSummary{}, shapes: map[*series.Shape][]*openSummary{},
+	}, nil
+}
+
+// addDevice adds the summaries of a device from the given one on, until the run is full.
+func (z *summarizer) addDevice(begin series.Key) error {
+	z.begin = begin
+	z.period = period{}
+	for some, err := range z.run.reader.between(begin.Device, begin.Time, z.run.reader.to) {
+		if err == nil {
+			err = z.add(some)
+		}
+		if err != nil || z.run.next != nil {
+			return err
+		}
 	}
 	return z.flush()
 }
 
-// periodFinder finds the periods of times. It remembers its last result, because many measurements share their time.
-type periodFinder struct {
-	api.Periods
-	time, start int64
-}
-
-// startOf returns the beginning of the period that contains a time. Both are in Unix milliseconds.
-func (p *periodFinder) startOf(ms int64) int64 {
-	if ms != p.time {
-		p.time = ms
-		p.start = p.Length.StartIn(time.UnixMilli(ms), p.Zone).UnixMilli()
+func (z *summarizer) add(some *readings) error {
+	z.columns = z.columns[:0]
+	for _, shape := range some.Shapes {
+		z.columns = append(z.columns, z.columnsOf(shape))
 	}
-	return p.start
-}
-
-// summarizer turns measurements into summaries. It must get each source's measurements oldest first, and those of one
-// period and shard without others between them.
-type summarizer struct {
-	periods *periodFinder
-	visit   func(*api.Summary) error
-
-	start int64
-	shard ids.Shard
-	open  map[summaryKey]*api.Summary // of that period and shard
-}
-
-type summaryKey struct {
-	source ids.Object
-	series series.Series
-}
-
-func (z *summarizer) add(m *api.StoredMeasurement, shard ids.Shard) error {
-	start := z.periods.startOf(m.Time)
-	if start != z.start || shard != z.shard {
-		err := z.flush()
-		if err != nil {
-			return err
+	for i := range some.Entries {
+		e := &some.Entries[i]
+		if e.Time >= z.period.end {
+			err := z.flush()
+			if err != nil || z.run.next != nil {
+				return err
+			}
+			z.period = z.periods.of(e.Time)
 		}
-		z.start = start
-		z.shard = shard
-	}
-	for i, value := range m.Row.Values {
-		key := summaryKey{m.Device, m.Shape.Series[i]}
-		summary := z.open[key]
-		if summary == nil {
-			summary = &api.Summary{Start: start, Source: m.Device, SourceName: m.SourceName, Endpoint: m.Endpoint, Series: key.series}
-			z.open[key] = summary
+		values := some.Values[e.First:]
+		for column, summary := range z.columns[e.Layout] {
+			if summary.Count == 0 {
+				z.open = append(z.open, summary)
+			}
+			summary.Add(values[column])
+			summary.last = values[column]
 		}
-		summary.Add(value)
-		summary.Last = value
-	}
-	if len(z.open) > maxOpenSummaries {
-		return api.Refuse(api.ErrUnprocessable, "More than %d series would have to be summarized at once. "+
-			"Select the devices with a group or a search filter.", maxOpenSummaries)
+		if len(z.open) > maxOpenSummaries {
+			return tooManySeries(some.Device)
+		}
 	}
 	return nil
 }
 
-// flush visits the open summaries in order, and forgets them.
-func (z *summarizer) flush() error {
-	sorted := slices.SortedFunc(maps.Values(z.open), func(a, b *api.Summary) int {
-		if a.Source != b.Source {
-			return cmp.Compare(a.Source, b.Source)
-		}
-		return cmp.Or(cmp.Compare(a.Series.Fragment, b.Series.Fragment), cmp.Compare(a.Series.Name, b.Series.Name),
-			cmp.Compare(a.Series.Unit, b.Series.Unit))
-	})
-	clear(z.open)
-	for _, summary := range sorted {
-		err := z.visit(summary)
-		if err != nil {
-			return err
-		}
+func tooManySeries(device ids.Object) error {
+	return api.Refuse(api.ErrUnprocessable, "The source with ID %s has more than %d series in one period, which is too many for a summary.",
+		device, maxOpenSummaries)
+}
+
+// columnsOf returns the summary for each value of a shape, which may be nil.
+func (z *summarizer) columnsOf(shape *series.Shape) []*openSummary {
+	columns, isKnown := z.shapes[shape]
+	if isKnown || shape == nil {
+		return columns
 	}
+	for _, one := range shape.Series {
+		if z.series[one] == nil {
+			z.series[one] = &openSummary{shape: series.Shape{Series: []series.Series{one}}}
+		}
+		columns = append(columns, z.series[one])
+	}
+	if len(z.shapes) >= history.MaxShapes {
+		clear(z.shapes)
+	}
+	z.shapes[shape] = columns
+	return columns
+}
+
+// flush adds the open summaries to the run in the order of their series, and empties them.
+func (z *summarizer) flush() error {
+	slices.SortFunc(z.open, func(a, b *openSummary) int {
+		x := &a.shape.Series[0]
+		y := &b.shape.Series[0]
+		return cmp.Or(cmp.Compare(x.Fragment, y.Fragment), cmp.Compare(x.Name, y.Name), cmp.Compare(x.Unit, y.Unit))
+	})
+	for i, s := range z.open {
+		key := series.Key{Device: z.begin.Device, Time: z.period.start, N: uint16(i)}
+		if key.Time != z.begin.Time || key.N >= z.begin.N {
+			mean, _ := series.Double(s.Mean) // a mean is finite
+			values := [summaryValues]series.Number{series.Int(int64(s.Count)), s.Min, s.Max, mean, s.last}
+			err := z.run.add(key, &s.shape, &series.Row{Values: values[:]})
+			if err != nil || z.run.next != nil {
+				return err
+			}
+		}
+		s.Extent = series.Extent{}
+	}
+	z.open = z.open[:0]
 	return nil
 }

@@ -47,14 +47,23 @@ func TestSummariesOfAllDevicesAgreeWithTheModel(t *testing.T) {
 		for _, device := range m.devices {
 			m.measure(device, 400)
 		}
-		var got []tally
-		days := api.Periods{Length: api.SummaryPeriods["day"], Zone: zone}
-		m.check(m.node.EachSummary(t.Context(), api.MeasurementFilter{}, days, func(s *api.Summary) error {
-			got = append(got, tally{s.Start, s.Source, s.Count, s.Min, s.Max, s.Last})
-			return nil
-		}))
-		if want := m.tallies(zone); len(want) < 100 || !slices.Equal(got, want) {
-			t.Errorf("the %d summaries differ from the %d of the model", len(got), len(want))
+		if count := m.compareSummaries(zone); count < 100 {
+			t.Errorf("there are only %d summaries", count)
 		}
 	})
+}
+
+// compareSummaries compares the daily summaries with the model, and returns their number.
+func (m *listModel) compareSummaries(zone *time.Location) int {
+	m.Helper()
+	var got []tally
+	days := api.Periods{Length: api.SummaryPeriods["day"], Zone: zone}
+	m.check(m.node.EachSummary(m.Context(), api.MeasurementFilter{}, days, func(s *api.Summary) error {
+		got = append(got, tally{s.Start, s.Source, s.Count, s.Min, s.Max, s.Last})
+		return nil
+	}))
+	if want := m.tallies(zone); !slices.Equal(got, want) {
+		m.Fatalf("the %d summaries differ from the %d of the model", len(got), len(want))
+	}
+	return len(got)
 }

@@ -324,3 +324,12 @@ func (s *Service) Measurement(ctx context.Context, id string) (platform.Measurem
 func noMeasurement(id string) error {
 	return api.Refuse(api.ErrNotFound, "There is no measurement with ID %q.", id)
 }
+
+// parseValues decodes a stored row into m, whose shape must be set.
+func parseValues(row []byte, m *api.StoredMeasurement) error {
+	err := series.ParseRow(row, &m.Row)
+	if err == nil && len(m.Row.Values) != len(m.Shape.Series) {
+		return series.ErrRecord
+	}
+	return err
+}

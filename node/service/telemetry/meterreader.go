@@ -1,7 +1,6 @@
 package telemetry
 
 import (
-	"context"
 	"errors"
 	"slices"
 	"time"
@@ -31,6 +30,7 @@ var errTooManyReadings = api.Refuse(api.ErrUnprocessable,
 // meterReader reads the requested series of one device.
 type meterReader struct {
 	shardMeasurements
+	place   history.Place
 	request *consumption.Request
 	read    *int64 // the number of measurements within the range that the call has read
 	meter   *metering.Meter
@@ -39,6 +39,7 @@ type meterReader struct {
 
 	shapes  *history.ShapeTable
 	columns []meterColumn // for each shape in shapes.Own
+	current []meterColumn // for each layout of the readings that are being scanned
 
 	predecessor, successor ids.Object
 }
@@ -49,7 +50,27 @@ type meterColumn struct {
 	otherUnit bool
 }
 
+// readDevice returns everything that the request asks about the device. The tenant's name is given as stored in records.
+func (r *meterReader) readDevice(tenant string) (results consumption.DeviceResults, err error) {
+	results.Endpoint, err = r.readRegistration()
+	if err == nil {
+		err = r.readCutoff(tenant)
+	}
+	if err == nil {
+		results.Periods, err = r.results()
+	}
+	if err == nil && r.request.WithGroups {
+		results.Groups, err = directGroups(&r.place)
+	}
+	results.Predecessor = r.predecessor
+	results.Successor = r.successor
+	return results, err
+}
+
 func (r *meterReader) columnOf(shape *series.Shape) meterColumn {
+	if shape == nil {
+		return meterColumn{index: -1}
+	}
 	for i, one := range shape.Series {
 		if one.Fragment+"."+one.Name == r.request.Series {
 			sameUnit := consumption.SameUnit(one.Unit, r.request.Unit) ||
@@ -99,20 +120,20 @@ func (r *meterReader) begin(plan *metering.Plan) {
 }
 
 // results returns the device's result for each period. They are incomplete if the call has read more than it may.
-func (r *meterReader) results(ctx context.Context) ([]metering.Result, error) {
+func (r *meterReader) results() ([]metering.Result, error) {
 	plan := &r.request.Plan
-	if found, err := r.findSeries(ctx); err != nil || !found {
+	if found, err := r.findSeries(); err != nil || !found {
 		r.begin(plan)
 		return r.meter.Results(), err
 	}
 	readBefore := *r.read
-	results, err := r.applyPlan(ctx, plan, metering.Reach)
+	results, err := r.applyPlan(plan, metering.Reach)
 	if err != nil {
 		return nil, err
 	}
 	firstFrom := func(from int64) (first metering.Reading) {
 		if err == nil {
-			first, err = r.firstReading(ctx, from)
+			first, err = r.firstReading(from)
 		}
 		return first
 	}
@@ -120,17 +141,17 @@ func (r *meterReader) results(ctx context.Context) ([]metering.Result, error) {
 		return results, err
 	}
 	*r.read = readBefore
-	return r.applyPlan(ctx, plan, metering.LongReach)
+	return r.applyPlan(plan, metering.LongReach)
 }
 
 // firstReading returns the first reading that is stored at or after the given time, or the zero value if there is none
 // among the next maxSkipped measurements.
-func (r *meterReader) firstReading(ctx context.Context, from int64) (first metering.Reading, err error) {
+func (r *meterReader) firstReading(from int64) (first metering.Reading, err error) {
 	const maxSkipped = 1000
 	skipped := 0
-	err = r.scan(ctx, from, r.end, false, func(p *series.Point, c meterColumn) bool {
+	err = r.scan(from, r.to, func(some *readings, e *series.Entry, c meterColumn) bool {
 		if c.index >= 0 && !c.otherUnit {
-			first = readingOf(p, c.index)
+			some.setReading(&first, e, c.index)
 			return false
 		}
 		skipped++
@@ -140,26 +161,26 @@ func (r *meterReader) firstReading(ctx context.Context, from int64) (first meter
 }
 
 // applyPlan computes the device's results from its readings since lookBack before the plan's range.
-func (r *meterReader) applyPlan(ctx context.Context, plan *metering.Plan, lookBack time.Duration) ([]metering.Result, error) {
+func (r *meterReader) applyPlan(plan *metering.Plan, lookBack time.Duration) ([]metering.Result, error) {
 	readBefore := *r.read
 	count := len(plan.Periods)
-	if err := r.loadReadings(ctx, plan, lookBack); err == nil {
+	if err := r.loadReadings(plan, lookBack); err == nil {
 		return r.meter.Results(), nil
 	} else if count == 1 || !errors.Is(err, errTooManyReadings) {
 		return nil, err
 	}
 	*r.read = readBefore
-	first, err := r.applyPlan(ctx, plan.Part(0, count/2), lookBack)
+	first, err := r.applyPlan(plan.Part(0, count/2), lookBack)
 	if err != nil {
 		return nil, err
 	}
-	second, err := r.applyPlan(ctx, plan.Part(count/2, count), lookBack)
+	second, err := r.applyPlan(plan.Part(count/2, count), lookBack)
 	return append(first, second...), err
 }
 
 // loadReadings gives the meter the readings in and around the plan's range. Those around it show the meter's pattern,
 // and those that are stored after it may have been measured within it.
-func (r *meterReader) loadReadings(ctx context.Context, plan *metering.Plan, lookBack time.Duration) error {
+func (r *meterReader) loadReadings(plan *metering.Plan, lookBack time.Duration) error {
 	m := r.meter
 	start := plan.Start.At
 	end := plan.End()
@@ -170,33 +191,33 @@ func (r *meterReader) loadReadings(ctx context.Context, plan *metering.Plan, loo
 	if len(plan.Periods) == 1 {
 		limit = maxReadingsPerPeriod
 	}
-	add := func(p *series.Point, c meterColumn) {
+	add := func(some *readings, e *series.Entry, c meterColumn) {
 		if c.index < 0 {
 			return
 		}
-		reading := readingOf(p, c.index)
-		switch at := reading.Time(); {
+		last := len(m.Readings)
+		m.Readings = append(m.Readings, metering.Reading{})
+		some.setReading(&m.Readings[last], e, c.index)
+		switch at := m.Readings[last].Time(); {
 		case c.otherUnit:
 			m.SkipOtherUnit(at)
-		case at <= end || after < maxReadingsAround:
-			m.Readings = append(m.Readings, reading)
-			hasDeviceTimes = hasDeviceTimes || at != p.Time
+			m.Readings = m.Readings[:last]
+		case at > end && after >= maxReadingsAround:
+			m.Readings = m.Readings[:last]
+		default:
+			hasDeviceTimes = hasDeviceTimes || at != e.Time
 			if at > end {
 				after++
 			}
 		}
 	}
-	err := r.scan(ctx, start-lookBack.Milliseconds(), start+1, true, func(p *series.Point, c meterColumn) bool {
-		add(p, c)
-		return len(m.Readings) < maxReadingsAround
-	})
+	err := r.loadNewest(start-lookBack.Milliseconds(), start+1, add)
 	if err != nil {
 		return err
 	}
-	slices.Reverse(m.Readings)
-	err = r.scan(ctx, start+1, end+1+metering.Reach.Milliseconds(), false, func(p *series.Point, c meterColumn) bool {
-		add(p, c)
-		if p.Time <= end {
+	err = r.scan(start+1, end+1+metering.Reach.Milliseconds(), func(some *readings, e *series.Entry, c meterColumn) bool {
+		add(some, e, c)
+		if e.Time <= end {
 			*r.read++
 		}
 		return *r.read <= r.request.MaxRead && len(m.Readings) <= limit
@@ -210,9 +231,40 @@ func (r *meterReader) loadReadings(ctx context.Context, plan *metering.Plan, loo
 	return err
 }
 
-// readingOf returns one value of a measurement with its times.
-func readingOf(p *series.Point, column int) metering.Reading {
-	return metering.NewReading(p.Time, present.DeviceTime(&p.Row), p.Values[column])
+// loadNewest makes the meter's readings the newest maxReadingsAround of those that add appends for the time range [from, to).
+// It reads one time bucket after another, newest first, so that it can stop early.
+func (r *meterReader) loadNewest(from, to int64, add func(*readings, *series.Entry, meterColumn)) error {
+	m := r.meter
+	from = max(from, r.from)
+	for to = min(to, r.to); from < to && len(m.Readings) < maxReadingsAround; {
+		newer := len(m.Readings)
+		begin := max(from, series.BucketOf(to-1).Start())
+		err := r.scan(begin, to, func(some *readings, e *series.Entry, c meterColumn) bool {
+			if len(m.Readings) == newer+2*maxReadingsAround {
+				m.Readings = slices.Delete(m.Readings, newer, newer+maxReadingsAround)
+			}
+			add(some, e, c)
+			return true
+		})
+		if err != nil {
+			return err
+		}
+		slices.Reverse(m.Readings[newer:])
+		to = begin
+	}
+	m.Readings = m.Readings[:min(len(m.Readings), maxReadingsAround)]
+	slices.Reverse(m.Readings)
+	return nil
+}
+
+// setReading makes a zero Reading one value of a measurement with its times.
+func (some *readings) setReading(r *metering.Reading, e *series.Entry, column int) {
+	deviceTime := int64(0)
+	if e.Device != 0 || e.HasOther() {
+		row := some.Row(e)
+		deviceTime = present.DeviceTime(&row)
+	}
+	r.Set(e.Time, deviceTime, some.Values[int(e.First)+column])
 }
 
 // ownFrom returns the device's history.Mark.OwnFrom, or 0 if it is not an LwM2M device.
@@ -227,14 +279,15 @@ func (r *meterReader) ownFrom() (int64, error) {
 }
 
 // findSeries loads the device's shapes, and reports whether the device may have readings of the series.
-func (r *meterReader) findSeries(ctx context.Context) (found bool, err error) {
+func (r *meterReader) findSeries() (found bool, err error) {
 	if r.isEmpty() {
 		return false, nil
 	}
 	var shapes []series.Shape
-	if r.shapes, shapes, err = loadShapes(ctx, &r.place, r.shared); err != nil {
+	if r.shapes, shapes, err = loadShapes(r.ctx, &r.place, r.shared); err != nil {
 		return false, err
 	}
+	r.Wanted = r.needsColumn
 	for i := range shapes {
 		r.columns = append(r.columns, r.columnOf(&shapes[i]))
 		found = found || r.columns[i].index >= 0
@@ -248,32 +301,20 @@ func (r *meterReader) needsColumn(shape uint32, column int) bool {
 }
 
 // scan calls visit for the device's measurements in the time range [from, to), until visit returns false.
-// A measurement that has expired is passed on as one that lacks the series.
-func (r *meterReader) scan(ctx context.Context, from, to int64, reverse bool, visit func(*series.Point, meterColumn) bool) error {
-	count := 0
-	for p, err := range r.place.Points(max(from, r.oldest), min(to, r.end), reverse, r.needsColumn) {
-		count++
-		if err == nil && count%4096 == 1 {
-			err = ctx.Err()
-		}
+func (r *meterReader) scan(from, to int64, visit func(*readings, *series.Entry, meterColumn) bool) error {
+	for some, err := range r.between(r.place.Device, from, to) {
 		if err != nil {
 			return err
 		}
-		shape, err := r.shapes.Of(&p.Row)
-		if err != nil {
-			return err
+		r.current = r.current[:0]
+		for _, shape := range some.Shapes {
+			r.current = append(r.current, r.columnOf(shape))
 		}
-		column := meterColumn{index: -1}
-		switch {
-		case shape == nil || len(shape.Series) != len(p.Values):
-		case len(r.kept.Rules) > 0 && p.Time < r.kept.measurementCutoff(r.place.Device, shape, p.Other):
-		case r.shapes.IsOwn(&p.Row):
-			column = r.columns[p.Shape-1]
-		default:
-			column = r.columnOf(shape)
-		}
-		if !visit(p, column) {
-			break
+		for i := range some.Entries {
+			e := &some.Entries[i]
+			if !visit(some, e, r.current[e.Layout]) {
+				return nil
+			}
 		}
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/internal/domain/metering"
 	"dormouse/node/core/owner"
+	"dormouse/node/core/present"
 	"dormouse/node/service/consumption"
 	"dormouse/node/service/telemetry/fleetseries"
 )
@@ -30,14 +31,18 @@ func (s *Service) SampleSeries(ctx context.Context, d fleetseries.Devices) (cons
 }
 
 func (s *Service) sampleSeries(ctx context.Context, _ owner.Here, d *fleetseries.Devices) (part consumption.SamplePart, err error) {
-	stored, done, err := s.measurementsIn(ctx, d.In)
+	done, err := awaitTurnToRead(ctx)
 	if err != nil {
 		return part, err
 	}
 	defer done()
+	stored, err := s.measurementsIn(ctx, d, 0, series.MaxTime+1)
+	if err != nil {
+		return part, err
+	}
+	defer stored.close()
 	for i := 0; i < len(d.IDs) && !stored.isEmpty(); i++ {
-		stored.place.Device = d.IDs[i]
-		err = stored.sampleDevice(ctx, &part)
+		err = stored.sampleDevice(ctx, new(stored.placeOf(d.IDs[i])), &part)
 		if err != nil {
 			return part, err
 		}
@@ -45,9 +50,9 @@ func (s *Service) sampleSeries(ctx context.Context, _ owner.Here, d *fleetseries
 	return part, nil
 }
 
-// sampleDevice adds the series of the device in m.place to the part.
-func (m *shardMeasurements) sampleDevice(ctx context.Context, part *consumption.SamplePart) error {
-	table, shapes, err := loadShapes(ctx, &m.place, m.shared)
+// sampleDevice adds the series of a device to the part.
+func (m *shardMeasurements) sampleDevice(ctx context.Context, place *history.Place, part *consumption.SamplePart) error {
+	table, shapes, err := loadShapes(ctx, place, m.shared)
 	if err != nil {
 		return err
 	}
@@ -67,7 +72,7 @@ func (m *shardMeasurements) sampleDevice(ctx context.Context, part *consumption.
 	if len(counted) == 0 {
 		return nil
 	}
-	readings, err := m.newestReadings(table, size)
+	readings, err := m.newestReadings(place, table, size)
 	for one := range counted {
 		slices.Reverse(readings[one])
 		samples := metering.SamplesOf(readings[one])
@@ -82,10 +87,10 @@ func (m *shardMeasurements) sampleDevice(ctx context.Context, part *consumption.
 }
 
 // newestReadings returns the values of the device's newest count measurements by series, newest first.
-func (m *shardMeasurements) newestReadings(shapes *history.ShapeTable, count int) (map[series.Series][]metering.Reading, error) {
+func (m *shardMeasurements) newestReadings(place *history.Place, shapes *history.ShapeTable, count int) (map[series.Series][]metering.Reading, error) {
 	readings := map[series.Series][]metering.Reading{}
 	read := 0
-	for p, err := range m.place.Points(m.oldest, m.end, true, nil) {
+	for p, err := range place.Points(m.from, m.to, true, nil) {
 		read++
 		if err != nil || read > count {
 			return readings, err
@@ -98,7 +103,7 @@ func (m *shardMeasurements) newestReadings(shapes *history.ShapeTable, count int
 			continue
 		}
 		for i, one := range shape.Series {
-			readings[one] = append(readings[one], readingOf(p, i))
+			readings[one] = append(readings[one], metering.NewReading(p.Time, present.DeviceTime(&p.Row), p.Values[i]))
 		}
 	}
 	return readings, nil

@@ -3,7 +3,6 @@ package telemetry
 import (
 	"context"
 	"io"
-	"sync/atomic"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -66,6 +65,10 @@ type Options struct {
 	Kept func(tenant string, now time.Time) Kept
 	// Reload makes the next call of Kept read a tenant's rules again. It may be nil if Kept has no cache.
 	Reload func(tenant string)
+	// TempDir is the directory of the files in which large exports are sorted.
+	TempDir string
+	// HasRoom reports whether such a file may grow to the given size. If it is nil, any size is allowed.
+	HasRoom func(size int64) bool
 }
 
 // Service implements api.Telemetry for one tenant. Its methods are safe for concurrent use, and can
@@ -84,8 +87,8 @@ type Service struct {
 
 	openAlarms []alarmIndex // by shard; nil unless Follow was called
 
-	alarmCounts    *listing.Counts[api.AlarmGroups] // by alarmCountsKey
-	exportedShards *atomic.Int64                    // the number of blocks that the running exports hold
+	alarmCounts  *listing.Counts[api.AlarmGroups] // by alarmCountsKey
+	exportLimits exportLimits
 }
 
 var _ api.Telemetry = (*Service)(nil)
@@ -97,7 +100,7 @@ func New(o Options) *Service {
 		o.State = o.Env.State
 	}
 	s := &Service{Options: &o, locks: &locks{shards: make([]shardLocks, o.Env.Shards)}, alarmCounts: new(listing.Counts[api.AlarmGroups])}
-	s.exportedShards = new(atomic.Int64)
+	s.exportLimits = usualExportLimits
 	s.upkeep = s.newUpkeep()
 	s.ancestry = &ancestry{graph: groups.Graph{State: o.State, Shards: o.Env.Shards}, groups: map[ids.Object]cachedParents{}}
 	s.transfers = o.Door.NewRunner("cannot transfer the data of a moved device to its new tenant yet", s.resumeTransfers)

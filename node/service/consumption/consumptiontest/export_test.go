@@ -9,6 +9,7 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -118,11 +119,14 @@ func TestAnExportRestsWhileDevicesWait(t *testing.T) {
 		for i := range 20 {
 			f.addDevice("meter-"+strconv.Itoa(i), nil)
 		}
-		f.Pacer = &owner.Pacer{Pressure: func() owner.Pressure { return owner.PressureBusy }}
-		var worked time.Duration
-		f.Reader = interceptor{f.node, func(*consumption.Request, *consumption.Part) error {
-			worked += step
-			<-time.After(step)
+		f.Pacer = &owner.Pacer{Pressure: func() owner.Pressure { return owner.PressureWaiting }}
+		var lastRead atomic.Value
+		f.Reader = interceptor{f.node, func(r *consumption.Request, _ *consumption.Part) error {
+			if !r.IsExport {
+				t.Error("the leader is not asked to give way to devices")
+			}
+			time.Sleep(step)
+			lastRead.Store(time.Now())
 			return nil
 		}}
 		began := time.Now()
@@ -131,8 +135,9 @@ func TestAnExportRestsWhileDevicesWait(t *testing.T) {
 			untilWritten = time.Since(began)
 			return len(b), nil
 		}), f.query(longDay), consumption.CSV)
-		if err != nil || worked == 0 || untilWritten != 2*worked {
-			t.Errorf("the export worked for %s of %s, want half of the time: %v", worked, untilWritten, err)
+		worked := lastRead.Load().(time.Time).Sub(began)
+		if err != nil || untilWritten != 4*worked {
+			t.Errorf("the export worked for %s of %s, want a quarter of the time: %v", worked, untilWritten, err)
 		}
 	})
 }
