@@ -9,6 +9,7 @@ import (
 // therefore delays proposals, to combine them into fewer and larger entries. It follows three rules.
 //
 // First, after a pass of the engine has created entries, all proposals wait for a short time (Options.Linger).
+// On a single node, only routine proposals do (Options.OnlyRoutineLingers).
 //
 // Second, while several routine proposals are outstanding at once, new ones wait until the wall clock reaches the next
 // multiple of Options.Period. A single client has only one proposal at a time, so it never incurs this wait.
@@ -70,11 +71,15 @@ type batcher struct {
 // admission returns which proposals may currently be passed to Raft, and when that restriction ends. The returned time
 // is zero if there is no restriction. The argument inFlight says whether earlier entries are still being replicated.
 func (b *batcher) admission(now time.Time, inFlight bool) (admission, time.Time) {
+	lingering := admitNone
+	if b.o.OnlyRoutineLingers {
+		lingering = admitUrgent
+	}
 	switch {
 	case now.Before(b.lingerEnd):
-		return admitNone, b.lingerEnd
+		return lingering, b.lingerEnd
 	case now.Before(b.graceEnd) && inFlight:
-		return admitNone, b.graceEnd
+		return lingering, b.graceEnd
 	case now.Before(b.periodEnd):
 		return admitUrgent, b.periodEnd
 	}

@@ -178,6 +178,13 @@ func (q *inbox) setAdmission(a admission) (isDue bool) {
 	return len(q.proposals) > 0 && q.due()
 }
 
+// hasOnlyUrgent reports whether proposals are waiting, of which none is routine.
+func (q *inbox) hasOnlyUrgent() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.intake.others > 0 && q.intake.routine == 0
+}
+
 // due reports that the next turn takes the proposals. mu is held.
 func (q *inbox) due() bool {
 	return q.admits.takes(q.intake) || len(q.proposals) >= q.enoughAt || q.closed

@@ -82,3 +82,23 @@ func TestProposalsWaitAWhileForEntriesInFlight(t *testing.T) {
 		})
 	}
 }
+
+func TestOnASingleNodeOnlyRoutineProposalsLinger(t *testing.T) {
+	in(t, 1, func(w *net) {
+		const linger = 5 * time.Millisecond
+		e := w.start(1, disk.New(), true, func(o *shards.Options) { o.Linger, o.OnlyRoutineLingers = linger, true }).engine
+		<-time.After(time.Second)
+		urgent := func(done func(error)) { e.Propose(0, put("k", "v"), done) }
+		routine := func(done func(error)) { e.ProposeRoutine(0, 0, put("k", "v"), done) }
+		for i, step := range []struct {
+			propose func(done func(error))
+			want    time.Duration
+		}{{routine, 0}, {routine, linger}, {urgent, 0}, {urgent, 0}, {routine, linger}} {
+			took, err := answered(w.t, step.propose)
+			if err != nil || took != step.want {
+				w.t.Errorf("proposal %d took %v, want %v: %v", i, took, step.want, err)
+			}
+			synctest.Wait()
+		}
+	})
+}

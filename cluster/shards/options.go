@@ -118,6 +118,9 @@ type Options struct {
 	Linger time.Duration
 	// LingerPerEntry shortens that after a turn with few entries. Default: Linger.
 	LingerPerEntry time.Duration
+	// OnlyRoutineLingers exempts all proposals but those of ProposeRoutine from Linger. It suits a node without peers,
+	// on which an entry costs only a sync.
+	OnlyRoutineLingers bool
 	// EnoughToGo proposals wait for no more; default 1024.
 	EnoughToGo int
 	// Period is how often a busy node proposes the batches of ProposeRoutine; see batching.go. Default: they are like others.

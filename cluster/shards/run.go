@@ -2,6 +2,7 @@ package shards
 
 import (
 	"fmt"
+	"runtime"
 	"slices"
 	"time"
 
@@ -40,6 +41,9 @@ func (e *Engine) run() {
 		case <-timer.C:
 		case <-ticker.C:
 			ticks = 1
+		}
+		if e.o.OnlyRoutineLingers && e.inbox.hasOnlyUrgent() {
+			runtime.Gosched() // so that the callers that are ready to run share the commit; a lone caller loses no time
 		}
 		next, open := e.batchedTurn(&b, time.Now(), ticks)
 		switch {

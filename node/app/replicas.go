@@ -44,6 +44,7 @@ func (a *App) openEngine(given Options) (err error) {
 		o.Period = routinePeriod
 	} else {
 		o.Linger, o.EnoughToGo = given.Linger, gathered
+		o.OnlyRoutineLingers = true
 	}
 	a.engine, err = shards.Open(o)
 	return err
