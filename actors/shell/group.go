@@ -115,6 +115,9 @@ func (l *loop) commit(g *group) {
 		p := l.proposal(g.shard)
 		p.batch.Append(&g.fx.Batch)
 		p.waiters = append(p.waiters, g)
+		if g.datagram != nil && p.since.IsZero() {
+			p.since = l.inbox.takenSince
+		}
 		g.pending++
 	}
 	n := g.lane()

@@ -3,6 +3,7 @@ package shell
 import (
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/internal/util/timing"
@@ -37,11 +38,14 @@ type inbox struct {
 	wake    chan struct{} // one token: the loop sleeps and has work
 	waiting atomic.Int64  // len(outside) + held, for those without the lock
 
+	takenSince time.Time // the field since of the messages that were taken last; only the loop uses it
+
 	mu       sync.Mutex // never held while a function of others runs
 	outside  []message
-	held     int // messages that the loop took and has not handled yet
-	commands int // in outside
-	lined    int // commands that the loop took, and that may still wait
+	since    time.Time // when the first datagram in outside came; zero if there is none
+	held     int       // messages that the loop took and has not handled yet
+	commands int       // in outside
+	lined    int       // commands that the loop took, and that may still wait
 	inside   []func()
 	orders   []order
 	asleep   bool
@@ -67,6 +71,8 @@ func (in *inbox) put(m message) error {
 	}
 	if !datagram {
 		in.commands++
+	} else if in.since.IsZero() {
+		in.since = time.Now()
 	}
 	in.outside = append(in.outside, m)
 	in.hold(in.held)
@@ -155,6 +161,7 @@ func (in *inbox) take(orders []order, inside []func(), outside []message, held, 
 	if fresh {
 		outside, in.outside = in.outside, outside
 		held = len(outside)
+		in.takenSince, in.since = in.since, time.Time{}
 		in.lined, in.commands = in.lined+in.commands, 0
 	}
 	in.hold(held)

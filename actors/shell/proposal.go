@@ -15,6 +15,7 @@ type proposal struct {
 	posts   []wire.Sign // signposts that it sets
 	wiped   []wire.Sign // and that it removes
 	mark    time.Time   // that it writes, zero for none
+	since   time.Time   // when its datagrams began to arrive, zero for none
 	err     error
 
 	// done is given to Propose, settle runs on the loop: made once, because a
@@ -78,6 +79,7 @@ func (l *loop) settle(p *proposal) {
 		return
 	}
 	l.committing--
+	l.noteDelay(p.since)
 	s.landed(p)
 	s.SettleLog(&p.batch, p.err)
 	if !p.mark.IsZero() {
@@ -120,7 +122,7 @@ const maxProposal = 1 << 20
 
 func (l *loop) keepProposal(p *proposal) {
 	p.batch.Reset()
-	p.shard, p.err, p.mark = nil, nil, time.Time{}
+	p.shard, p.err, p.mark, p.since = nil, nil, time.Time{}, time.Time{}
 	p.waiters, p.posts, p.wiped = p.waiters[:0], p.posts[:0], p.wiped[:0]
 	if len(l.spareProposals) < 64 && cap(p.batch.Bytes()) <= maxProposal {
 		l.spareProposals = append(l.spareProposals, p)

@@ -352,3 +352,23 @@ func TestBacklogCountsUntilTheCommit(t *testing.T) {
 		}
 	})
 }
+
+func TestDelayLastsFromTheFirstDatagramToTheCommit(t *testing.T) {
+	in(t, Options{Loops: 1}, func(r *rig) {
+		const wait = 30 * time.Millisecond
+		r.submit(device(1), "w")
+		<-time.After(wait)
+		r.commit(nil)
+		if delay := r.shell.TakeDelay(); delay != 0 {
+			t.Errorf("a command counts as a delay of %v", delay)
+		}
+		for i := range 2 {
+			r.tell(ToEndpoint(device(i)), "w")
+			<-time.After(wait)
+		}
+		r.commit(nil)
+		if first, second := r.shell.TakeDelay(), r.shell.TakeDelay(); first != 2*wait || second != 0 {
+			t.Errorf("the delays are %v and %v, want %v and 0", first, second, 2*wait)
+		}
+	})
+}

@@ -1,6 +1,9 @@
 package shell
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+	"time"
+)
 
 // Stats are figures over all loops.
 type Stats struct {
@@ -28,7 +31,7 @@ type Stats struct {
 
 // counters are written by one loop, dropped, forwarded and hinted by those who deliver too.
 type counters struct {
-	awake, inFlight, inLines                                                  atomic.Int64
+	awake, inFlight, inLines, longestDelay                                    atomic.Int64
 	roomDevices, roomDatagrams, roomBytes, oldestArrival                      atomic.Int64
 	expired, strangersShed                                                    atomic.Uint64
 	forwarded, dropped, hinted, disowned, refused, loaded, passivated, panics atomic.Uint64
@@ -70,4 +73,24 @@ func (s *Shell) Backlog() (most int) {
 		most = max(most, int(l.inbox.waiting.Load()+l.stats.inLines.Load()+l.stats.inFlight.Load()))
 	}
 	return most
+}
+
+// noteDelay records that the writes of datagrams, which began to arrive at the given time, have been settled.
+func (l *loop) noteDelay(since time.Time) {
+	if since.IsZero() {
+		return
+	}
+	delay := max(1, int64(l.now.Sub(since)))
+	if delay > l.stats.longestDelay.Load() {
+		l.stats.longestDelay.Store(delay)
+	}
+}
+
+// TakeDelay returns the longest time from the delivery of a datagram to its commit, among the commits since the last
+// call. The result is 0 if no datagram has been committed. It takes no lock.
+func (s *Shell) TakeDelay() (longest time.Duration) {
+	for _, l := range s.loops {
+		longest = max(longest, time.Duration(l.stats.longestDelay.Swap(0)))
+	}
+	return longest
 }

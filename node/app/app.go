@@ -330,7 +330,7 @@ func (a *App) openShell(o Options) (err error) {
 	}
 	a.door = owner.NewDoor(door)
 	a.door.Pacer.Pressure = a.pressure
-	a.door.Pacer.Messages = a.countDatagrams
+	a.door.Pacer.Delay = a.deviceDelay
 	a.door.Pacer.IsTransferring = func() bool { return len(a.engine.Transfers()) > 0 }
 	a.processes = a.newProcesses()
 	a.door.Handle(owner.KindProcess, a.processes.Serve)

@@ -28,7 +28,7 @@ func (a *App) sampleWaitingRoom(ctx context.Context) {
 	}
 }
 
-// pressure is the signal to which all background work yields.
+// pressure implements owner.Pacer.Pressure.
 func (a *App) pressure() owner.Pressure {
 	if a.shell.Waiting().Devices > 0 || a.shell.WaitsForDisk() {
 		return owner.PressureOverloaded
@@ -36,12 +36,20 @@ func (a *App) pressure() owner.Pressure {
 	return owner.PressureOf(a.shell.Backlog())
 }
 
-// countDatagrams returns the number of datagrams that the node has received from devices.
-func (a *App) countDatagrams() uint64 {
-	if a.sockets == nil {
-		return 0
+// These are the delays of devices' messages above which other work slows down. They aim at a 99th percentile of 100 ms on a
+// single node, and of 200 ms in a cluster. The margin is for the pacer's reaction.
+const (
+	tolerableDelay        = 60 * time.Millisecond
+	tolerableClusterDelay = 130 * time.Millisecond
+)
+
+// deviceDelay implements owner.Pacer.Delay. It allows for a slow disk, on which a message waits for the sync before its own.
+func (a *App) deviceDelay() (longest, tolerable time.Duration) {
+	tolerable = tolerableDelay
+	if a.peers != nil {
+		tolerable = tolerableClusterDelay
 	}
-	return a.sockets.Stats().Received
+	return a.shell.TakeDelay(), tolerable + 2*a.store.SyncTime(stuckAfter)
 }
 
 func (a *App) measureWaitingRoom() {

@@ -62,12 +62,12 @@ func (s *slowPages) Alarms(ctx context.Context, f api.AlarmFilter, page api.Page
 func TestWriteRestsBetweenPagesWhileDevicesWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source := slowPages{pages: make(pages, 2)}
-		pacer := owner.Pacer{Pressure: func() owner.Pressure { return owner.PressureBusy }}
+		pacer := owner.Pacer{Pressure: func() owner.Pressure { return owner.PressureWaiting }}
 		err := pacer.Run(t.Context(), owner.ExportWork, func(ctx context.Context) error {
 			return WriteAlarms(ctx, table.CSV(io.Discard), &source, api.AlarmFilter{}, time.UTC)
 		})
-		if err != nil || source.askedAt[1].Sub(source.askedAt[0]) != 20*time.Millisecond {
-			t.Errorf("the pages were requested at %v, want a rest as long as a page: %v", source.askedAt, err)
+		if err != nil || source.askedAt[1].Sub(source.askedAt[0]) != 40*time.Millisecond {
+			t.Errorf("the pages were requested at %v, want a rest as long as three pages: %v", source.askedAt, err)
 		}
 	})
 }

@@ -44,10 +44,16 @@
 //
 // Work on the stored data is also paced: packing, expiry, thinning, sweeps, backups and the scrub. A [Task] is one kind
 // of such work, and a pass is one run of a task over one shard. [Door.NewMaintenance] schedules the passes. A pass is
-// an ordinary loop that calls [Pause] or [Checkpoint] after each step of a few milliseconds. All passes of a node share
-// one [Pacer], which gives each [WorkClass] a share of the time that depends on the [Pressure] from devices. Checkpoint
-// also stores how far the pass has come, so that the shard's next leader continues from there.
+// an ordinary loop that calls [Pause] or [Checkpoint] after each step of a few milliseconds. Checkpoint also stores how
+// far the pass has come, so that the shard's next leader continues from there.
 //
 // A pass travels in the context. With any other context, the same code runs without pauses from the beginning, as is
 // wanted when a user waits for it.
+//
+// # Giving way to devices
+//
+// A node has one [Pacer]. It watches how long the devices' messages wait for their commits, and the [Pressure] in the
+// loops' queues. Traffic that is served in time slows nothing down. Otherwise, passes rest longer between their steps,
+// according to their [WorkClass], and ChangeAll makes smaller batches. A job therefore needs no limit of its own: it
+// reads within [Pacer.Run], on as many goroutines as it likes, each with its own pass, and it writes through ChangeAll.
 package owner

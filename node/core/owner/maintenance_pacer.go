@@ -8,19 +8,15 @@ import (
 	"dormouse/actors/overload"
 )
 
-// Pressure says how much devices need the node. It is the only signal to which background work yields.
+// Pressure says how long the queues of the node's loops are.
 type Pressure int
 
 // The values of Pressure.
 const (
 	PressureCalm       Pressure = iota
-	PressureBusy                // messages of devices are queueing, but are served promptly
-	PressureWaiting             // they are delayed noticeably
-	PressureOverloaded          // they wait in the overload queue or for the disk, so even the store's compactions pause
+	PressureWaiting             // so many events are waiting that the node postpones its own Reads
+	PressureOverloaded          // devices wait in the overload queue or for the disk, so even the store's compactions pause
 )
-
-// busyBacklog is the number of waiting events from which a node counts as PressureBusy.
-const busyBacklog = 32
 
 // PressureOf returns the pressure for the number of events that are waiting in the busiest loop.
 func PressureOf(backlog int) Pressure {
@@ -29,8 +25,6 @@ func PressureOf(backlog int) Pressure {
 		return PressureOverloaded
 	case backlog >= overload.PostponeReads:
 		return PressureWaiting
-	case backlog >= busyBacklog:
-		return PressureBusy
 	}
 	return PressureCalm
 }
@@ -49,11 +43,11 @@ const (
 )
 
 // rests says for how many times the duration of a step each class rests after it. No class ever stops completely.
-var rests = [classes][PressureOverloaded + 1]time.Duration{
-	BackupWork: {PressureCalm: 0, PressureBusy: 1, PressureWaiting: 3, PressureOverloaded: 3},
-	ExportWork: {PressureCalm: 0, PressureBusy: 1, PressureWaiting: 3, PressureOverloaded: 9},
-	UpkeepWork: {PressureCalm: 4, PressureBusy: 4, PressureWaiting: 9, PressureOverloaded: 9},
-	ScrubWork:  {PressureCalm: 4, PressureBusy: 4, PressureWaiting: 19, PressureOverloaded: 19},
+var rests = [classes][PressureOverloaded + 1]float64{
+	BackupWork: {PressureCalm: 0, PressureWaiting: 3, PressureOverloaded: 3},
+	ExportWork: {PressureCalm: 0, PressureWaiting: 3, PressureOverloaded: 9},
+	UpkeepWork: {PressureCalm: 4, PressureWaiting: 9, PressureOverloaded: 9},
+	ScrubWork:  {PressureCalm: 4, PressureWaiting: 19, PressureOverloaded: 19},
 }
 
 const (
@@ -68,39 +62,24 @@ const (
 	maxStep = 100 * time.Millisecond
 )
 
-// Pacer divides a node's time between devices and the classes of background work. It is safe for concurrent use.
+// Pacer divides a node's time between devices and all other work. It lets that work run at full speed until the devices'
+// messages are late or queue up. It is safe for concurrent use.
 type Pacer struct {
 	// Pressure returns the current pressure. It must not block.
 	Pressure func() Pressure
 	// IsTransferring reports whether the node is sending or receiving a shard. It may be nil.
 	IsTransferring func() bool
-	// Messages returns a number that changes whenever the node receives a message from a device. It may be nil.
-	Messages func() uint64
+	// Delay returns the longest time that a device has waited for a commit since the last call, or 0 if none has waited.
+	// It also returns the time that is tolerable. It must not block, and may be nil.
+	Delay func() (longest, tolerable time.Duration)
 
 	// unpaidExports is the time that finished exports have worked since their last rest, in nanoseconds.
 	unpaidExports atomic.Int64
 
 	mu        sync.Mutex
 	restUntil [classes]time.Time // the end of the rests of all steps so far
-	messages  uint64             // the last result of Messages
-	activeAt  time.Time          // when that result last changed
-}
-
-// activeFor is how long devices count as active after a message has been noticed.
-const activeFor = 20 * time.Millisecond
-
-// AreDevicesActive reports whether messages of devices are arriving, even if none of them has to wait.
-func (p *Pacer) AreDevicesActive() bool {
-	if p.Messages == nil {
-		return false
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if messages := p.Messages(); messages != p.messages {
-		p.messages = messages
-		p.activeAt = time.Now()
-	}
-	return time.Since(p.activeAt) < activeFor
+	devices   delayGauge
+	batches   map[changeKind]batchChoice
 }
 
 // charge accounts for a step that has just ended, and returns how long its pass must rest. The rests of one class
@@ -110,16 +89,14 @@ func (p *Pacer) charge(class WorkClass, now time.Time, step, lag time.Duration) 
 	if class == ScrubWork && p.hasOtherWork(now) {
 		pressure = PressureWaiting
 	}
-	if class == ExportWork && p.AreDevicesActive() { // it could otherwise delay every message, without ever causing a queue
-		pressure = max(pressure, PressureBusy)
-	}
-	factor := rests[class][pressure]
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.devices.update(now, p.Delay)
+	factor := max(rests[class][pressure], p.devices.restFactor())
 	if lag >= OverdueAfter {
 		factor = 1
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	rest := max(0, p.restUntil[class].Sub(now)) + factor*min(step, maxStep)
+	rest := max(0, p.restUntil[class].Sub(now)) + time.Duration(factor*float64(min(step, maxStep)))
 	p.restUntil[class] = now.Add(rest)
 	return rest
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"runtime"
 	"time"
 
 	"dormouse/internal/util/timing"
@@ -92,7 +91,7 @@ func Pause(ctx context.Context) error {
 	if p, ok := ctx.Value(passKey{}).(*Pass); ok && time.Since(p.stepBegan) >= minStep {
 		now := time.Now()
 		timing.Sleep(ctx, p.Pacer.charge(p.Class, now, now.Sub(p.stepBegan), p.Lag()))
-		runtime.Gosched() // also without a rest, a device need not wait for the end of the time slice
+		p.Pacer.yieldProcessor() // also without a rest, a device need not wait for the end of the time slice
 		p.stepBegan = time.Now()
 	}
 	return ctx.Err()

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"dormouse/actors/overload"
 )
 
 func TestSharesOfTime(t *testing.T) {
@@ -22,8 +24,7 @@ func TestSharesOfTime(t *testing.T) {
 		"devices wait":            {passes: []WorkClass{UpkeepWork}, pressure: PressureWaiting, least: 9, most: 11},
 		"overdue under load":      {passes: []WorkClass{UpkeepWork}, pressure: PressureOverloaded, lag: OverdueAfter, least: 49, most: 51},
 		"packing beside the rest": {passes: []WorkClass{UpkeepWork, ScrubWork, BackupWork}, isTransferring: true, least: 19, most: 21},
-		"backup":                  {passes: []WorkClass{BackupWork}, pressure: PressureOf(busyBacklog - 1), least: 99, most: 100},
-		"backup on a busy node":   {passes: []WorkClass{BackupWork}, pressure: PressureOf(busyBacklog), least: 49, most: 51},
+		"backup":                  {passes: []WorkClass{BackupWork}, pressure: PressureOf(overload.PostponeReads - 1), least: 99, most: 100},
 		"backup, devices wait":    {passes: []WorkClass{BackupWork}, pressure: PressureWaiting, least: 24, most: 26},
 		"scrub":                   {passes: []WorkClass{ScrubWork}, least: 19, most: 21},
 		"scrub beside packing":    {passes: []WorkClass{ScrubWork, UpkeepWork}, least: 4, most: 6},
@@ -64,26 +65,32 @@ func TestShardsAreSpreadOverTheInterval(t *testing.T) {
 	}
 }
 
-func TestExportsRestWhileDevicesAreActive(t *testing.T) {
-	const steps = 1000
+const tolerableDelay = 40 * time.Millisecond
+
+func TestExportsRestOnlyWhileDevicesAreLate(t *testing.T) {
+	const steps = 5000
 	for name, tc := range map[string]struct {
-		areActive    bool
-		stepsPerPass int
-		want         time.Duration
+		delay, lasting time.Duration
+		stepsPerPass   int
+		least, most    time.Duration // in seconds
 	}{
-		"an idle node":      {false, steps, time.Second},
-		"one long pass":     {true, steps, 2 * time.Second},
-		"many short passes": {true, 1, 2 * time.Second},
+		"an idle node":        {0, time.Hour, steps, 5, 5},
+		"devices are in time": {tolerableDelay, time.Hour, steps, 5, 5},
+		"one long pass":       {2 * tolerableDelay, time.Hour, steps, 19, 20},
+		"many short passes":   {2 * tolerableDelay, time.Hour, 1, 19, 20},
+		"the delay ends":      {2 * tolerableDelay, 2 * time.Second, steps, 6, 7},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			messages := uint64(0)
-			pacer := Pacer{Pressure: func() Pressure { return PressureCalm }, Messages: func() uint64 { return messages }}
+			end := time.Now().Add(tc.lasting)
+			pacer := Pacer{Pressure: func() Pressure { return PressureCalm }, Delay: func() (longest, tolerable time.Duration) {
+				if time.Now().After(end) {
+					return time.Millisecond, tolerableDelay
+				}
+				return tc.delay, tolerableDelay
+			}}
 			work := func(ctx context.Context) (err error) {
 				for i := 0; i < tc.stepsPerPass && err == nil; i++ {
 					<-time.After(time.Millisecond)
-					if tc.areActive {
-						messages++
-					}
 					err = Pause(ctx)
 				}
 				return err
@@ -95,8 +102,8 @@ func TestExportsRestWhileDevicesAreActive(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if took := time.Since(began); took != tc.want {
-				t.Errorf("%s: a second of work took %v, want %v", name, took, tc.want)
+			if took := time.Since(began); took < tc.least*time.Second || took > tc.most*time.Second {
+				t.Errorf("%s: five seconds of work took %v, want %d to %d seconds", name, took, tc.least, tc.most)
 			}
 		})
 	}

@@ -12,6 +12,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/internal/util/timing"
 )
 
 const commitTime = 5 * time.Millisecond
@@ -83,32 +84,42 @@ func TestChangeAllStopsAfterTheBatchThatFails(t *testing.T) {
 	})
 }
 
-func TestChangeAllBeginsWithASmallBatchWhileDevicesAreActive(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var log batchLog
-		var messages atomic.Uint64
-		d := newLoneDoor()
-		d.Pacer.Messages = func() uint64 { return messages.Add(1) }
-		if err := ChangeAll(t.Context(), d, upTo(maxBatch), oneOfFourShards, log.change); err != nil || len(log.batches[0]) != minBatch {
-			t.Errorf("the first batch has %d items: %v", len(log.batches[0]), err)
-		}
-	})
-}
-
-func TestBatchesDelayDevicesByLessThanACommit(t *testing.T) {
-	const perItem = 100 * time.Microsecond
-	pace := batchPace{size: minBatch}
-	largest := 0
-	for range 1000 {
-		size := pace.next(true)
-		largest = max(largest, size)
-		pace.record(commitTime + time.Duration(size)*perItem)
-	}
-	if largest <= minBatch || time.Duration(largest-minBatch)*perItem > commitTime {
-		t.Errorf("the largest batch has %d items", largest)
-	}
-	if size := pace.next(false); size != maxBatch {
-		t.Errorf("without devices, a batch has %d items", size)
+// The items occupy a loop one after another, and a device waits for the whole batch that is ahead of its message.
+func TestBatchesAreAsLargeAsTheDevicesTolerate(t *testing.T) {
+	const calls, itemsPerCall = 20, 1000
+	for _, perItem := range []time.Duration{20 * time.Microsecond, 200 * time.Microsecond, time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			var mu sync.Mutex
+			var busyUntil time.Time
+			var longest, worst time.Duration
+			d := newLoneDoor()
+			d.Pacer.Delay = func() (time.Duration, time.Duration) {
+				sample := max(longest, commitTime)
+				longest = 0
+				return sample, tolerableDelay
+			}
+			change := func(int) error {
+				mu.Lock()
+				busyUntil = timing.Max(busyUntil, time.Now()).Add(perItem)
+				wait := time.Until(busyUntil) + commitTime
+				longest = max(longest, wait)
+				worst = max(worst, wait)
+				mu.Unlock()
+				<-time.After(wait)
+				return nil
+			}
+			began := time.Now()
+			for range calls {
+				err := ChangeAll(t.Context(), d, upTo(itemsPerCall), oneOfFourShards, change)
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+			withoutDevices := calls * (itemsPerCall*perItem + 2*commitTime)
+			if took := time.Since(began); worst > tolerableDelay*5/4 || took > withoutDevices*13/10 {
+				t.Errorf("with %v for each item, a device waited for %v, and the work took %v instead of %v", perItem, worst, took, withoutDevices)
+			}
+		})
 	}
 }
 

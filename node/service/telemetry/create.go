@@ -309,19 +309,19 @@ func (s *Service) deleteMatching(ctx context.Context, f api.MeasurementFilter, a
 	if err := s.awaitTransfers(ctx); err != nil {
 		return err
 	}
-	// Finding the devices is a long read, which would delay messages if several shards occupied all processors.
-	removals := make([]shardRemoval, s.Env.Shards)
-	var devices []ids.Object
-	err := s.Options.Door.Pacer.Run(ctx, owner.ExportWork, func(ctx context.Context) (err error) {
-		for shard := 0; shard < len(removals) && err == nil; shard++ {
-			removals[shard], err = s.planRemoval(ctx, ids.Shard(shard), a)
-			devices = append(devices, removals[shard].devices...)
-			err = cmp.Or(err, owner.Pause(ctx))
-		}
-		return err
+	removals, err := owner.AskLeaders(s.Options.Door, func(shard ids.Shard) (removal shardRemoval, err error) {
+		err = s.Options.Door.Pacer.Run(ctx, owner.ExportWork, func(ctx context.Context) (err error) {
+			removal, err = s.planRemoval(ctx, shard, a)
+			return err
+		})
+		return removal, err
 	})
 	if err != nil {
 		return err
+	}
+	var devices []ids.Object
+	for _, removal := range removals {
+		devices = append(devices, removal.devices...)
 	}
 	return owner.ChangeAll(ctx, s.Options.Door, devices, s.Env.Shards.OfObject, func(device ids.Object) error {
 		if err := s.removeAll(ctx, device, removals[s.Env.Shards.OfObject(device)].args); !isNotFound(err) {

@@ -1,0 +1,132 @@
+package owner
+
+import (
+	"runtime"
+	"time"
+)
+
+const (
+	// sampleEvery is the least time between two samples of the devices' delay.
+	sampleEvery = 25 * time.Millisecond
+	// staleAfter is the length from which a sample is ignored, because most of it is from before the present work.
+	staleAfter = 5 * time.Second
+	// forgetAfter is the time without messages after which a node counts as having no devices to delay, and the time
+	// without batches after which a job counts as finished.
+	forgetAfter = time.Second
+	// maxSlowdown is how many times as long work may take because of the delay alone. It is limited, because the delay may
+	// have another cause, such as a slow network.
+	maxSlowdown = 4
+	// recovery is the factor by which work speeds up in each step while devices are served in time.
+	recovery = 1.25
+)
+
+// The limits for the number of items in one batch of ChangeAll.
+const (
+	minBatch = 16
+	maxBatch = 512
+)
+
+// delayGauge follows the delay of the devices' messages. It is updated only while there is work to pace.
+type delayGauge struct {
+	longest, tolerable time.Duration // of the last sample
+	forProcessor       time.Duration // the longest wait that yieldProcessor has seen since then
+	sampledAt          time.Time
+	heardAt            time.Time // when a sample last included a message
+	slowdown           float64   // from 1 to maxSlowdown
+}
+
+// update takes a sample if one is due.
+func (g *delayGauge) update(now time.Time, sample func() (longest, tolerable time.Duration)) {
+	age := now.Sub(g.sampledAt)
+	if sample == nil || age < sampleEvery {
+		return
+	}
+	g.sampledAt = now
+	g.longest, g.tolerable = sample()
+	if g.longest > 0 {
+		g.heardAt = now
+		g.longest += g.forProcessor
+	}
+	g.forProcessor = 0
+	switch {
+	case age > staleAfter:
+		g.longest = 0
+		g.slowdown = 1
+	case g.isLate():
+		g.slowdown = min(maxSlowdown, max(g.slowdown, 1)*min(g.lateness(), 2))
+	default:
+		g.slowdown = max(1, g.slowdown/recovery)
+	}
+}
+
+func (g *delayGauge) isLate() bool { return g.longest > g.tolerable }
+
+// lateness returns the last delay as a multiple of the tolerable one.
+func (g *delayGauge) lateness() float64 { return float64(g.longest) / float64(g.tolerable) }
+
+// restFactor returns for how many times its duration a step must be followed by a rest.
+func (g *delayGauge) restFactor() float64 { return max(0, g.slowdown-1) }
+
+// yieldProcessor lets the other goroutines run, and notes how long that takes. The reader of a socket waits as long for a
+// processor, before Pacer.Delay begins to count.
+func (p *Pacer) yieldProcessor() {
+	began := time.Now()
+	runtime.Gosched()
+	waited := time.Since(began)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.devices.forProcessor = max(p.devices.forProcessor, waited)
+}
+
+// changeKind identifies the code that changes one item. The cost of an item differs widely between kinds.
+type changeKind uintptr
+
+// batchChoice is the size that was last chosen for the batches of one kind.
+type batchChoice struct {
+	size int
+	at   time.Time
+}
+
+// firstBatch returns the size of the first batch of a call of ChangeAll. A long job consists of many calls, so each
+// continues where the last one of its kind has ended.
+func (p *Pacer) firstBatch(kind changeKind) int {
+	now := time.Now()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.devices.update(now, p.Delay)
+	switch {
+	case now.Sub(p.devices.heardAt) > forgetAfter:
+		return maxBatch
+	case now.Sub(p.batches[kind].at) > forgetAfter: // the cost of an item is unknown
+		return 2 * minBatch
+	}
+	return p.batches[kind].size
+}
+
+// nextBatch returns the size of the batch that follows a full one of the given size and duration. Resting would not help
+// here, because a device's message can wait for the whole batch that is ahead of it.
+func (p *Pacer) nextBatch(kind changeKind, size int, took time.Duration) int {
+	now := time.Now()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	g := &p.devices
+	g.update(now, p.Delay)
+	isShort := took < g.tolerable/2
+	switch {
+	case now.Sub(g.heardAt) > forgetAfter+took:
+		size = maxBatch
+	case g.isLate() && isShort: // something else delays the devices
+	case g.isLate():
+		size = int(float64(size) / min(g.lateness()*recovery, 2))
+	case isShort:
+		size *= 2
+	case g.lateness()*recovery < 1:
+		size = int(float64(size) * recovery)
+	}
+	size = min(max(size, minBatch), maxBatch)
+	if p.batches == nil {
+		p.batches = map[changeKind]batchChoice{}
+	}
+	p.batches[kind] = batchChoice{size, now}
+	return size
+}
