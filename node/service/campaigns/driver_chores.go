@@ -10,7 +10,6 @@ import (
 
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
-	"dormouse/node/core/owner"
 	"dormouse/node/service/campaigns/rollout"
 )
 
@@ -179,9 +178,7 @@ func (w *chores) lookUp(ctx context.Context, j *Job) error {
 	return nil
 }
 
-// join enrolls the next batch of devices from each shard in the campaign. If more devices remain, it then
-// sleeps for as long as the batch took (at most a second), so that enrolling a large wave leaves capacity for
-// messages from devices.
+// join enrolls the next batch of devices from each shard in the campaign.
 func (w *chores) join(ctx context.Context, j *Job) error {
 	if w.waves != len(j.Campaign.Opened) { // restart, because a lookup may have added devices anywhere
 		w.waves = len(j.Campaign.Opened)
@@ -190,8 +187,7 @@ func (w *chores) join(ctx context.Context, j *Job) error {
 			w.joining = append(w.joining, joinArgs{Address: AddressTo(shard, w.ID)})
 		}
 	}
-	began := time.Now()
-	err := InParallel(w.joining, shardsAtOnce, func(i int, a joinArgs) error {
+	err := InParallel(w.joining, CallsAtOnce, func(i int, a joinArgs) error {
 		next, err := joinParticipants.Call(ctx, w.driver, a)
 		if err == nil {
 			w.joining[i] = next
@@ -200,9 +196,5 @@ func (w *chores) join(ctx context.Context, j *Job) error {
 	})
 	w.joining = slices.DeleteFunc(w.joining, func(a joinArgs) bool { return a.Wave >= w.waves })
 	timing.Wake(w.Changed)
-	if len(w.joining) > 0 {
-		timing.Sleep(ctx, min(time.Since(began), time.Second))
-		w.door.YieldToDevices(ctx, owner.ShortYield)
-	}
 	return err
 }

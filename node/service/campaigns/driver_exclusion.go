@@ -39,7 +39,7 @@ func (c Campaigns) CountExclusion(ctx context.Context, id int64, filter string) 
 		return sum, err
 	}
 	var mu sync.Mutex // guards sum
-	err = InParallel(j.Shards, shardsAtOnce, func(_ int, shard ids.Shard) error {
+	err = InParallel(j.Shards, CallsAtOnce, func(_ int, shard ids.Shard) error {
 		a := countExclusionArgs{Address: AddressTo(shard, id), Filter: filter, Bindings: narrowed.Bindings}
 		for {
 			chunk, err := countExclusion.Call(ctx, c.s, a)

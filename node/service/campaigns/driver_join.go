@@ -19,13 +19,8 @@ import (
 
 var joinParticipants = owner.New("joinCampaignTargets", owner.Again, (*driver).joinParticipants)
 
-// These constants limit how many devices' state machines a campaign calls concurrently: endpointsAtOnce
-// devices per shard, in shardsAtOnce shards. The calls share a queue with incoming datagrams, and would
-// otherwise delay them.
-const (
-	endpointsAtOnce = 32
-	shardsAtOnce    = 2
-)
+// joinsPerCall is the number of devices that one call enrolls, while it holds the lock on the shard's records.
+const joinsPerCall = 500
 
 // joinArgs is a cursor that records which devices of a shard have joined a campaign: all devices in the
 // waves before Wave, and the devices of Wave with IDs up to After.
@@ -49,12 +44,12 @@ func (s *driver) joinParticipants(ctx context.Context, at owner.Here, a *joinArg
 	err = s.withLock(ctx, at, a.Job, func(ctx context.Context, p campaignShard) error {
 		var devices []ids.Object
 		for ; next.Wave < len(j.Campaign.Opened); next.Wave, next.After = next.Wave+1, 0 {
-			more, err := p.firstInIndex(indexPrefix(rollout.Unjoined, next.Wave), next.After, endpointsAtOnce-len(devices))
+			more, err := p.firstInIndex(indexPrefix(rollout.Unjoined, next.Wave), next.After, joinsPerCall-len(devices))
 			if err != nil {
 				return err
 			}
 			devices = append(devices, more...)
-			if len(devices) == endpointsAtOnce {
+			if len(devices) == joinsPerCall {
 				next.After = devices[len(devices)-1]
 				break
 			}
@@ -82,7 +77,7 @@ func (p campaignShard) join(ctx context.Context, j *Job, devices []ids.Object) (
 	var mu sync.Mutex // guards refused and verdicts
 	var refused []ids.Object
 	verdicts := map[ids.Object]campaign.Progress{}
-	err = InParallel(devices, endpointsAtOnce, func(_ int, device ids.Object) error {
+	err = owner.ChangeAll(ctx, p.door, devices, p.Env.Shards.OfObject, func(device ids.Object) error {
 		terms, err := p.termsFor(j.Campaign, terms, device)
 		if err != nil {
 			return err

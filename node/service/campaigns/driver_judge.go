@@ -38,11 +38,13 @@ type judge struct {
 
 // These constants control how often a campaign's devices are counted. The interval grows from countSoonest to
 // countLatest while the campaign is idle. After each count, there is a pause of restPerCount times the
-// count's duration (up to 2 s), so that counting takes at most about a fifth of the time.
+// count's duration, so that requests for counts cannot occupy the node. The pause is at most longestRest, because a long
+// count has spent its time on new progress reports, which a later count would have to process as well.
 const (
 	countSoonest = 500 * time.Millisecond
 	countLatest  = time.Minute
 	restPerCount = 4
+	longestRest  = 250 * time.Millisecond
 )
 
 // advance counts the campaign's devices and evaluates the result once. It passes the counts to the
@@ -67,7 +69,7 @@ func (w *judge) advance(ctx context.Context, j *Job) (wait time.Duration, err er
 		return 0, err
 	}
 	timing.Wake(w.chores)
-	w.rested = time.Now().Add(min(restPerCount*time.Since(began), 2*time.Second))
+	w.rested = time.Now().Add(min(restPerCount*time.Since(began), longestRest))
 	changed := !reflect.DeepEqual(withoutSleep(judged.Campaign), withoutSleep(j.Campaign))
 
 	w.mu.Lock()

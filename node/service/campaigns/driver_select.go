@@ -96,7 +96,7 @@ func (w *chores) selectDevices(ctx context.Context, j *Job) error {
 	var mu sync.Mutex // guards picker and fit
 	var picker rollout.Picker
 	var fit int64
-	err = InParallel(shards, shardsAtOnce, func(_ int, shard ids.Shard) error {
+	err = InParallel(shards, CallsAtOnce, func(_ int, shard ids.Shard) error {
 		for after, rest := ids.Object(0), byShard[shard]; after != math.MaxUint64; {
 			a := selectArgs{AddressTo(shard, w.ID), after, math.MaxUint64, rest[:min(len(rest), Chunk)]}
 			rest = rest[len(a.Devices):]

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"dormouse/actors/campaign"
@@ -31,7 +32,7 @@ var stopDismissal = campaign.Dismissal{State: campaign.Cancelled, Cause: campaig
 // sweep applies one action, such as a stop or an exclusion, to the campaign's devices by scanning their
 // records in all shards.
 func (w *chores) sweep(ctx context.Context, j *Job, sweep rollout.Sweep) error {
-	return InParallel(j.Shards, shardsAtOnce, func(_ int, shard ids.Shard) (err error) {
+	return InParallel(j.Shards, CallsAtOnce, func(_ int, shard ids.Shard) (err error) {
 		for a := (sweepArgs{Address: AddressTo(shard, w.ID), Sweep: sweep}); ; {
 			a.After, err = sweepParticipants.Call(ctx, w.driver, a)
 			if err != nil || a.After == 0 {
@@ -160,10 +161,14 @@ func (p campaignShard) dismiss(ctx context.Context, devices []ids.Object, d camp
 	if err != nil {
 		return err
 	}
-	takesPart := make([]bool, len(targets))
-	err = InParallel(targets, endpointsAtOnce, func(i int, t rollout.Target) (err error) {
-		if t.Joined() && !t.Final() {
-			takesPart[i], err = p.campaignFleet().DismissFromCampaign(ctx, p.at, t.Device, p.job, d)
+	var takesPart sync.Map // has the devices whose endpoints know the campaign
+	err = changeEach(ctx, p.Store, p.at, targets, func(t *rollout.Target) error {
+		if !t.Joined() || t.Final() {
+			return nil
+		}
+		isKnown, err := p.campaignFleet().DismissFromCampaign(ctx, p.at, t.Device, p.job, d)
+		if isKnown {
+			takesPart.Store(t.Device, true)
 		}
 		return err
 	})
@@ -175,7 +180,8 @@ func (p campaignShard) dismiss(ctx context.Context, devices []ids.Object, d camp
 	}
 	var unknown []ids.Object // devices whose endpoints do not know the campaign
 	for i := range targets {
-		if !takesPart[i] && targets[i].IsOpen() {
+		_, isKnown := takesPart.Load(targets[i].Device)
+		if !isKnown && targets[i].IsOpen() {
 			unknown = append(unknown, targets[i].Device)
 		}
 	}

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// MinRamp is the minimum average interval between two operations that a job creates.
-	MinRamp = time.Millisecond
+	// maxBatch is the largest number of operations that a job creates before it checks whether it has been stopped.
+	maxBatch = 1000
 	// batchTime is how far ahead of schedule a job may create operations, so that several operations
 	// share one commit.
 	batchTime = 100 * time.Millisecond
@@ -123,9 +123,6 @@ func (j *Job) NextBatch() time.Time {
 	return j.Due
 }
 
-// expiredBatch is how many operations are created at a time once they have expired. They fail at once, and need no ramp.
-const expiredBatch = 1000
-
 // ForgetFuture corrects the time of the next batch if the last one is dated after latest, by a clock that was ahead.
 // It reports whether it has done so.
 func (j *Job) ForgetFuture(now, latest time.Time) bool {
@@ -144,12 +141,12 @@ func (j *Job) TakeBatch(now time.Time) int {
 	if j.Step() != Creating || now.Before(j.NextBatch()) {
 		return 0
 	}
-	if j.hasExpired(now) {
+	ramp := time.Duration(j.Ramp * float64(time.Second))
+	if ramp == 0 || j.hasExpired(now) { // expired operations fail at once, and need no ramp
 		j.Due = now
-		return expiredBatch
+		return maxBatch
 	}
-	ramp := max(time.Duration(j.Ramp*float64(time.Second)), MinRamp)
-	n := max(batchTime/ramp, 1)
+	n := min(max(batchTime/ramp, 1), maxBatch)
 	j.Due = now.Add(n * ramp)
 	return int(n)
 }

@@ -75,14 +75,12 @@ type shared struct {
 	// These slices hold one lock per shard. Code that runs on a shard's loop sees only committed
 	// records, so a read-modify-write must hold the shard's lock from the read until the commit.
 	jobLocks, targetLocks []lock
-	// counting is held while the operations of a job are read for its counts, so that this occupies one processor at most.
-	counting lock
 }
 
 // NewStore returns the Store of the management tenant; use In for other tenants. Jobs are executed only
 // while Run is running.
 func NewStore(o StoreOptions) *Store {
-	s := &Store{shared: &shared{o: o, Env: o.Door.Env, State: o.State, Logger: o.Logger, counting: make(lock, 1)}}
+	s := &Store{shared: &shared{o: o, Env: o.Door.Env, State: o.State, Logger: o.Logger}}
 	for range s.Env.Shards {
 		s.jobLocks = append(s.jobLocks, make(lock, 1))
 		s.targetLocks = append(s.targetLocks, make(lock, 1))
@@ -164,6 +162,15 @@ func InParallel[T any](items []T, atOnce int, f func(i int, item T) error) error
 		running.Go(func() error { return f(i, item) })
 	}
 	return running.Wait()
+}
+
+// changeEach changes devices of one shard through owner.ChangeAll. The function change may modify its item.
+func changeEach[T any](ctx context.Context, s *Store, at owner.Here, items []T, change func(*T) error) error {
+	pointers := make([]*T, len(items))
+	for i := range items {
+		pointers[i] = &items[i]
+	}
+	return owner.ChangeAll(ctx, s.o.Door, pointers, func(*T) ids.Shard { return at.Shard() }, change)
 }
 
 // CallEach calls method m at the leader of each of the shards, with at most CallsAtOnce concurrent

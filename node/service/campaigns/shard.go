@@ -25,9 +25,6 @@ var (
 	stopTargets  = owner.NewVoid("stopBulkTargets", owner.Again, (*Service).stopTargets)
 )
 
-// devicesAtOnce is the maximum number of devices in one shard that a bulk operation changes concurrently.
-const devicesAtOnce = 100
-
 type addArgs struct {
 	DeviceArgs
 	AreSpared bool `json:"areSpared,omitempty"`
@@ -125,7 +122,7 @@ func (s *Service) startTargets(ctx context.Context, at owner.Here, a *startArgs)
 		return devices, p.endPlanned(ctx, targets, Failed, notReached)
 	}
 	err = s.store.HoldTargets(ctx, at, func(ctx context.Context) error {
-		return InParallel(targets, devicesAtOnce, func(i int, _ target) error { return p.start(ctx, &targets[i], a.Operation, a.EarlierRuns) })
+		return changeEach(ctx, s.store, at, targets, func(t *target) error { return p.start(ctx, t, a.Operation, a.EarlierRuns) })
 	})
 	refused := slices.DeleteFunc(targets, func(t target) bool { return t.State == Planned })
 	return devices, errors.Join(err, p.compareAndSetStates(ctx, Planned, refused))
@@ -235,7 +232,7 @@ func (s *Service) stopTargets(ctx context.Context, at owner.Here, a *stopArgs) e
 	}
 	// A separate second pass also finds the operations that were created during the first pass.
 	return p.forEachChunk(ctx, 0, func(list []target) (bool, error) {
-		return true, InParallel(list, devicesAtOnce, func(_ int, t target) error { return p.cancelOperation(ctx, t) })
+		return true, changeEach(ctx, s.store, at, list, func(t *target) error { return p.cancelOperation(ctx, *t) })
 	})
 }
 

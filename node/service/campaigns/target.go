@@ -142,15 +142,13 @@ func (p part) refresh(state wire.Getter, t *target) error {
 // so this work gives way to the messages of other devices.
 func (p part) refreshed(ctx context.Context, targets []target) ([]target, error) {
 	targets = slices.Clone(targets)
-	return targets, p.store.counting.hold(ctx, func(ctx context.Context) error {
-		return p.store.o.Door.Pacer.Run(ctx, owner.ExportWork, func(context.Context) (err error) {
-			cursor, done := wire.Cursor(p.store.Env.State, p.at.Shard()) // the operations were created in about this order
-			defer done()
-			for i := 0; i < len(targets) && err == nil; i++ {
-				err = p.refresh(cursor, &targets[i])
-			}
-			return err
-		})
+	return targets, p.store.o.Door.Pacer.Run(ctx, owner.ExportWork, func(context.Context) (err error) {
+		cursor, done := wire.Cursor(p.store.Env.State, p.at.Shard()) // the operations were created in about this order
+		defer done()
+		for i := 0; i < len(targets) && err == nil; i++ {
+			err = p.refresh(cursor, &targets[i])
+		}
+		return err
 	})
 }
 

@@ -149,7 +149,7 @@ func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, a createOpera
 	submit := newSubmit(n)
 	submit.OpensPlainBootstrap = a.OpensPlainBootstrap
 	submit.Once, submit.Receipt = once(key, f.env.RecordTime(time.Now())), receipt
-	return f.awaitOperation(ctx, at, e, func(reply func(operations.Operation, error)) endpoint.Event {
+	event := func(reply func(operations.Operation, error)) endpoint.Event {
 		submit.Reply = func(op operations.Operation, err error) {
 			if err == nil {
 				f.tenants.Queue(f.whose.tenant, true)
@@ -160,6 +160,13 @@ func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, a createOpera
 			f.requestWake(e, submit)
 		}
 		return submit
+	}
+	if receipt == nil {
+		return f.awaitOperation(ctx, at, e, event)
+	}
+	// The receipt has all that a bulk operation needs, and presenting the operation would read the device again.
+	return platform.Operation{}, f.tell(ctx, at, e.Object(), func(reply func(error)) endpoint.Event {
+		return event(func(_ operations.Operation, err error) { reply(err) })
 	})
 }
 

@@ -40,10 +40,14 @@ func (p *plan) shortestRun(now time.Time) time.Duration {
 	return shortest
 }
 
+// assumedSpacing is the time per device that a run needs at worst if its spacing is shorter, because a busy node creates
+// operations more slowly than an idle one.
+const assumedSpacing = time.Millisecond
+
 // checkSpacing rejects a schedule whose runs would end before they have reached the devices that it selects now.
 func (s *Service) checkSpacing(ctx context.Context, tenant string, p *plan) error {
 	available := p.shortestRun(s.now())
-	spacing := max(p.spacing, campaigns.MinRamp)
+	spacing := max(p.spacing, assumedSpacing)
 	reached := int64((available-1)/spacing) + 1
 	if reached > maxCounted {
 		return nil

@@ -96,7 +96,7 @@ func bulkInputs(v *web.Visit, mainInput web.Input, count int64) []web.Input {
 			Name:  "ramp",
 			Field: "creationRamp",
 			Label: "Seconds between two devices",
-			Hint:  "A delay between devices reduces network load. If empty, up to 1000 devices start per second.",
+			Hint:  "A delay between devices reduces network load. If empty, the devices start as fast as possible.",
 		},
 		{
 			Name:  "start",
