@@ -2,16 +2,16 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/attributes"
-	"dormouse/node/client"
 )
 
 // printWithAttributes prints a table of alarms with a further column for the attributes of their devices.
@@ -22,29 +22,42 @@ func (a *alarmsCommand) printWithAttributes(table dataList[platform.AlarmJSON], 
 	var failure error
 	column := slices.Index(table.header, "DEVICE") + 1
 	rowsOf := table.rows
-	known := map[string]string{}
+	var cells map[string]string
 	table.header = slices.Insert(table.header, column, "ATTRIBUTES")
-	table.rows = func(r *platform.AlarmJSON) [][]string {
-		if known[r.Source.ID] == "" && failure == nil {
-			known[r.Source.ID], failure = a.describeAttributes(r.Source.ID)
+	table.prepare = func(alarms []withJSON[platform.AlarmJSON]) {
+		cells = nil
+		if failure == nil && len(alarms) > 0 {
+			cells, failure = a.describeAttributes(alarms)
 		}
-		return [][]string{slices.Insert(rowsOf(r)[0], column, cmp.Or(known[r.Source.ID], "?"))}
+	}
+	table.rows = func(r *platform.AlarmJSON) [][]string {
+		return [][]string{slices.Insert(rowsOf(r)[0], column, cmp.Or(cells[r.Source.ID], "?"))}
 	}
 	err := table.print(&a.dataFilter, query)
 	return cmp.Or(err, failure)
 }
 
-// describeAttributes returns the attributes of a device as one cell of a table.
-func (a *alarmsCommand) describeAttributes(id string) (string, error) {
-	device, err := a.api.client().Device(context.Background(), id)
-	if client.StatusCode(err) == http.StatusNotFound {
-		return orNone(""), nil
-	} else if err != nil {
-		return "", fmt.Errorf("cannot read the attributes of the devices: %w", a.api.explain(err))
+// describeAttributes returns the attributes of the alarms' sources by their IDs, each as one cell of a table.
+func (a *alarmsCommand) describeAttributes(alarms []withJSON[platform.AlarmJSON]) (map[string]string, error) {
+	cells := map[string]string{}
+	for i := range alarms {
+		cells[alarms[i].value.Source.ID] = orNone("") // the source may have been deleted
 	}
-	var pairs []string
-	for name, value := range attributes.Read(device.Members[attributes.Fragment]).All() {
-		pairs = append(pairs, name+": "+value)
+	query := url.Values{"ids": {strings.Join(slices.Sorted(maps.Keys(cells)), ",")}, "withChildren": {"false"}}
+	describe := func(id ids.Object, source *listedObject) {
+		var pairs []string
+		for name, value := range attributes.Read(source.attributes).All() {
+			pairs = append(pairs, name+": "+value)
+		}
+		cells[id.String()] = orNone(strings.Join(pairs, "; "))
 	}
-	return orNone(strings.Join(pairs, "; ")), nil
+	err := a.eachListedObject(query, describe)
+	if statusOf(err) == http.StatusUnprocessableEntity { // the objects are too large for one page
+		query.Set("pageSize", "1")
+		err = a.eachListedObject(query, describe)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the attributes of the devices: %w", err)
+	}
+	return cells, nil
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/filter"
 	"dormouse/node/api"
 )
 
@@ -130,6 +131,8 @@ type dataList[T any] struct {
 	header       []string
 	rows         func(item *T) [][]string
 	empty        string // the message to print if the list is empty
+	// prepare fetches what rows needs for the next items, of which there are at most filter.MaxIDs. It may be nil.
+	prepare func(items []withJSON[T])
 }
 
 // print prints the newest items of the list as a table or as lines of JSON. If --last has cut the list
@@ -141,6 +144,9 @@ func (l dataList[T]) print(d *dataFilter, query url.Values) (err error) {
 		err = out.row(l.header...)
 	}
 	items, wasCut := newest[withJSON[T]](d.api, l.path, query, l.member, d.last)
+	if l.prepare != nil {
+		items = readAhead(items, filter.MaxIDs, l.prepare)
+	}
 	for item, listErr := range items {
 		if err = errors.Join(err, listErr); err != nil {
 			break
@@ -162,6 +168,37 @@ func (l dataList[T]) print(d *dataFilter, query url.Values) (err error) {
 		return d.say("The list of %s shows only the newest %d. To list all of them, use --last 0.", l.member, d.last)
 	}
 	return err
+}
+
+// readAhead returns the same items, but passes them to prepare first, up to count items at a time.
+func readAhead[T any](items iter.Seq2[T, error], count int, prepare func([]T)) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
+		var held []T
+		release := func() bool {
+			ready := held
+			held = nil
+			prepare(ready)
+			for _, item := range ready {
+				if !yield(item, nil) {
+					return false
+				}
+			}
+			return true
+		}
+		for item, err := range items {
+			if err != nil {
+				if release() {
+					yield(item, err)
+				}
+				return
+			}
+			held = append(held, item)
+			if len(held) == count && !release() {
+				return
+			}
+		}
+		release()
+	}
 }
 
 // newest returns an iterator over the first limit items of an API list, or over all items if limit is

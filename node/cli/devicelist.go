@@ -125,9 +125,6 @@ func (l *deviceList) sortedDevices(inv *invocation, condition string) (devices [
 	return devices, err
 }
 
-// idsPerRequest is the number of device IDs that a list puts into one URL.
-const idsPerRequest = 300
-
 // eachDevice visits those of the selected devices that meet the condition.
 func (l *deviceList) eachDevice(inv *invocation, condition string, visit func(ids.Object, *listedObject)) error {
 	query := url.Values{"query": {"$filter=(" + condition + ")"}, "withChildren": {"false"}}
@@ -142,7 +139,7 @@ func (l *deviceList) eachDevice(inv *invocation, condition string, visit func(id
 		return inv.eachGroupMember(group, condition, visit)
 	}
 	devices, err := l.selected.list(inv, false)
-	for part := range slices.Chunk(devices, idsPerRequest) {
+	for part := range slices.Chunk(devices, filter.MaxIDs) {
 		var wanted []string
 		for _, device := range part {
 			wanted = append(wanted, device.ID)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/attributes"
 	"dormouse/internal/domain/filter"
 )
 
@@ -16,6 +17,7 @@ type listedObject struct {
 
 	id, name     string
 	endpoint     string // "" if the object is not an LwM2M device
+	attributes   json.RawMessage
 	availability platform.Availability
 	registration struct {
 		SecurityMode string    `json:"securityMode"`
@@ -40,6 +42,8 @@ func (o *listedObject) UnmarshalJSON(text []byte) error {
 			field = &o.name
 		case "lwm2mEndpoint":
 			field = &o.endpoint
+		case attributes.Fragment:
+			field = &o.attributes
 		case "c8y_Availability":
 			field = &o.availability
 		case "c8y_LwM2MRegistration":
