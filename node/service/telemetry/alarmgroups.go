@@ -134,7 +134,12 @@ func (s *Service) groupAlarms(ctx context.Context, _ owner.Here, args *groupAlar
 	if s.openAlarms != nil && len(sources) == 0 {
 		var summary *shardAlarms
 		err = s.withAlarmTable(ctx, args.In, tenant, func(t *alarmTable) (err error) {
-			summary, err = t.summarize(&everyone, members)
+			if members != nil {
+				members.all, err = t.currentMemberships()
+			}
+			if err == nil {
+				summary, err = t.summarize(&everyone, members)
+			}
 			return err
 		})
 		if err != nil {

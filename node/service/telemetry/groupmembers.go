@@ -18,6 +18,25 @@ import (
 // sources, a single scan of all relations in the shard is faster.
 const maxMemberLookups = 512
 
+// membership says that a group is among the asset parents of an object.
+type membership struct{ member, group ids.Object }
+
+// readMemberships returns the memberships of a shard whose keys begin with prefix. The result is never nil.
+func readMemberships(state wire.Reader, shard ids.Shard, prefix []byte) ([]membership, error) {
+	var end []byte
+	if prefix != nil {
+		end = wire.PrefixEnd(prefix)
+	}
+	found := []membership{}
+	err := state.Scan(shard, wire.ClassRelation, prefix, end, false, func(key, _ []byte) bool {
+		if l, ok := groups.ParseKey(key); ok && l.Relation == platform.AssetParents {
+			found = append(found, membership{l.Object, l.Other})
+		}
+		return true
+	})
+	return found, err
+}
+
 // groupMembers decides which sources of one shard belong to a set of device groups. A source belongs to the set if
 // it is one of the groups, or if one of the groups is among its asset parents. A nil *groupMembers contains every
 // source.
@@ -25,6 +44,7 @@ type groupMembers struct {
 	state  wire.Reader
 	shard  ids.Shard
 	groups []ids.Object // sorted
+	all    []membership // those of the whole shard if they are at hand, or else nil
 
 	isMember map[ids.Object]bool
 	complete bool  // isMember has all members in the shard
@@ -49,13 +69,19 @@ func (m *groupMembers) contains(source ids.Object) bool {
 	if member, known := m.isMember[source]; known || m.complete || m.err != nil {
 		return member
 	}
-	m.complete = len(m.isMember) >= maxMemberLookups
-	if m.complete {
-		m.readMemberships(nil, nil)
-	} else {
-		prefix := groups.Prefix(source, platform.AssetParents)
-		m.isMember[source] = false
-		m.readMemberships(prefix, wire.PrefixEnd(prefix))
+	m.complete = m.all != nil || len(m.isMember) >= maxMemberLookups
+	m.isMember[source] = false
+	found := m.all
+	switch {
+	case !m.complete:
+		found, m.err = readMemberships(m.state, m.shard, groups.Prefix(source, platform.AssetParents))
+	case m.all == nil:
+		found, m.err = readMemberships(m.state, m.shard, nil)
+	}
+	for _, one := range found {
+		if m.isGroup(one.group) {
+			m.isMember[one.member] = true
+		}
 	}
 	return m.isMember[source]
 }
@@ -63,16 +89,6 @@ func (m *groupMembers) contains(source ids.Object) bool {
 func (m *groupMembers) isGroup(id ids.Object) bool {
 	_, found := slices.BinarySearch(m.groups, id)
 	return found
-}
-
-// readMemberships records the members whose relations are stored in the key range [from, to).
-func (m *groupMembers) readMemberships(from, to []byte) {
-	m.err = m.state.Scan(m.shard, wire.ClassRelation, from, to, false, func(key, _ []byte) bool {
-		if l, ok := groups.ParseKey(key); ok && l.Relation == platform.AssetParents && m.isGroup(l.Other) {
-			m.isMember[l.Object] = true
-		}
-		return true
-	})
 }
 
 // failure returns the error that has prevented contains from deciding, or nil.

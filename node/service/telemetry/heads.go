@@ -38,8 +38,8 @@ func (s *Service) Follow() (wrote func([]wire.ShardBatch)) {
 // start it together, so it should wait until the leader's caches are warm.
 const maxPrepareYield = time.Minute
 
-// prepareHeads fills the heads of all tenants of a shard, and the set of its shapes, so that the first request does
-// not have to wait. It returns the time of its next run.
+// prepareHeads fills the heads of all tenants of a shard, their large tables of open alarms and the set of its shapes,
+// so that the first request does not have to wait. It returns the time of its next run.
 func (s *Service) prepareHeads(ctx context.Context, at owner.Here) (next time.Time, err error) {
 	if !s.Options.Door.YieldToDevices(ctx, maxPrepareYield) {
 		return time.Time{}, ctx.Err()
@@ -50,6 +50,8 @@ func (s *Service) prepareHeads(ctx context.Context, at owner.Here) (next time.Ti
 			prepareErr := s.heads.Prepare(ctx, at.Shard(), HeadOf{tenant, reverse})
 			err = cmp.Or(err, prepareErr)
 		}
+		alarmsErr := s.prepareAlarmTable(ctx, at.Shard(), tenant)
+		err = cmp.Or(err, alarmsErr)
 	}
 	shapesErr := s.heads.prepareShapes(ctx, at.Shard())
 	err = cmp.Or(err, shapesErr)

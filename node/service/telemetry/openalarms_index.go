@@ -21,6 +21,9 @@ import (
 const (
 	// maxAlarmTableIdle is the time after which an unused table of open alarms is dropped.
 	maxAlarmTableIdle = 10 * time.Minute
+	// manyOpenAlarms is the number of a tenant's open alarms in all shards from which its tables take too long to be built
+	// while a user waits.
+	manyOpenAlarms = 100_000
 	// alarmsPerSeek is the number of alarms that a scan reads in the time that it takes to look up one source.
 	alarmsPerSeek = 4
 	// The key of an open alarm consists of the tenant's number, the source's ID and the alarm's type.
@@ -75,8 +78,11 @@ type alarmTable struct {
 	changed map[ids.Object]bool // nil if the whole table must be read
 	expiry  *time.Timer
 
-	mu   sync.Mutex // held by the request that uses rows
-	rows []alarmRow // oldest first; a refresh replaces the slice, and never changes it
+	hasCurrentMemberships atomic.Bool // no relation has been written since memberships was read
+
+	mu          sync.Mutex   // held by the request that uses rows
+	rows        []alarmRow   // oldest first; a refresh replaces the slice, and never changes it
+	memberships []membership // of the whole shard; replaced like rows
 }
 
 // noteBatch notes the changes of open alarms in a committed batch. It must be called before the commit is acknowledged.
@@ -85,8 +91,11 @@ func (x *alarmIndex) noteBatch(b *wire.Batch) {
 		return
 	}
 	_ = b.Each(func(w wire.Write) error { // the batch was written, so it is well formed
-		if w.Class == wire.ClassAlarm {
+		switch w.Class {
+		case wire.ClassAlarm:
 			x.noteWrite(&w)
+		case wire.ClassRelation:
+			x.noteRelation()
 		}
 		return nil
 	})
@@ -108,6 +117,14 @@ func (x *alarmIndex) noteWrite(w *wire.Write) {
 	}
 }
 
+func (x *alarmIndex) noteRelation() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	for _, t := range x.tables {
+		t.hasCurrentMemberships.Store(false)
+	}
+}
+
 // withAlarmTable calls use with a table that reflects all commits from before the call. Other requests for the same table
 // wait until use returns.
 func (s *Service) withAlarmTable(ctx context.Context, shard ids.Shard, tenant series.Tenant, use func(*alarmTable) error) error {
@@ -118,7 +135,11 @@ func (s *Service) withAlarmTable(ctx context.Context, shard ids.Shard, tenant se
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	err := t.refresh(ctx, x.swapChanged(t, map[ids.Object]bool{}))
+	changed := x.swapChanged(t, map[ids.Object]bool{})
+	if changed == nil {
+		t.hasCurrentMemberships.Store(false)
+	}
+	err := t.refresh(ctx, changed)
 	if err != nil {
 		x.swapChanged(t, nil)
 		return fmt.Errorf("telemetry: cannot read the alarms of shard %d: %w", shard, err)
@@ -126,11 +147,47 @@ func (s *Service) withAlarmTable(ctx context.Context, shard ids.Shard, tenant se
 	return use(t)
 }
 
+// prepareAlarmTable builds or refreshes a tenant's table if it is large, so that no request has to wait for that.
+func (s *Service) prepareAlarmTable(ctx context.Context, shard ids.Shard, tenant series.Tenant) error {
+	missing := manyOpenAlarms / int(s.Env.Shards)
+	prefix := alarmPrefix(tenant)
+	err := s.Env.State.Scan(shard, wire.ClassAlarm, prefix, wire.PrefixEnd(prefix), false, func(_, _ []byte) bool {
+		missing--
+		return missing > 0
+	})
+	if err != nil || missing > 0 {
+		return err
+	}
+	return s.withAlarmTable(ctx, shard, tenant, func(t *alarmTable) error {
+		_, err := t.currentMemberships()
+		return err
+	})
+}
+
+// currentMemberships returns all memberships in the shard. It returns nil if the table is so small that its sources can
+// be looked up individually. The caller must be within withAlarmTable.
+func (t *alarmTable) currentMemberships() (_ []membership, err error) {
+	if len(t.rows) <= maxMemberLookups {
+		return nil, nil
+	}
+	wasCurrent := t.hasCurrentMemberships.Swap(true)
+	if wasCurrent {
+		return t.memberships, nil
+	}
+	t.memberships, err = readMemberships(t.state, t.shard, nil)
+	if err != nil {
+		t.hasCurrentMemberships.Store(false)
+		return nil, fmt.Errorf("telemetry: cannot read the members of groups in shard %d: %w", t.shard, err)
+	}
+	return t.memberships, nil
+}
+
 // openRows are the rows that an alarmTable had shortly before a snapshot of the store was taken.
 type openRows struct {
-	rows   []alarmRow
-	index  *alarmIndex
-	writes int64 // index.writes before the table was refreshed
+	rows        []alarmRow
+	memberships []membership // see groupMembers.all
+	index       *alarmIndex
+	writes      int64 // index.writes before the table was refreshed
 }
 
 // openRowsFor returns the rows of the open alarms in a shard, or nil if they cannot serve the request.
@@ -144,9 +201,12 @@ func (s *Service) openRowsFor(ctx context.Context, a *reportArgs) (*openRows, er
 	}
 	open := &openRows{index: &s.openAlarms[a.In]}
 	open.writes = open.index.writes.Load()
-	return open, s.withAlarmTable(ctx, a.In, tenant, func(t *alarmTable) error {
+	return open, s.withAlarmTable(ctx, a.In, tenant, func(t *alarmTable) (err error) {
 		open.rows = t.rows
-		return nil
+		if len(a.Groups) > 0 {
+			open.memberships, err = t.currentMemberships()
+		}
+		return err
 	})
 }
 
@@ -202,8 +262,9 @@ func (t *alarmTable) refresh(ctx context.Context, changed map[ids.Object]bool) (
 	var fresh []alarmRow
 	switch {
 	case changed == nil || len(changed)*alarmsPerSeek > len(t.rows):
-		t.rows = nil
-		fresh, err = t.appendRows(ctx, nil, t.prefix())
+		t.rows, err = t.appendRows(ctx, make([]alarmRow, 0, len(t.rows)), t.prefix())
+		t.rows = sortedRows(t.rows)
+		return err
 	case len(changed) > 0:
 		t.rows = slices.DeleteFunc(slices.Clone(t.rows), func(r alarmRow) bool { return changed[r.source] })
 		for source := range changed {
@@ -213,8 +274,34 @@ func (t *alarmTable) refresh(ctx context.Context, changed map[ids.Object]bool) (
 			}
 		}
 	}
-	t.rows = merge(t.rows, fresh, func(a, b *alarmRow) int { return compare(a.position(), b.position(), false) })
+	t.rows = merge(t.rows, fresh, compareRows)
 	return err
+}
+
+func compareRows(a, b *alarmRow) int { return compare(a.position(), b.position(), false) }
+
+// sortedRows returns the rows in the order of a table. It sorts only their times and indexes, which is several times as fast
+// as moving whole rows.
+func sortedRows(rows []alarmRow) []alarmRow {
+	type entry struct {
+		time  int64
+		index int
+	}
+	order := make([]entry, len(rows))
+	for i := range rows {
+		order[i] = entry{rows[i].time, i}
+	}
+	slices.SortFunc(order, func(a, b entry) int {
+		if a.time != b.time {
+			return cmp.Compare(a.time, b.time)
+		}
+		return compareRows(&rows[a.index], &rows[b.index])
+	})
+	sorted := make([]alarmRow, len(rows))
+	for i, e := range order {
+		sorted[i] = rows[e.index]
+	}
+	return sorted
 }
 
 // appendRows appends a row for each stored alarm whose key begins with prefix.
@@ -241,7 +328,11 @@ func (t *alarmTable) read(r *alarmRow) (*series.Alarm, error) {
 	return parseOpenAlarm(key, value)
 }
 
-func (t *alarmTable) prefix() []byte { return binary.BigEndian.AppendUint16(nil, uint16(t.tenant)) }
+func (t *alarmTable) prefix() []byte { return alarmPrefix(t.tenant) }
+
+func alarmPrefix(tenant series.Tenant) []byte {
+	return binary.BigEndian.AppendUint16(nil, uint16(tenant))
+}
 
 func sourceOfAlarmKey(key []byte) ids.Object {
 	return ids.Object(binary.BigEndian.Uint64(key[alarmSourceOffset:]))

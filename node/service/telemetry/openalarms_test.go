@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/storetest"
 	"dormouse/node/api"
+	"dormouse/node/service/groups"
 	"dormouse/node/service/telemetry"
 	"dormouse/node/service/telemetry/telemetrytest"
 )
@@ -169,4 +170,33 @@ func TestAnAlarmIsListedOnceWhileItsStatusChanges(t *testing.T) {
 		disk.during = func() { wantOnce(status) }
 		change(status)
 	}
+}
+
+func TestLargeGroupsAreNotReadAgainUntilTheyChange(t *testing.T) {
+	const sources = 8000
+	n, ctx, disk := newNode(), t.Context(), new(countingDisk)
+	n.Disk = disk
+	group, other := spread(7), spread(8)
+	for i := range sources {
+		raiseLeak(t, n, alarmSource(i))
+		addToGroup(t, n, alarmSource(i), []ids.Object{group, group, group, group, other}[i%5])
+	}
+	expect := func(total, mostReads int64) {
+		t.Helper()
+		disk.read.Store(0)
+		list := must[api.List[platform.Alarm]](t)(n.Alarms(ctx, api.AlarmFilter{Statuses: openStatuses, Groups: []ids.Object{group}}, api.Page{Size: 10, Total: true}))
+		if read := disk.read.Load(); list.Total != total || read > mostReads {
+			t.Errorf("the total is %d after %d reads, want %d after at most %d", list.Total, read, total, mostReads)
+		}
+	}
+	const members, toLearnTheSize = sources * 4 / 5, 6000 // see CandidatesOf
+	expect(members, 4*sources)
+	expect(members, toLearnTheSize)
+	addToGroup(t, n, alarmSource(4), group)
+	expect(members+1, 4*sources)
+	err := n.Do(n.Env.Shards.OfObject(alarmSource(1)), func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) { groups.Drop(&fx.Batch, alarmSource(1)) }, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	expect(members, 4*sources)
 }

@@ -110,6 +110,9 @@ func (s *Service) collectReports(ctx context.Context, a *reportArgs, open *openR
 		args: a, ctx: ctx, only: setOf(a.Only), kept: s.kept(), list: ordered[report]{limit: a.Limit, revert: a.Revert},
 		all: history.Everyone{State: s.local(), Shard: a.In, Tenant: tenant}, members: newGroupMembers(s.local(), a.In, a.Groups),
 	}
+	if open != nil && f.members != nil {
+		f.members.all = open.memberships
+	}
 	f.sources = a.Devices
 	if a.among != nil {
 		f.sources = a.among.IDs
