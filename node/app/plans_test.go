@@ -406,3 +406,24 @@ func TestDeletingAReplacedDeviceNeedsConsent(t *testing.T) {
 	w.cli("devices remove spare")
 	w.cli("devices remove a --confirm delete-devices")
 }
+
+func TestAPageThatAsksShowsThePlanAndAsksOnce(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	w := newPlanWorld(t)
+	pages := newFormFiller(t, w.node, "admin", apptest.AdminPassword)
+	w.post(registrations, `{"endpointId":"k","securityMode":"PSK_GENERATED","bootstrapSecurityMode":"PSK","bootstrapPskId":"k-boot","bootstrapPskKey":%q}`,
+		strings.Repeat("5a", 16))
+	const rotation = "/ui/credentials/rotate?endpoint=k&without-backup"
+	pages.open(rotation, "that no backup contains")
+	pages.post(rotation, "do=confirm")
+	w.await(rollout.Path, "Key rotation")
+
+	newGateway(t, w.node, "g", "e")
+	w.awaitDevice("g/e0")
+	endDevice := w.awaitDevice("g/e1")
+	deletion := "/ui/devices/" + w.awaitDevice("g") + "/delete"
+	pages.open(deletion, "This also deletes 2 devices", "g/e0, g/e1")
+	pages.post(deletion, "do=delete")
+	w.expectStatus(http.StatusNotFound, "GET", objectPath(endDevice), "")
+}
