@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"slices"
 	"strings"
@@ -34,7 +35,14 @@ type plannedRequest struct {
 	header             []string
 
 	outdate func() // changes the targets, or a definition that the request uses
-	watch   string // a path whose response shows whether the request has been carried out; the default is the audit log
+	watch   string // a path whose response shows whether the request has been carried out
+	text    string // if set, only the number of times that the response has this text counts
+}
+
+func (r plannedRequest) showing(text, path string) plannedRequest {
+	r.text = text
+	r.watch = path
+	return r
 }
 
 // planWorld is a node with the meter a, which has a reading, in the group Street.
@@ -42,13 +50,19 @@ type planWorld struct {
 	*districts
 	t         *testing.T
 	street, a string
+	sink      string // the URL of a server that nothing is delivered to, because reports and subscriptions are paused
 }
 
 func newPlanWorld(t *testing.T) *planWorld {
 	config := settings(t.TempDir())
 	config.Shards = 2
+	sink := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(sink.Close)
+	config.OutboundTargets = "127.0.0.1"
+	config.Mail.Server, config.Mail.TLS = sink.Listener.Addr().String(), "off"
+	config.Mail.From, config.Mail.Domains = "node@example.com", []string{"example.com"}
 	n := start(t, config, app.Options{})
-	w := &planWorld{t: t, districts: &districts{caller: caller{t, n.api}, node: n, run: typed(t, n)}}
+	w := &planWorld{t: t, sink: sink.URL, districts: &districts{caller: caller{t, n.api}, node: n, run: typed(t, n)}}
 	w.street = w.group("Street")
 	w.a = w.meter("a")
 	return w
@@ -115,7 +129,7 @@ func (w *planWorld) schedule() (path string) {
 
 // subscribed returns a request for a subscription that is edited, and gets a waiting message.
 func (w *planWorld) subscribed(method, suffix, body string) plannedRequest {
-	w.post(subscriptions.Path, `{"name":"all","kinds":["measurements"],"paused":true,"target":{"type":"webhook","url":"http://127.0.0.1:1/"}}`)
+	w.post(subscriptions.Path, `{"name":"all","kinds":["measurements"],"paused":true,"target":{"type":"webhook","url":%q}}`, w.sink)
 	return plannedRequest{method: method, path: subscriptions.Path + "/all" + suffix, body: body, outdate: func() {
 		w.do("PUT", subscriptions.Path+"/all", `{"kinds":["measurements","alarms"]}`)
 		w.addB()
@@ -127,7 +141,7 @@ func (w *planWorld) draft() (path string) {
 }
 
 const (
-	toReboot = `{"command":"exec /3/0/4"}`
+	toReboot = `{"command":"execute /3/0/4"}`
 	// sparingB is a filter that is doubtful until the meter b exists.
 	sparingB = `"filter":"-endpoint:b"`
 )
@@ -212,9 +226,9 @@ var planCases = map[string]func(*planWorld) plannedRequest{
 			}}
 	},
 	"repeatErasures": func(w *planWorld) plannedRequest {
-		const erasure = `{"tenant":"management","endpoint":%q,"source":%q,"until":%q}`
+		const erasure = `{"tenant":"management","endpoint":%q,"source":%q,"until":%q,"erasedAt":%[3]q}`
 		until := stampOf(daysAgo(1))
-		body := fmt.Sprintf(`{"erasures":[`+erasure+","+erasure+"]}", "a", w.a, until, "b", w.meter("b"), until)
+		body := `{"erasures":[` + fmt.Sprintf(erasure, "a", w.a, until) + "," + fmt.Sprintf(erasure, "b", w.meter("b"), until) + "]}"
 		return plannedRequest{method: "POST", path: api.ErasuresPath, body: body, watch: platform.MeasurementsPath + "?source=" + w.a,
 			outdate: func() { w.cli("devices erase b --confirm erase-data --until " + until) }}
 	},
@@ -231,27 +245,31 @@ var planCases = map[string]func(*planWorld) plannedRequest{
 			w.cli("tenants add t2")
 		}}
 	},
-	"deleteSubscription": func(w *planWorld) plannedRequest { return w.subscribed("DELETE", "", "") },
+	"deleteSubscription": func(w *planWorld) plannedRequest {
+		return w.subscribed("DELETE", "", "").showing(`"all"`, subscriptions.Path)
+	},
 	"rewindSubscription": func(w *planWorld) plannedRequest {
-		return w.subscribed("POST", "/rewind", `{"time":"`+stampOf(daysAgo(1))+`"}`)
+		return w.subscribed("POST", "/rewind", `{"time":"`+stampOf(daysAgo(1))+`"}`).showing("rewoundTo", "/audit/auditRecords?pageSize=2000")
 	},
 	"createBulkOperation": func(w *planWorld) plannedRequest {
-		return plannedRequest{method: "POST", path: platform.BulkOperationsPath, body: "{" + sparingB + "," + rebootPrototype + "}", outdate: w.addB}
+		return plannedRequest{method: "POST", path: platform.BulkOperationsPath, body: "{" + sparingB + "," + rebootPrototype + "}",
+			outdate: w.addB}.showing("operationPrototype", platform.BulkOperationsPath)
 	},
 	"updateBulkOperation": func(w *planWorld) plannedRequest {
 		id := w.post(platform.BulkOperationsPath, `{%s,"startDate":%q,"operationPrototype":{"c8y_Command":{"text":"read /3/0"}}}`, sparingB, stampOf(daysAgo(-1)))
-		return plannedRequest{method: "PUT", path: platform.BulkOperationsPath + "/" + id, body: "{" + rebootPrototype + "}", outdate: w.addB}
+		return plannedRequest{method: "PUT", path: platform.BulkOperationsPath + "/" + id, body: "{" + rebootPrototype + "}",
+			outdate: w.addB}.showing("read /3/0", platform.BulkOperationsPath)
 	},
 	"startCampaign": func(w *planWorld) plannedRequest {
-		return w.edited(w.draft(), `{"targets":{"filter":"endpoint:a"}}`, "POST", "/start", "{}")
+		return w.edited(w.draft(), `{"targets":{"filter":"endpoint:a"}}`, "POST", "/start", "{}").showing(string(rollout.Draft), rollout.Path)
 	},
 	"excludeFromCampaign": func(w *planWorld) plannedRequest {
 		b := w.meter("b")
 		c := w.meter("c")
 		campaign := w.draft()
 		w.do("POST", campaign+"/start", "{}")
-		r := plannedRequest{method: "POST", path: campaign + "/exclude", body: `{"filter":"endpoint:a"}`,
-			outdate: func() { w.post(campaign+"/exclude", `{"devices":[%q,%q]}`, b, c) }}
+		r := plannedRequest{method: "POST", path: campaign + "/exclude", body: `{"filter":"endpoint:a"}`, watch: campaign, text: "endpoint:a",
+			outdate: func() { w.post(campaign+"/exclude", `{"deviceIds":[%q,%q]}`, b, c) }}
 		check(w.t, apptest.Eventually(func() error { // the campaign selects its devices in the background
 			if _, plan := w.send(r, platform.PreviewHeader, "true"); !strings.Contains(plan.Summary, "1 of 3") {
 				return fmt.Errorf("the plan is %+v", plan)
@@ -261,15 +279,18 @@ var planCases = map[string]func(*planWorld) plannedRequest{
 		return r
 	},
 	"createSchedule": func(w *planWorld) plannedRequest {
-		return plannedRequest{method: "POST", path: schedules.Path, body: `{"name":"night","command":"exec /3/0/4","cron":"@yearly",` + sparingB + "}", outdate: w.addB}
+		return plannedRequest{method: "POST", path: schedules.Path, body: `{"name":"night","command":"execute /3/0/4","cron":"@yearly",` + sparingB + "}",
+			outdate: w.addB}.showing("night", schedules.Path)
 	},
 	"updateSchedule": func(w *planWorld) plannedRequest {
-		return w.edited(w.schedule(), toReboot, "PUT", "", `{"cron":"@monthly"}`)
+		return w.edited(w.schedule(), toReboot, "PUT", "", `{"cron":"@monthly"}`).showing("@monthly", schedules.Path)
 	},
-	"runSchedule": func(w *planWorld) plannedRequest { return w.edited(w.schedule(), toReboot, "POST", "/runs", "") },
+	"runSchedule": func(w *planWorld) plannedRequest {
+		return w.edited(w.schedule(), toReboot, "POST", "/runs", "").showing("startedBy", schedules.RunsAddress("night"))
+	},
 	"updateReport": func(w *planWorld) plannedRequest {
 		w.post(mail.ReportsPath, `{"name":"use","type":"consumption","query":"series=W.use&unit=l&kind=total","every":"day","format":"csv","to":["a@example.com"],"paused":true}`)
-		return w.edited(mail.ReportsPath+"/use", `{"to":["b@example.com"]}`, "PUT", "", `{"every":"month"}`)
+		return w.edited(mail.ReportsPath+"/use", `{"to":["b@example.com"]}`, "PUT", "", `{"every":"month"}`).showing(`"every":"month"`, mail.ReportsPath)
 	},
 	"rotateKeys": func(w *planWorld) plannedRequest { return w.rekeying(credentials.RotatePath, `{"filter":"*"}`) },
 	"rotateCredentials": func(w *planWorld) plannedRequest {
@@ -291,7 +312,10 @@ func (w *planWorld) send(r plannedRequest, header, value string) (reply apptest.
 }
 
 func (w *planWorld) state(r plannedRequest) string {
-	reply := must[apptest.Reply](w.t)(w.api.Do("GET", cmp.Or(r.watch, "/audit/auditRecords?pageSize=2000"), "", r.header...))
+	reply := must[apptest.Reply](w.t)(w.api.Do("GET", r.watch, "", r.header...))
+	if r.text != "" {
+		return fmt.Sprint(reply.Status, " ", r.text, " ", strings.Count(string(reply.Body), r.text))
+	}
 	return fmt.Sprint(reply.Status, " ", string(reply.Body))
 }
 
