@@ -2,7 +2,6 @@ package client
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"dormouse/actors/bootstrap"
@@ -144,10 +143,7 @@ func (a *account) reseal(now time.Time, fx *endpoint.Effects) {
 	a.keep(now, fx)
 }
 
-// SealedClasses have records with secrets: those of the endpoint, and the bootstrap's.
-var SealedClasses = append(slices.Clone(endpoint.SealedClasses), wire.ClassBootstrap)
-
-// Sealed is endpoint.Sealed for all of SealedClasses.
+// Sealed is endpoint.Sealed, and also knows the records of the bootstrap.
 func Sealed(class wire.Class, value []byte) (parts [][]byte, err error) {
 	if class != wire.ClassBootstrap {
 		return endpoint.Sealed(class, value)

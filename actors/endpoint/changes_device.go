@@ -64,7 +64,7 @@ const maxReferences = 100
 // readReferences returns the stored links from the device to other inventory objects, such as its parents and children.
 // It returns at most maxReferences links of each kind.
 func (e *Endpoint) readReferences() (all platform.References) {
-	if some, err := e.hasAny(wire.ClassRelation); err != nil || !some {
+	if some, err := e.hasAny(wire.ClassRelation, wire.EndpointKey(e.id)); err != nil || !some {
 		return all
 	}
 	for relation := range all {

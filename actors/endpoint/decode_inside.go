@@ -310,14 +310,6 @@ func (e *Endpoint) hasFields() (bool, error) {
 	return found, err
 }
 
-func (e *Endpoint) dropFields(b *wire.Batch) error {
-	found, err := e.hasFields()
-	if found {
-		b.Delete(wire.ClassFields, wire.EndpointKey(e.id))
-	}
-	return err
-}
-
 // dropPayloads adds to b the deletion of the raw payloads that were stored so that they could be decoded again.
 func (e *Endpoint) dropPayloads(b *wire.Batch) error {
 	// Only a device with decoded fields can have stored payloads.

@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/query"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/diary"
+	"dormouse/internal/domain/records"
 )
 
 // This file implements gatewaywork.Lifecycle.
@@ -93,6 +94,7 @@ func (h endDeviceHost) Deregister(now time.Time, why string, fx *Effects) {
 
 func (h endDeviceHost) Release(now time.Time, fx *Effects) {
 	h.e.rules().KeepOnly(now, nil, fx)
+	fx.Fail(h.e.dropRecords(records.Release, &fx.Batch))
 	h.e.reg().Released = true
 	h.e.saveRegistration = true
 }

@@ -26,6 +26,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/provision"
+	"dormouse/internal/domain/records"
 )
 
 // Errors that events are answered with.
@@ -90,6 +91,9 @@ type Config struct {
 // Change.
 type Env struct {
 	nodeenv.Base
+
+	// Records says what each life cycle does with each kind of record.
+	Records records.Table
 
 	Config Config // at the start
 	Model  *model.Registry

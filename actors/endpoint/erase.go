@@ -95,8 +95,14 @@ func EachValueBefore(s wire.Scanner, shard ids.Shard, id ids.Endpoint, until tim
 	})
 }
 
-func (v *LastValue) isBefore(until time.Time) bool {
-	return v.Received.Before(until) || v.Time().Before(until)
+func (v *LastValue) isBefore(until time.Time) bool { return v.earliestTime().Before(until) }
+
+// earliestTime returns the time of the value's arrival or the time at which it is dated, whichever is earlier.
+func (v *LastValue) earliestTime() time.Time {
+	if v.Received.Before(v.Time()) {
+		return v.Received
+	}
+	return v.Time()
 }
 
 // EachIntactValue calls visit for each of a device's last values that can be decoded.
@@ -113,7 +119,7 @@ func EachIntactValue(s wire.Scanner, shard ids.Shard, id ids.Endpoint, visit fun
 }
 
 func eraseValues(e *Endpoint, until time.Time, fx *Effects) {
-	const location, latitude = 6, 0
+	s := &e.reg().Settings
 	erased := map[lwm2m.Path]bool{}
 	fx.Fail(EachIntactValue(e.shard.state(), e.shard.ID, e.id, func(p lwm2m.Path, v *LastValue) {
 		e.rememberStoppedClock(v, until)
@@ -121,26 +127,26 @@ func eraseValues(e *Endpoint, until time.Time, fx *Effects) {
 			return
 		}
 		erased[p] = true
-		if p.Object() == location && p.Resource() == latitude {
-			erasePosition(e, v.Value)
+		if isSourceOfPosition(s, p, v.Value) {
+			s.Fragments = string(storedFragments(s.Fragments).Without(positionFragment).Append(nil))
+			e.saveRegistration = true
 		}
 	}))
 	e.dropValues(fx, func(p lwm2m.Path) bool { return erased[p] })
 }
 
-// erasePosition removes the position from the device's inventory entry if it has the given latitude. Any other position
-// is newer, or was entered by a user.
-func erasePosition(e *Endpoint, reported lwm2m.Value) {
+// isSourceOfPosition reports whether a last value is the latitude of the position in the device's inventory entry. Any
+// other position is newer, or was entered by a user.
+func isSourceOfPosition(s *Settings, p lwm2m.Path, reported lwm2m.Value) bool {
+	const locationObject, latitudeResource = 6, 0
 	const tolerance = 1e-5 // in degrees; about a metre
-	s := &e.reg().Settings
-	fragments := storedFragments(s.Fragments)
-	var position struct{ Lat float64 }
-	malformed := json.Unmarshal(fragments.Get(positionFragment), &position)
-	latitude, err := reported.As(lwm2m.KindFloat)
-	if errors.Join(malformed, err) == nil && math.Abs(position.Lat-latitude.Float64()) < tolerance {
-		s.Fragments = string(fragments.Without(positionFragment).Append(nil))
-		e.saveRegistration = true
+	if p.Object() != locationObject || p.Resource() != latitudeResource {
+		return false
 	}
+	var position struct{ Lat float64 }
+	malformed := json.Unmarshal(storedFragments(s.Fragments).Get(positionFragment), &position)
+	latitude, err := reported.As(lwm2m.KindFloat)
+	return errors.Join(malformed, err) == nil && math.Abs(position.Lat-latitude.Float64()) < tolerance
 }
 
 // EachLifecycleEventBefore calls visit with the key of each event in the life of a device that lies before until.

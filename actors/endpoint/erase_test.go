@@ -5,8 +5,11 @@ import (
 	"time"
 
 	"dormouse/actors/changelog"
+	"dormouse/actors/desired"
 	"dormouse/actors/history"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/domain/devicetype"
+	"dormouse/internal/domain/profile"
 )
 
 func failOnError(t *testing.T) func(error) {
@@ -52,6 +55,55 @@ func TestAnErasedDeviceReturnsWithoutItsPast(t *testing.T) {
 	returned := save(t, c.e, c.e.id)
 	if len(saved.lifecycle) == 0 || len(returned.lifecycle) != 0 || storedCutoff(t, c.e, "").Until.UnixMilli() != until.UnixMilli() {
 		t.Errorf("%d of %d events have returned, with %+v", len(returned.lifecycle), len(saved.lifecycle), storedCutoff(t, c.e, ""))
+	}
+}
+
+func TestAReportedPositionReturnsUnlessItWasErased(t *testing.T) {
+	for name, c := range map[string]struct {
+		entered     string        // the position that a user enters after the device has reported its own
+		erasedAfter time.Duration // the cut-off, counted from the report
+		returns     bool
+	}{
+		"erased":                     {"", time.Second, false},
+		"reported after the cut-off": {"", -time.Second, true},
+		"entered by a user":          {`{"c8y_Position":{"lat":1,"lng":2}}`, time.Second, true},
+	} {
+		r := newReporter(t, `{}`)
+		done := failOnError(t)
+		r.send("/6/0/0=54.32 /6/0/1=10.12")
+		until := r.now.Add(c.erasedAfter)
+		if c.entered != "" {
+			r.setFragments(c.entered)
+		}
+		saved := save(t, r.e, r.e.id)
+		r.advance(time.Minute)
+		r.handle(&Erase{Endpoint: r.e.reg().Name, Until: until, Reply: done})
+		r.handle(&Remove{Reply: func(_ []string, err error) { done(err) }})
+		r.handle(&Recover{Device: saved, Reply: func(_ []string, err error) { done(err) }})
+		if !saved.registration.Settings.has(positionFragment) || r.e.reg().Settings.has(positionFragment) != c.returns {
+			t.Errorf("%s: the fragments %s return as %s", name, saved.registration.Settings.Fragments, r.e.reg().Settings.Fragments)
+		}
+	}
+}
+
+func TestAnErasureReachesTheCopiesOfValuesThatReturn(t *testing.T) {
+	r := newReporter(t, `{}`)
+	done := failOnError(t)
+	battery := lwm2m.NewPath(3, 0, 9)
+	saved := save(t, r.e, r.e.id)
+	saved.profile = &desired.Kept{Profile: "p", Revision: 1, Settings: []desired.Setting{{
+		Wanted: profile.Values{{Path: battery, Value: lwm2m.Integer(1)}}, Seen: profile.Values{{Path: battery, Value: lwm2m.Integer(2)}},
+		Status: desired.Differs,
+	}}}
+	saved.contact.Desired = desired.Drifted
+	saved.registration.learn().heldAlarms.Add(&devicetype.MappedAlarm{Type: "hot", Severity: "MAJOR", Status: "ACTIVE", Text: "39 degrees"})
+	r.advance(time.Minute)
+	r.handle(&Erase{Endpoint: r.e.reg().Name, Until: r.now, Reply: done})
+	r.handle(&Remove{Reply: func(_ []string, err error) { done(err) }})
+	r.handle(&Recover{Device: saved, Reply: func(_ []string, err error) { done(err) }})
+	returned := save(t, r.e, r.e.id)
+	if s := returned.profile.Settings[0]; len(s.Wanted) != 1 || len(s.Seen) != 0 || len(returned.registration.learn().heldAlarms) != 0 {
+		t.Errorf("the device returns with %+v and the alarms %+v", s, returned.registration.learn().heldAlarms)
 	}
 }
 

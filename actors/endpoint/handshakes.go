@@ -80,8 +80,8 @@ func (e *Endpoint) isAbandoned(now time.Time, ev *Establish) bool {
 	return current.Sub(now.Add(-ev.Age)) > traffic.MinPatience && !current.After(now) // the clock may have been set back
 }
 
-// deleteHandshakes deletes the device's DTLS handshake history when the device is removed or its name is freed for
-// reuse. It must be called after the session has ended.
+// deleteHandshakes deletes the device's DTLS handshake history together with its other records.
+// It must be called after the session has ended.
 func (e *Endpoint) deleteHandshakes(fx *Effects) {
 	fx.Batch.Delete(wire.ClassHandshakes, wire.EndpointKey(e.id))
 }

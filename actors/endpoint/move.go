@@ -10,8 +10,10 @@ import (
 	"dormouse/actors/dropped"
 	"dormouse/actors/history"
 	"dormouse/actors/operations"
+	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/records"
 )
 
 // Move is the event that transfers a device and its data to another tenant. The old tenant's secrets are redacted.
@@ -62,64 +64,118 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	if err := checkEndDevicesMoved(e, ev.Tenant); err != nil {
 		return err
 	}
-	had, err := e.allOperations()
+	m := &moving{now: now, from: from, to: ev.Tenant, oldModel: e.shard.Env.ModelOf(from)}
+	m.operations, err = e.allOperations()
 	if err != nil {
 		return err
 	}
-	said, err := e.provisioned()
+	m.said, err = e.provisioned()
 	if err != nil {
 		return err
 	}
-	// The steps that can fail run first and write to a separate batch, which is discarded after an error.
-	var batch wire.Batch
-	recorder, err := e.writeAlso(now, ev.Tenant, ev.Also, &batch)
+	recorder, err := e.writeAlso(now, m.to, ev.Also, &m.batch)
 	if err == nil {
-		err = e.dropRecords(&batch, wire.ClassRelation, wire.ClassExternal)
+		err = e.dropRecords(records.Move, &m.batch) // the hooks can still read these records, and can write new ones
 	}
 	if err == nil {
-		err = moveCutoff(e, now, from, ev.Tenant, &batch)
-	}
-	oldModel := e.shard.Env.ModelOf(from)
-	if err == nil {
-		err = e.blankStored(had, oldModel, &batch)
-	}
-	if err == nil {
-		err = noteLeaving(e, now, dropped.Moved, &batch)
-	}
-	if err == nil {
-		err = e.dropDecoding(&batch, fx)
-	}
-	if err == nil {
-		err = e.moveCredentials(now, from, ev.Tenant, fx)
+		err = runSteps(e, records.Move, leavingSteps, m, fx)
 	}
 	if err != nil {
 		e.shard.Decoding().Forget()
 		return err
 	}
-	e.campaigns().LeaveTenant(now, campaign.Moved, fx)
-	said = e.redactMovedSettings(said, fx)
-	leaving := e.subject(now)
-	e.logObject(leaving.In(ev.Tenant), changelog.Created, recorder, &fx.Batch) // must precede the device's alarms
-	fx.Batch.Append(&batch)
-	if said != nil && (said.Device.Path != "" || said.Device.UsesKeyPair()) {
-		e.said = new(*said)
-		e.said.Device.Path = "" // the path names a group of the old tenant
-		e.said.Device.Moved = said.Device.UsesKeyPair()
-		if e.said.Device.Moved { // end the device's session with the bootstrap server
-			e.said.Serial = NewSerial(now, said.Serial, e.shard.Env.Random())
+	m.said = e.redactMovedSettings(m.said, fx)
+	m.leaving = e.subject(now)
+	e.logObject(m.leaving.In(m.to), changelog.Created, recorder, &fx.Batch) // must precede the device's alarms
+	fx.Batch.Append(&m.batch)
+	e.changeTenant(m, recorder)
+	fx.Fail(runSteps(e, records.Move, arrivalSteps, m, fx))
+	logObjectDeleted(m.leaving, e.reg(), &fx.Batch)
+	e.forgetMessages(fx)
+	e.observer().ReplanWithoutAlarms(now, fx)
+	if !e.reg().history().IsEmpty() {
+		e.armFor(now, now, fx) // update the observation alarms after they have been moved
+	}
+	return nil
+}
+
+// moving holds what the steps of a move share.
+type moving struct {
+	now        time.Time
+	from, to   string
+	oldModel   *model.Registry
+	operations []ids.Operation
+	said       *Provision         // may be nil
+	batch      wire.Batch         // the writes of leavingSteps, which are discarded after an error
+	leaving    *changelog.Subject // the device in the old tenant's change log; set after leavingSteps
+}
+
+// leavingSteps run while the device is in its old tenant. All steps of a move that can fail are among them, and write to
+// moving.batch. No step before "keys" may change the endpoint, and no later one may fail.
+var leavingSteps = []step[*moving]{
+	{"erasures", func(e *Endpoint, m *moving, _ *Effects) error { return moveCutoff(e, m.now, m.from, m.to, &m.batch) }},
+	{"operations", func(e *Endpoint, m *moving, _ *Effects) error {
+		return e.blankStored(m.operations, m.oldModel, &m.batch)
+	}},
+	{"reports of dropped work", func(e *Endpoint, m *moving, _ *Effects) error { return noteLeaving(e, m.now, dropped.Moved, &m.batch) }},
+	{"values for decoders", func(e *Endpoint, m *moving, fx *Effects) error { return e.dropDecoding(&m.batch, fx) }},
+	{"keys", func(e *Endpoint, m *moving, fx *Effects) error { return e.moveCredentials(m.now, m.from, m.to, fx) }},
+	{"campaigns", func(e *Endpoint, m *moving, fx *Effects) error {
+		e.campaigns().LeaveTenant(m.now, campaign.Moved, fx)
+		return nil
+	}},
+}
+
+// arrivalSteps run when the device is in its new tenant.
+var arrivalSteps = []step[*moving]{
+	{"configurations", func(e *Endpoint, m *moving, fx *Effects) error {
+		e.moveConfiguration(m.now, m.said, fx)
+		return nil
+	}},
+	{"records by tenant", func(e *Endpoint, m *moving, fx *Effects) error {
+		// Rewriting the index entries adds 50 bytes to the batch for each stored operation.
+		for _, id := range m.operations {
+			operations.Move(&fx.Batch, m.from, m.to, id)
 		}
-		fx.Batch.Put(wire.ClassProvision, wire.EndpointKey(e.id), e.said.Append(nil))
-	}
-	// Rewriting the index entries adds 50 bytes to the batch for each stored operation.
-	for _, id := range had {
-		operations.Move(&fx.Batch, from, ev.Tenant, id)
-	}
-	e.owned(from, wire.ClassObject, uint64(e.id), false, fx)
-	e.owned(ev.Tenant, wire.ClassObject, uint64(e.id), true, fx)
-	e.countInQuota(ev.Tenant)
+		e.owned(m.from, wire.ClassObject, uint64(e.id), false, fx)
+		e.owned(m.to, wire.ClassObject, uint64(e.id), true, fx)
+		return nil
+	}},
+	{"diaries", func(e *Endpoint, m *moving, fx *Effects) error {
+		e.restartDiary(m.now, fx)
+		return nil
+	}},
+	{"operations", func(e *Endpoint, m *moving, fx *Effects) error {
+		e.endRequests(m.now, m.oldModel, m.leaving, fx)
+		return nil
+	}},
+	{"profiles", func(e *Endpoint, m *moving, fx *Effects) error {
+		e.profile().dropOnMove(m.now, fx)
+		return nil
+	}},
+	{"sessions", func(e *Endpoint, m *moving, fx *Effects) error {
+		if e.at.KeyPair != 0 {
+			e.conn().Close(m.now, whyMoved, fx)
+		} else {
+			e.conn().ForbidResumption(fx)
+		}
+		return nil
+	}},
+	{"handshakes", func(e *Endpoint, _ *moving, fx *Effects) error {
+		e.forgetProof(fx) // it names a CA of the old tenant
+		return nil
+	}},
+	{"gateways", func(e *Endpoint, m *moving, fx *Effects) error {
+		e.gateway().Moved(m.now, fx)
+		return nil
+	}},
+}
+
+// changeTenant makes the registration and the contact record those of the new tenant, whose recorder it receives.
+func (e *Endpoint) changeTenant(m *moving, recorder *history.Recorder) {
+	e.countInQuota(m.to)
 	e.forgetTraffic()
-	e.restartDiary(now, fx)
-	e.reg().Tenant = ev.Tenant
+	e.reg().Tenant = m.to
 	e.saveRegistration = true
 	if l := e.reg().learned; l != nil {
 		l.replacement = nil // it names devices and groups of the old tenant
@@ -133,23 +189,21 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	e.at.Data = nil
 	e.recorded()
 	e.recording = nil // the recorder caches records that are being rewritten
-	e.adoptKeptAlarms(ev.Tenant, now.After)
-	e.endRequests(now, oldModel, leaving, fx)
-	e.profile().dropOnMove(now, fx)
-	if e.at.KeyPair != 0 {
-		e.conn().Close(now, whyMoved, fx)
-	} else {
-		e.conn().ForbidResumption(fx)
+	e.adoptKeptAlarms(m.to, m.now.After)
+}
+
+// moveConfiguration removes what refers to the old tenant from the device's configuration, which may be nil.
+func (e *Endpoint) moveConfiguration(now time.Time, said *Provision, fx *Effects) {
+	if said == nil || said.Device.Path == "" && !said.Device.UsesKeyPair() {
+		return
 	}
-	e.forgetProof(fx) // it names a CA of the old tenant
-	logObjectDeleted(leaving, e.reg(), &fx.Batch)
-	e.forgetMessages(fx)
-	e.gateway().Moved(now, fx)
-	e.observer().ReplanWithoutAlarms(now, fx)
-	if !e.reg().history().IsEmpty() {
-		e.armFor(now, now, fx) // update the observation alarms after they have been moved
+	e.said = new(*said)
+	e.said.Device.Path = "" // the path names a group of the old tenant
+	e.said.Device.Moved = said.Device.UsesKeyPair()
+	if e.said.Device.Moved { // end the device's session with the bootstrap server
+		e.said.Serial = NewSerial(now, said.Serial, e.shard.Env.Random())
 	}
-	return nil
+	fx.Batch.Put(wire.ClassProvision, wire.EndpointKey(e.id), e.said.Append(nil))
 }
 
 // writeAlso returns a new recorder that writes the device's history in the given tenant. It first runs the optional

@@ -15,9 +15,10 @@ import (
 
 // ErasurePlan says how the erasures of an endpoint name limit what returns with its device.
 type ErasurePlan struct {
-	cutoff      history.Cutoff
-	isInherited bool            // the cut-off is later than the one that the tenant has stored
-	alarms      []*series.Alarm // the open alarms that return
+	cutoff        history.Cutoff
+	isInherited   bool            // the cut-off is later than the one that the tenant has stored
+	isErasedSince bool            // an erasure has begun after the backup
+	alarms        []*series.Alarm // the open alarms that return
 
 	// WithheldAlarms counts the alarms that are open in the backup, but may have been cleared and erased since.
 	WithheldAlarms int
@@ -31,8 +32,8 @@ func (d *Returning) PlanErasure(s wire.Reader, shard ids.Shard) (p ErasurePlan, 
 		return p, err
 	}
 	p.alarms = d.alarms
-	isErasedSince := p.cutoff.Until.After(d.cutoff.Until) || p.cutoff.Erased.After(d.cutoff.Erased)
-	if !isErasedSince || len(d.alarms) == 0 {
+	p.isErasedSince = p.cutoff.Until.After(d.cutoff.Until) || p.cutoff.Erased.After(d.cutoff.Erased)
+	if !p.isErasedSince || len(d.alarms) == 0 {
 		return p, nil
 	}
 	deletion, err := readDeletion(s, shard, d.id, d.registration.Tenant)
@@ -110,14 +111,12 @@ func (ev *InheritPast) handle(e *Endpoint, _ time.Time, fx *Effects) {
 	e.recording = nil // it remembers the previous cut-off
 }
 
-// takeCutoff makes the plan for a device that has just been created, and stores a cut-off that the tenant inherits.
-func (e *Endpoint) takeCutoff(d *Returning, fx *Effects) ErasurePlan {
-	p, err := d.PlanErasure(e.shard.state(), e.shard.ID)
-	fx.Fail(err)
-	if p.isInherited {
-		fx.Fail(e.shard.Data().PutCutoff(d.registration.Tenant, e.id.Object(), &p.cutoff, &fx.Batch))
+// takeCutoff stores a cut-off that the tenant inherits with a returning device.
+func (e *Endpoint) takeCutoff(x *returning, fx *Effects) error {
+	if !x.erasure.isInherited {
+		return nil
 	}
-	return p
+	return e.shard.Data().PutCutoff(x.registration.Tenant, e.id.Object(), &x.erasure.cutoff, &fx.Batch)
 }
 
 // forgetOpenAlarms takes the alarms out of the record of a deletion, because the recovered device may clear them.

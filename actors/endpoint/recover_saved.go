@@ -19,13 +19,14 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
+	"dormouse/internal/domain/records"
 )
 
 // SavedDevice holds the records with which a deleted device returns from a backup. They have their stored form
 // (docs/formats/recovery.md), except that nothing in them is encrypted, because the cluster may have another seal key by now.
 type SavedDevice struct {
 	Registration  []byte   `json:"registration"`
-	Contact       []byte   `json:"contact"` // only the flags that return
+	Contact       []byte   `json:"contact"` // see returningContact
 	Configuration []byte   `json:"configuration,omitempty"`
 	Credentials   []byte   `json:"credentials,omitempty"`
 	Profile       []byte   `json:"profile,omitempty"`
@@ -34,7 +35,16 @@ type SavedDevice struct {
 	Cutoff        []byte   `json:"cutoff,omitempty"`
 	Lifecycle     [][]byte `json:"lifecycle,omitempty"` // the events of its registrations
 
+	Others []SavedRecord `json:"others,omitempty"` // the records that generic code copies
+
 	WasBootstrapOpen bool `json:"bootstrapOpen,omitempty"` // the device could fetch its secrets by plain bootstrap
+}
+
+// SavedRecord is a record of a device that returns as the backup has it.
+type SavedRecord struct {
+	Class wire.Class `json:"class"`
+	Key   []byte     `json:"key"`
+	Value []byte     `json:"value"`
 }
 
 // unsealed is the nodeenv.Sealer of a SavedDevice, which leaves each text as it is.
@@ -46,7 +56,7 @@ func (unsealed) Current([]byte) bool                        { return true }
 
 // ReadSavedDevice reads a device from the records of a backup that was made at the given time, and decrypts its keys
 // with seal.
-func ReadSavedDevice(backup wire.Reader, shard ids.Shard, id ids.Endpoint, seal nodeenv.Sealer, made time.Time) (s SavedDevice, err error) {
+func ReadSavedDevice(backup wire.Reader, table records.Table, shard ids.Shard, id ids.Endpoint, seal nodeenv.Sealer, made time.Time) (s SavedDevice, err error) {
 	key := wire.EndpointKey(id)
 	for class, record := range map[wire.Class]*[]byte{
 		wire.ClassRegistration: &s.Registration, wire.ClassContact: &s.Contact, wire.ClassProvision: &s.Configuration,
@@ -66,7 +76,11 @@ func ReadSavedDevice(backup wire.Reader, shard ids.Shard, id ids.Endpoint, seal 
 		d.registration.Observations = slices.DeleteFunc(d.registration.Observations, isObservationOfUpdate)
 	}
 	s.Registration = d.registration.Append(nil)
-	s.Contact = new(d.contact.returningFlags()).Append(nil)
+	reported, err := positionReported(backup, shard, id, d.registration)
+	if err != nil {
+		return s, err
+	}
+	s.Contact = new(d.contact.returningContact(reported)).Append(nil)
 	err = d.sealKeys(seal, unsealed{})
 	if err != nil {
 		return s, err
@@ -101,7 +115,39 @@ func ReadSavedDevice(backup wire.Reader, shard ids.Shard, id ids.Endpoint, seal 
 		s.Lifecycle = append(s.Lifecycle, slices.Clone(record))
 		return true
 	})
+	if err != nil {
+		return s, err
+	}
+	s.Others, err = readOthers(backup, table, shard, id)
 	return s, err
+}
+
+// readOthers reads the device's records of each row that leaves its Copy in a recovery to generic code.
+func readOthers(backup wire.Reader, table records.Table, shard ids.Shard, id ids.Endpoint) (others []SavedRecord, err error) {
+	for row := range table.Generic(records.Recover, records.Copy) {
+		err = wire.EachRecord(backup, shard, row.Class, row.Prefix(wire.EndpointKey(id)), func(key, value []byte) error {
+			others = append(others, SavedRecord{row.Class, slices.Clone(key), slices.Clone(value)})
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return others, nil
+}
+
+// positionReported returns the earliest time of the last values from which the device's position stems, by which an
+// erasure judges the position. It returns the zero time if there is no position, or if a user has entered it.
+func positionReported(backup wire.Reader, shard ids.Shard, id ids.Endpoint, r *Registration) (first time.Time, err error) {
+	if storedFragments(r.Settings.Fragments).Get(positionFragment) == nil {
+		return first, nil
+	}
+	err = EachIntactValue(backup, shard, id, func(p lwm2m.Path, v *LastValue) {
+		if isSourceOfPosition(&r.Settings, p, v.Value) && (first.IsZero() || v.isBefore(first)) {
+			first = v.earliestTime()
+		}
+	})
+	return first, err
 }
 
 func isObservationOfUpdate(o observe.Observation) bool {
@@ -119,11 +165,12 @@ func readOpenAlarms(backup wire.Reader, shard ids.Shard, id ids.Endpoint, tenant
 	return place.Alarms()
 }
 
-// returningFlags returns the part of a contact that a recovered device keeps. It has nothing of a session or an address.
-func (c *Contact) returningFlags() Contact {
+// returningContact returns the part of a contact that a recovered device needs. It has nothing of a session or an address.
+// The only contact that matters is the one in which the device has reported its position, so that time is its LastContact.
+func (c *Contact) returningContact(positionReported time.Time) Contact {
 	return Contact{
 		Suspended: c.Suspended, Missing: c.Missing, Desired: c.Desired, Rules: c.Rules, RulesSilence: c.RulesSilence,
-		Located: c.Located, Gateway: c.Gateway,
+		Located: c.Located, Gateway: c.Gateway, LastContact: positionReported,
 	}
 }
 
@@ -140,6 +187,7 @@ type Returning struct {
 	alarms        []*series.Alarm
 	cutoff        history.Cutoff // as the backup has it
 	lifecycle     [][]byte
+	others        []SavedRecord
 
 	wasBootstrapOpen bool
 }
@@ -166,7 +214,7 @@ func (s *SavedDevice) Decode(env *Env, id ids.Endpoint, tenant string) (*Returni
 }
 
 func (s *SavedDevice) parse(id ids.Endpoint, seal nodeenv.Sealer) (d *Returning, err error) {
-	d = &Returning{id: id, ruleState: s.RuleState, lifecycle: s.Lifecycle, wasBootstrapOpen: s.WasBootstrapOpen}
+	d = &Returning{id: id, ruleState: s.RuleState, lifecycle: s.Lifecycle, others: s.Others, wasBootstrapOpen: s.WasBootstrapOpen}
 	d.registration, err = ParseRegistration(s.Registration)
 	if err == nil {
 		err = d.contact.Parse(s.Contact)

@@ -12,7 +12,7 @@ import (
 
 // save reads a device of the shard of e as a backup has it now.
 func save(t testing.TB, e *Endpoint, id ids.Endpoint) *Returning {
-	saved, err := ReadSavedDevice(e.shard.Env.State, e.shard.ID, id, e.shard.Env.Seal, time.Time{})
+	saved, err := ReadSavedDevice(e.shard.Env.State, e.shard.Env.Records, e.shard.ID, id, e.shard.Env.Seal, time.Time{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/records"
 )
 
 // Release gives the endpoint's name back: its credentials, its session, its
@@ -41,25 +42,51 @@ func (e *Endpoint) release(now time.Time, ev *Release, fx *Effects) {
 		replyIdentities(ev.Reply, nil, err, fx)
 		return
 	}
-	deletion := e.planDeletion()
-	key := wire.EndpointKey(e.id)
-	fx.Batch.Delete(wire.ClassProvision, key)
-	fx.Batch.Delete(wire.ClassBootstrap, key)
-	e.deleteInterimGate(fx)
+	r := &releasing{now: now, deletion: e.planDeletion()}
 	if secured {
-		e.withdraw(now, &c, fx)
+		r.credentials = &c
 	}
-	e.storeDeletion(deletion, fx)
+	fx.Fail(runSteps(e, records.Release, releaseSteps, r, fx))
+	fx.Fail(e.dropRecords(records.Release, &fx.Batch))
 	if e.known {
-		if e.at.Registered {
-			e.unregister(now, changelog.Deregistered, "the endpoint name was released", fx)
-		}
-		e.deleteHandshakes(fx)
-		e.rules().KeepOnly(now, nil, fx)
-		e.gateway().Released(now, fx)
 		e.said, e.reg().Released, e.saveRegistration = &nothingSaid, true, true
 	}
 	replyIdentities(ev.Reply, before, nil, fx)
+}
+
+// releasing holds what the steps of a release share.
+type releasing struct {
+	now         time.Time
+	credentials *Credentials // nil if the device has none
+	deletion    *storedDeletion
+}
+
+var releaseSteps = []step[*releasing]{
+	{"keys", func(e *Endpoint, r *releasing, fx *Effects) error {
+		if r.credentials != nil {
+			e.withdraw(r.now, r.credentials, fx)
+		}
+		e.storeDeletion(r.deletion, fx)
+		return nil
+	}},
+	{"", func(e *Endpoint, r *releasing, fx *Effects) error {
+		if e.known && e.at.Registered {
+			e.unregister(r.now, changelog.Deregistered, "the endpoint name was released", fx)
+		}
+		return nil
+	}},
+	{"alarm rules", func(e *Endpoint, r *releasing, fx *Effects) error {
+		if e.known {
+			e.rules().KeepOnly(r.now, nil, fx)
+		}
+		return nil
+	}},
+	{"gateways", func(e *Endpoint, r *releasing, fx *Effects) error {
+		if e.known {
+			e.gateway().Released(r.now, fx)
+		}
+		return nil
+	}},
 }
 
 func (e *Endpoint) invalidate(now time.Time, ev *Invalidate, fx *Effects) {

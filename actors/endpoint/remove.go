@@ -16,6 +16,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/provision"
+	"dormouse/internal/domain/records"
 )
 
 // Remove deletes the device with all its records, its credentials and its session: who
@@ -30,13 +31,6 @@ type Remove struct {
 
 func (ev *Remove) handle(e *Endpoint, now time.Time, fx *Effects) { e.remove(now, ev, fx) }
 func (ev *Remove) refuse(err error)                               { ev.Reply(nil, err) }
-
-// The classes that have records of an endpoint under its hash, which is the ID of its
-// managed object, too: one record, or many.
-var (
-	ownClasses  = []wire.Class{wire.ClassRegistration, wire.ClassContact, wire.ClassCredentials, wire.ClassProvision, wire.ClassBootstrap}
-	manyClasses = []wire.Class{wire.ClassValue, wire.ClassEvent, wire.ClassRelation, wire.ClassExternal}
-)
 
 func (e *Endpoint) remove(now time.Time, ev *Remove, fx *Effects) {
 	before, err := e.identities()
@@ -89,42 +83,17 @@ func (e *Endpoint) identities() (list []string, err error) {
 // wipe deletes all that there is of the endpoint. Its timer stays and finds nothing. The
 // writes of also follow its own.
 func (e *Endpoint) wipe(now time.Time, cause dropped.Cause, also *wire.Batch, fx *Effects) error {
-	if err := noteLeaving(e, now, cause, also); err != nil {
+	c := records.Delete
+	if cause == dropped.NameTaken {
+		c = records.Takeover
+	}
+	if err := runSteps(e, c, deletionSteps, &wiping{now, cause, also}, fx); err != nil {
 		return err
 	}
-	if err := errors.Join(e.deleteOperations(fx), e.gateway().Delete(now, fx)); err != nil {
+	if err := e.dropRecords(c, &fx.Batch); err != nil {
 		return err
 	}
-	if e.at.Gateway != 0 { // its gateway must not go on with its request
-		e.stop(now, agenda.Withdrawn)
-	}
-	e.campaigns().LeaveTenant(now, campaign.Deleted, fx)
-	if e.at.Missing { // nobody would clear it later
-		e.recordAlarm(now, UnavailabilityAlarm, devicetype.MappedAlarm{Status: series.Cleared.String()}, fx)
-	}
-	e.profile().drop(now, fx)
-	if e.at.Rules {
-		fx.Batch.Delete(wire.ClassRuleState, wire.EndpointKey(e.id))
-	}
-	e.conn().Close(now, "the device was removed", fx)
-	e.deleteHandshakes(fx)
-	e.deleteInterimGate(fx)
-	e.shard.writeDiary(e.id, nil, fx)
 	e.forgetTraffic()
-	if path := e.at.Path; e.at.Signposted || path.Peer.IsValid() && !path.Secure() && !path.IsStream() {
-		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(e.at.Path.Peer), Clear: true})
-	}
-	for _, class := range []wire.Class{wire.ClassObject, wire.ClassCredentials} {
-		e.owned(e.reg().Tenant, class, uint64(e.id), false, fx)
-	}
-	key := wire.EndpointKey(e.id)
-	for _, class := range ownClasses {
-		fx.Batch.Delete(class, key)
-	}
-	if err := errors.Join(e.dropRecords(&fx.Batch, manyClasses...), e.dropDecoding(&fx.Batch, fx), e.dropFields(&fx.Batch)); err != nil {
-		return err
-	}
-	e.firmware().DropJob(fx)
 	e.forgetMessages(fx)
 	fx.Batch.Append(also)
 	if r := e.reg(); r.Registered {
@@ -137,19 +106,59 @@ func (e *Endpoint) wipe(now time.Time, cause dropped.Cause, also *wire.Batch, fx
 	return nil
 }
 
-// dropRecords deletes what lies under the endpoint's hash in classes that have many records.
-func (e *Endpoint) dropRecords(b *wire.Batch, classes ...wire.Class) error {
-	key := wire.EndpointKey(e.id)
-	for _, class := range classes {
-		// A range that is deleted costs every later read of the store, so that very many
-		// deletions would take ever longer: most devices have nothing there.
-		if some, err := e.hasAny(class); err != nil {
-			return err
-		} else if some {
-			b.DeleteRange(class, key, wire.PrefixEnd(key))
+// wiping holds the arguments of wipe.
+type wiping struct {
+	now   time.Time
+	cause dropped.Cause
+	also  *wire.Batch
+}
+
+// deletionSteps end what a device is doing, and delete the records that generic code cannot delete.
+var deletionSteps = []step[*wiping]{
+	{"reports of dropped work", func(e *Endpoint, w *wiping, _ *Effects) error { return noteLeaving(e, w.now, w.cause, w.also) }},
+	{"operations", func(e *Endpoint, _ *wiping, fx *Effects) error { return e.deleteOperations(fx) }},
+	{"gateways", func(e *Endpoint, w *wiping, fx *Effects) error {
+		err := e.gateway().Delete(w.now, fx)
+		if err == nil && e.at.Gateway != 0 { // its gateway must not go on with its request
+			e.stop(w.now, agenda.Withdrawn)
 		}
-	}
-	return nil
+		return err
+	}},
+	{"campaigns", func(e *Endpoint, w *wiping, fx *Effects) error {
+		e.campaigns().LeaveTenant(w.now, campaign.Deleted, fx)
+		return nil
+	}},
+	{"", func(e *Endpoint, w *wiping, fx *Effects) error {
+		if e.at.Missing { // nobody would clear the alarm later
+			e.recordAlarm(w.now, UnavailabilityAlarm, devicetype.MappedAlarm{Status: series.Cleared.String()}, fx)
+		}
+		return nil
+	}},
+	{"profiles", func(e *Endpoint, w *wiping, fx *Effects) error {
+		e.profile().drop(w.now, fx)
+		return nil
+	}},
+	{"sessions", func(e *Endpoint, w *wiping, fx *Effects) error {
+		e.conn().Close(w.now, "the device was removed", fx)
+		if path := e.at.Path; e.at.Signposted || path.Peer.IsValid() && !path.Secure() && !path.IsStream() {
+			fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(path.Peer), Clear: true})
+		}
+		return nil
+	}},
+	{"diaries", func(e *Endpoint, _ *wiping, fx *Effects) error {
+		e.shard.writeDiary(e.id, nil, fx)
+		return nil
+	}},
+	{"records by tenant", func(e *Endpoint, _ *wiping, fx *Effects) error {
+		e.owned(e.reg().Tenant, wire.ClassObject, uint64(e.id), false, fx)
+		e.owned(e.reg().Tenant, wire.ClassCredentials, uint64(e.id), false, fx)
+		return nil
+	}},
+	{"values for decoders", func(e *Endpoint, _ *wiping, fx *Effects) error { return e.dropDecoding(&fx.Batch, fx) }},
+	{"firmware", func(e *Endpoint, _ *wiping, fx *Effects) error {
+		e.firmware().DropJob(fx)
+		return nil
+	}},
 }
 
 // dropDecoding deletes the device's values that wait for decoders, its dead letters, and what is kept of decoded ones.
@@ -159,17 +168,6 @@ func (e *Endpoint) dropDecoding(b *wire.Batch, fx *Effects) error {
 		fx.Replies = append(fx.Replies, e.shard.ForgetLost)
 	}
 	return errors.Join(err, e.dropPayloads(b))
-}
-
-// hasAny says that there are records of the endpoint in a class, or may be: what it wrote
-// since it is in memory need not be committed yet.
-func (e *Endpoint) hasAny(class wire.Class) (some bool, err error) {
-	if e.wrote {
-		return true, nil
-	}
-	key := wire.EndpointKey(e.id)
-	err = e.shard.state().Scan(e.shard.ID, class, key, wire.PrefixEnd(key), false, func(_, _ []byte) bool { some = true; return false })
-	return some, err
 }
 
 // deleteOperations deletes all operations of the device, ended or not.

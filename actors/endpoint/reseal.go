@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -35,14 +36,11 @@ func (e *Endpoint) reseal(ev *Reseal, fx *Effects) {
 	replyError(ev.Reply, err, fx)
 }
 
-// SealedClasses have records with secrets.
-var SealedClasses = []wire.Class{
-	wire.ClassContact, wire.ClassCredentials, wire.ClassProvision, wire.ClassSecret, wire.ClassResumption, wire.ClassFirmware,
-	wire.ClassCampaigns, wire.ClassRegistration,
-}
+// ErrNotResealed is returned by Sealed for a class whose secrets the event Reseal does not encrypt again.
+var ErrNotResealed = errors.New("endpoint: no code re-encrypts these records")
 
-// Sealed are the parts of a stored record of one of SealedClasses that are sealed, none
-// for nothing. They alias value.
+// Sealed returns the encrypted parts of a stored record whose row in package records is Sealed. They alias value. It fails
+// for a class that reseal does not know.
 func Sealed(class wire.Class, value []byte) (parts [][]byte, err error) {
 	var ring keyring.Ring
 	switch class {
@@ -65,11 +63,13 @@ func Sealed(class wire.Class, value []byte) (parts [][]byte, err error) {
 		p, err = ParseProvision(value)
 		parts = [][]byte{p.Keys}
 		ring = p.ring
-	default:
+	case wire.ClassCredentials:
 		var c Credentials
 		c, err = ParseCredentials(value)
 		parts = [][]byte{c.Key}
 		ring = c.Ring()
+	default:
+		err = fmt.Errorf("%w: class %q", ErrNotResealed, class)
 	}
 	for _, key := range ring.SealedKeys() {
 		parts = append(parts, *key)

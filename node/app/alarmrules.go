@@ -1,7 +1,6 @@
 package app
 
 import (
-	"dormouse/codec/wire"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/node/admin"
 	"dormouse/node/service/alarmrules"
@@ -16,9 +15,5 @@ func (a *App) newAlarmRules() serviceEntry {
 			return a.decoders.FieldMeasurement(tenant, decoder, field)
 		},
 	})
-	return serviceEntry{
-		Name: "alarm rules", Methods: s, Run: s.Run, Routes: admin.AlarmRuleRoutes(s), ChangeOwner: s.ChangeOwner, ForgetTenant: s.ForgetTenant,
-		Records: records{wire.ClassRuleState: ofOwnership},
-		Caches:  caches{"alarm rules": ofTenant, "counts of alarm rules": ofHint},
-	}
+	return serviceEntry{Name: "alarm rules", Methods: s, Run: s.Run, Routes: admin.AlarmRuleRoutes(s), ChangeOwner: s.ChangeOwner, ForgetTenant: s.ForgetTenant}
 }

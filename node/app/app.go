@@ -19,11 +19,13 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/records"
 	"dormouse/node/admin"
 	"dormouse/node/api/access"
 	"dormouse/node/config"
 	"dormouse/node/core/claims"
 	"dormouse/node/core/owner"
+	"dormouse/node/core/services"
 	"dormouse/node/ops/backup"
 	"dormouse/node/ops/certs"
 	"dormouse/node/ops/clock"
@@ -90,6 +92,9 @@ type Options struct {
 
 	// Store, where set, may change what the store is opened with.
 	Store func(*store.Options)
+
+	// Records says what each life cycle does with each kind of record. The zero value is the table of the product.
+	Records records.Table
 
 	// PasswordCost is that of the hash of a new password, for tests; zero is the default.
 	PasswordCost access.Cost
@@ -160,6 +165,8 @@ type App struct {
 	env           *endpoint.Env
 	shell         *shell.Shell
 	services      serviceList
+	records       records.Table
+	tenantRecords *services.TenantRecords
 	fleet         *fleet.Fleet
 	transfers     *peers.Transfers
 	roster        *searchindex.Roster     // set before the engine starts
@@ -255,6 +262,7 @@ func New(c config.Config, o Options) (a *App, err error) {
 	}
 	a = &App{
 		config: c, logger: o.Logger, version: o.Version, level: o.Level, wrapJobDevices: o.wrapJobDevices, metrics: metrics.New(),
+		records:  o.Records,
 		again:    reloading{read: o.Settings, inForce: c},
 		announce: o.Announce, governs: make(chan struct{}, 1), hasAdmin: make(chan struct{}),
 		starts: o.Context, refused: refusals.New(o.Logger), apiListener: o.APIListener, holdsDevices: o.HoldsDevices,
@@ -378,7 +386,12 @@ func (a *App) openFleet(Options) error {
 		return err
 	}
 	a.revisions = &profiles.Revisions{Group: a.access.System(), Env: a.env}
-	a.services = a.listServices()
+	a.tenantRecords = services.NewTenantRecords(a.door)
+	all := a.listServices()
+	if err := a.checkRecords(all); err != nil {
+		return err
+	}
+	a.services = all.DrivenBy(a.records)
 	a.fleet.OnOwnerChange(a.services.ChangeOwner)
 	a.door.Open(a.shell, a.services.Methods()...)
 	return nil

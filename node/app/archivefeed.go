@@ -1,7 +1,6 @@
 package app
 
 import (
-	"dormouse/codec/wire"
 	"dormouse/node/admin"
 	"dormouse/node/ops/backup"
 	"dormouse/node/service/archivefeed"
@@ -17,8 +16,5 @@ func (a *App) newArchiveFeed() serviceEntry {
 		},
 	})
 	a.archives = feed
-	return serviceEntry{
-		Name: "feed of archives", Methods: feed, Run: feed.Run, RemoveTenant: feed.RemoveTenant, Routes: admin.ArchiveRoutes(feed),
-		Records: records{wire.ClassRetraction: ofHint}, // an archive must still learn what a removed tenant has deleted
-	}
+	return serviceEntry{Name: "feed of archives", Methods: feed, Run: feed.Run, RemoveTenant: feed.RemoveTenant, Routes: admin.ArchiveRoutes(feed)}
 }

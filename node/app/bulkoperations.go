@@ -3,7 +3,6 @@ package app
 import (
 	"context"
 
-	"dormouse/codec/wire"
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -32,7 +31,6 @@ func (a *App) newBulkOperations() (s *campaigns.Service, bulk, entry serviceEntr
 		Name: "bulk operations", Methods: s, Run: s.Run, ChangeOwner: s.Campaigns().ChangeOwner,
 		Routes:       admin.BulkOperationRoutes(func(tenant string) api.BulkOperations { return s.In(access.Stored(tenant)) }),
 		RemoveTenant: func(ctx context.Context, tenant string) error { return s.In(tenant).DropAll(ctx) },
-		Records:      records{wire.ClassBulk: {Moved: stays, Removed: stays, CleanedUp: stays, TenantRemoved: deleted}},
 	}
 	routes := admin.CampaignRoutes(func(tenant string) rollout.Service { return s.In(access.Stored(tenant)).Campaigns() })
 	return s, bulk, serviceEntry{Name: "campaigns", Routes: routes}

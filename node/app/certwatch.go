@@ -15,7 +15,6 @@ func (a *App) newCertificateWatch() serviceEntry {
 	})
 	return serviceEntry{
 		Name: "ends of certificates", Methods: a.certificateWatch, Run: a.certificateWatch.Run, Routes: admin.CertificateUsageRoutes(a.certificateWatch),
-		Caches: caches{"counts of certificates": ofHint},
 	}
 }
 

@@ -157,7 +157,7 @@ func (a *App) environment() (*endpoint.Env, error) {
 		return nil, err
 	}
 	return &endpoint.Env{
-		Config: c, State: a.store, Key: a.store.Key(), Shards: a.store.Shards(), Model: model.Core(),
+		Config: c, Records: a.records, State: a.store, Key: a.store.Key(), Shards: a.store.Shards(), Model: model.Core(),
 		Random: unpredictable, Full: func() bool { return a.store.Space() == store.Full }, KeepsStarved: a.keepsStarved,
 		Files: func(r endpoint.FileRequest) { a.fleet.Bring(r) },
 		Seal:  a.ring, Level: a.formats.Level, Suspended: a.tenants.Suspended, Quota: a.tenants.devices.Quota,

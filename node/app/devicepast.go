@@ -1,7 +1,6 @@
 package app
 
 import (
-	"dormouse/codec/wire"
 	"dormouse/node/admin"
 	"dormouse/node/api/access"
 	"dormouse/node/service/campaigns"
@@ -14,8 +13,6 @@ func (a *App) newDevicePast(bulk *campaigns.Service) serviceEntry {
 	past := devicepast.New(a.door, a.allShards(), a.retention, a.rejectionCounts, origins)
 	return serviceEntry{
 		Name: "timelines of devices", Methods: past, Run: past.Run,
-		Routes:  admin.TimelineRoutes(func(tenant string) admin.TimelineSource { return past.In(access.Stored(tenant)) }),
-		Records: records{wire.ClassDiary: ofDevice}, // a move leaves only the time at which it happened
-		Caches:  caches{"counts of rejections": ofHint},
+		Routes: admin.TimelineRoutes(func(tenant string) admin.TimelineSource { return past.In(access.Stored(tenant)) }),
 	}
 }

@@ -1,7 +1,6 @@
 package app
 
 import (
-	"dormouse/codec/wire"
 	"dormouse/node/admin"
 	"dormouse/node/api/access"
 	"dormouse/node/service/erasure"
@@ -11,7 +10,6 @@ import (
 func erasureEntry(eraser *erasure.Service) serviceEntry {
 	return serviceEntry{
 		Name: "erasures", Methods: eraser, Run: eraser.Run, ChangeOwner: eraser.ChangeOwner, RemoveTenant: eraser.RemoveTenant,
-		Routes:  admin.ErasureRoutes(func(tenant string) admin.Eraser { return eraser.In(access.Stored(tenant)) }),
-		Records: records{wire.ClassCutoff: ofPast}, // a move also gives the new tenant a copy
+		Routes: admin.ErasureRoutes(func(tenant string) admin.Eraser { return eraser.In(access.Stored(tenant)) }),
 	}
 }

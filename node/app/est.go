@@ -20,5 +20,5 @@ func (a *App) newEST() serviceEntry {
 		_ = a.shell.Post(to, answer) // if this fails, the device repeats its request
 	}, a.logger)
 	a.env.EST = server.Enqueue
-	return serviceEntry{Name: "EST", Run: server.Run, Caches: caches{"transfers of EST": ofHint}}
+	return serviceEntry{Name: "EST", Run: server.Run}
 }

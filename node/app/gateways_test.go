@@ -17,10 +17,10 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/records"
 	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/core/services"
 )
 
 // hall is a gateway with the sensors s0 and s1, under the prefixes d0 and d1.
@@ -133,17 +133,17 @@ func TestEndDevicesGoWithTheirGateway(t *testing.T) {
 	t.Parallel()
 	for way, c := range map[string]struct {
 		change func(*sale)
-		fate   func(services.Fates) services.Fate
+		fate   func(*records.Row) records.Fate
 	}{
-		"move": {func(s *sale) { s.move(seller, buyer) }, func(f services.Fates) services.Fate { return f.Moved }},
+		"move": {func(s *sale) { s.move(seller, buyer) }, fateIn(records.Move)},
 		"remove": {
 			func(s *sale) { s.ask(seller, 204, "DELETE", platform.ObjectsPath+"/"+s.id, "") },
-			func(f services.Fates) services.Fate { return f.Removed },
+			fateIn(records.Delete),
 		},
 		"clean up": {func(s *sale) {
 			s.ask(seller, 204, "POST", platform.DevicesPath+"/"+url.PathEscape("hall/1")+"/release", "")
 			s.create(buyer, registrations, `{"endpointId":"hall/1","securityMode":"NO_SEC"}`)
-		}, func(f services.Fates) services.Fate { return f.CleanedUp }},
+		}, fateIn(records.Takeover)},
 	} {
 		t.Run(way, func(t *testing.T) {
 			t.Parallel()
@@ -155,11 +155,11 @@ func TestEndDevicesGoWithTheirGateway(t *testing.T) {
 			h.send(`[{"n":"/d1/3303/0/5700","v":1}]`)
 			s.create(seller, platform.EventsPath, strings.Replace(s.report(`"type":"door","text":"open"`), s.id, sensor, 1))
 			key := wire.ObjectKey(must[ids.Object](t)(ids.ParseObject(sensor)))
-			s.wantFates(key, func() { c.change(s) }, func(f services.Fates) services.Fate {
-				if fate := c.fate(f); way != "move" || fate != services.Deleted { // its relation to the gateway is made anew
+			s.wantFates(key, func() { c.change(s) }, func(f *records.Row) records.Fate {
+				if fate := c.fate(f); way != "move" || fate != records.Drop { // its relation to the gateway is made anew
 					return fate
 				}
-				return services.Expires
+				return records.Expire
 			})
 			s.ask(seller, 404, "GET", platform.ObjectsPath+"/"+sensor, "")
 			if way != "move" {

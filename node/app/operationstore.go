@@ -3,7 +3,6 @@ package app
 import (
 	"context"
 
-	"dormouse/codec/wire"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/campaigns"
@@ -18,10 +17,7 @@ func (a *App) newOperationStore(bulk *campaigns.Service) serviceEntry {
 		OfKeptRuns: bulk.OperationsOfKeptRuns,
 	}
 	tasks := append(statusindex.Tasks(a.door), expiry.Task())
-	return serviceEntry{
-		Name: "index and expiry of operations", Run: func(ctx context.Context) { owner.RunAll(ctx, tasks...) },
-		Records: records{wire.ClassOperationIndex: ofHint},
-	}
+	return serviceEntry{Name: "index and expiry of operations", Run: func(ctx context.Context) { owner.RunAll(ctx, tasks...) }}
 }
 
 // tenantsKeepingOperations returns the tenants that could have a retention rule for all operations, and need one.

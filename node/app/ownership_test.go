@@ -13,10 +13,10 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/records"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/core/services"
 )
 
 // The tenants of these tests. Their names are long enough to be found in any record.
@@ -137,6 +137,14 @@ func (s *sale) cleanUp() { s.ask(seller, 204, "POST", platform.DevicesPath+"/met
 // mentions counts, by class, the records whose key or value has all the texts.
 func (s *sale) mentions(texts ...[]byte) map[wire.Class]int {
 	counts := map[wire.Class]int{}
+	for row, n := range s.mentionsByRow(texts...) {
+		counts[row.Class] += n
+	}
+	return counts
+}
+
+func (s *sale) mentionsByRow(texts ...[]byte) map[*records.Row]int {
+	counts := map[*records.Row]int{}
 	for _, class := range wire.StateClasses {
 		check(s.T, s.EachRecord(class, func(key, value []byte) {
 			for _, text := range texts {
@@ -144,7 +152,7 @@ func (s *sale) mentions(texts ...[]byte) map[wire.Class]int {
 					return
 				}
 			}
-			counts[class]++
+			counts[records.Declared.Find(class, key)]++
 		}))
 	}
 	return counts
@@ -154,37 +162,33 @@ func (s *sale) deviceKey() []byte {
 	return wire.ObjectKey(must[ids.Object](s.T)(ids.ParseObject(s.id)))
 }
 
-// wantFates holds the stored records against what the services state: records that mention
-// something are there after the change, or are gone.
-func (s *sale) wantFates(mention []byte, change func(), fate func(services.Fates) services.Fate) {
+// wantFates compares the stored records with their declarations: the records that mention something are there after the
+// change, or are gone.
+func (s *sale) wantFates(mention []byte, change func(), fate func(*records.Row) records.Fate) {
 	s.Helper()
-	before := s.mentions(mention)
+	before := s.mentionsByRow(mention)
 	change()
-	after := s.mentions(mention)
+	after := s.mentionsByRow(mention)
 	if len(before) < 5 {
-		s.Errorf("only the classes %v are tried", before)
+		s.Errorf("only %d rows are tried", len(before))
 	}
-	for _, service := range s.Services() {
-		for class, fates := range service.Records {
-			switch fate(fates) {
-			case services.Deleted, services.Unrelated:
-				if after[class] > 0 {
-					s.Errorf("%s: %d records of class %c are left", service.Name, after[class], class)
-				}
-			case services.Follows, services.Stays:
-				rowsArePacked := class == wire.ClassMeasurement && after[wire.ClassChunk] > 0
-				if before[class] > 0 && after[class] == 0 && !rowsArePacked {
-					s.Errorf("%s: the records of class %c are gone", service.Name, class)
-				}
+	for row := range records.Declared.Where(func(*records.Row) bool { return true }) {
+		switch fate(row) {
+		case records.Drop, records.Unrelated:
+			if after[row] > 0 {
+				s.Errorf("%d records of the row %q are left", after[row], row.Name)
+			}
+		case records.Keep, records.Copy:
+			rowsArePacked := row.Class == wire.ClassMeasurement && after[records.Declared.Find(wire.ClassChunk, nil)] > 0
+			if before[row] > 0 && after[row] == 0 && !rowsArePacked {
+				s.Errorf("the records of the row %q are gone", row.Name)
 			}
 		}
 	}
 }
 
-// Each class of records belongs to one service, which says what becomes of it.
-func TestEachClassStatesItsFates(t *testing.T) {
-	t.Parallel()
-	check(t, start(t, settings(t.TempDir()), app.Options{}).Services().Check(wire.StateClasses))
+func fateIn(c records.LifeCycle) func(*records.Row) records.Fate {
+	return func(row *records.Row) records.Fate { return row.On[c].Fate }
 }
 
 func TestMovedDevice(t *testing.T) {
@@ -195,7 +199,7 @@ func TestMovedDevice(t *testing.T) {
 	if got := s.ask(seller, 200, "GET", platform.ObjectsPath+"/"+s.group+"/childAssets", ""); !strings.Contains(got, `"id":"`+s.id) {
 		t.Errorf("the device has left its group: %s", got)
 	}
-	s.wantFates(s.deviceKey(), func() { s.move(seller, buyer) }, func(f services.Fates) services.Fate { return f.Moved })
+	s.wantFates(s.deviceKey(), func() { s.move(seller, buyer) }, fateIn(records.Move))
 
 	s.wantCounts(seller, "", [3]int64{})
 	s.wantRefusals(seller, false)
@@ -313,7 +317,7 @@ func TestRemovedDevice(t *testing.T) {
 	t.Parallel()
 	s := newSale(t)
 	remove := func() { s.ask(seller, 204, "DELETE", platform.ObjectsPath+"/"+s.id, "") }
-	s.wantFates(s.deviceKey(), remove, func(f services.Fates) services.Fate { return f.Removed })
+	s.wantFates(s.deviceKey(), remove, fateIn(records.Delete))
 	s.wantCounts(seller, "", [3]int64{})
 	s.create(seller, registrations, `{"endpointId":"meter","securityMode":"NO_SEC"}`)
 	s.wantCounts(seller, "&source="+s.id, [3]int64{})
@@ -338,7 +342,7 @@ func TestCleanedUpDevice(t *testing.T) {
 		}
 		s.measure(buyer, 5)
 		s.ask(buyer, 204, "DELETE", platform.ObjectsPath+"/"+s.id, "")
-	}, func(f services.Fates) services.Fate { return f.CleanedUp })
+	}, fateIn(records.Takeover))
 
 	source := "source=" + s.id
 	s.wantCounts(seller, "&"+source, [3]int64{1, 1, 1})
@@ -441,17 +445,12 @@ func TestRemovedTenant(t *testing.T) {
 	s.ask("management", 409, "DELETE", "/tenant/tenants/management", "")
 
 	s.ask("management", 204, "DELETE", "/tenant/tenants/"+seller, "")
-	fates := map[wire.Class]services.Fates{}
-	for _, service := range s.Services() {
-		for class, f := range service.Records {
-			fates[class] = f
-		}
-	}
-	for class, n := range s.mentions([]byte(seller)) {
+	for row, n := range s.mentionsByRow([]byte(seller)) {
+		class := row.Class
 		// The audit of management, the number of the name, the last revision of its
 		// definitions and the record of its removal say that there was such a tenant.
 		remembers := class == wire.ClassAudit || class == wire.ClassMeta || class == wire.ClassDefinition && n == 2
-		if fates[class].TenantRemoved != services.Expires && !remembers {
+		if row.On[records.RemoveTenant].Fate != records.Expire && !remembers {
 			t.Errorf("%d records of class %c are left", n, class)
 		}
 	}

@@ -8,8 +8,6 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/core/owner"
-	"dormouse/node/core/services"
 	"dormouse/node/service/pki"
 	"dormouse/node/service/searchindex"
 	"dormouse/node/transport/refusals"
@@ -51,12 +49,8 @@ func (a *App) astray(path wire.ReturnPath, m *coap.Message, fault intake.Fault) 
 }
 
 // forgetRefusal clears the record of a device's last rejected connection attempt when the device changes
-// ownership. Otherwise, the next tenant to use the endpoint name would see its device as rejected. It is a
-// services.Hook.
-func (a *App) forgetRefusal(_ context.Context, _ owner.Here, c services.Change, commit func(services.Write) error) error {
-	defer a.roster.ForgetRefusal(c.Object.Endpoint())
-	return commit(nil)
-}
+// ownership. Otherwise, the next tenant to use the endpoint name would see its device as rejected.
+func (a *App) forgetRefusal(id ids.Object) { a.roster.ForgetRefusal(id.Endpoint()) }
 
 // rejectedDevices implements refusals.Devices.
 type rejectedDevices struct{ a *App }

@@ -13,7 +13,15 @@ func (a *App) removeTenantRecords(ctx context.Context, tenant string) error {
 	if tenant == access.Stored(access.Management) {
 		return api.Refuse(api.ErrConflict, "The tenant %s cannot be removed, because it is the built-in management tenant.", access.Management)
 	}
-	return a.services.RemoveTenant(ctx, tenant)
+	return a.dropTenant(ctx, tenant)
+}
+
+// dropTenant runs the services' hooks for a tenant, which is given by its stored name, and then the generic deletions.
+func (a *App) dropTenant(ctx context.Context, tenant string) error {
+	if err := a.services.RemoveTenant(ctx, tenant); err != nil {
+		return err
+	}
+	return a.tenantRecords.Drop(ctx, tenant)
 }
 
 // clearTenantName runs before a tenant is created, and deletes the records that an earlier tenant of the same
@@ -24,7 +32,7 @@ func (a *App) clearTenantName(ctx context.Context, id string) error {
 	if err != nil || isInUse {
 		return err
 	}
-	err = a.services.RemoveTenant(ctx, access.Stored(id))
+	err = a.dropTenant(ctx, access.Stored(id))
 	a.services.ForgetTenant(access.Stored(id)) // this node may get the next request before it refreshes its tenants
 	return err
 }

@@ -21,7 +21,7 @@ import (
 
 // openEngine opens the replicas of the shards; they stand still until Start.
 func (a *App) openEngine(given Options) (err error) {
-	a.meter = quota.NewMeter(a.store, a.store.Shards())
+	a.meter = quota.NewMeter(a.store, a.store.Shards(), a.records)
 	o := shards.Options{
 		Self: a.self.ID, Shards: a.store.Shards(), Found: a.founder,
 		Storage:  timed{a.store, a.listen.Commit, a.wrote},

@@ -58,8 +58,5 @@ func (a *App) newReports() serviceEntry {
 			},
 		},
 	})
-	return serviceEntry{
-		Name: "reports by email", Methods: s, Run: s.Run, Routes: admin.ScheduledReportRoutes(s),
-		Caches: caches{"definitions of reports": ofTenant},
-	}
+	return serviceEntry{Name: "reports by email", Methods: s, Run: s.Run, Routes: admin.ScheduledReportRoutes(s)}
 }

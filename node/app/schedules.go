@@ -14,8 +14,5 @@ func (a *App) newSchedules(bulk *campaigns.Service) serviceEntry {
 		Selections: a.selections,
 	})
 	a.schedules = s
-	return serviceEntry{
-		Name: "schedules", Methods: s, Run: s.Run, Routes: admin.ScheduleRoutes(s), RemoveTenant: s.RemoveTenant,
-		Caches: caches{"definitions of schedules": ofTenant},
-	}
+	return serviceEntry{Name: "schedules", Methods: s, Run: s.Run, Routes: admin.ScheduleRoutes(s), RemoveTenant: s.RemoveTenant}
 }

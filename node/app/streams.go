@@ -1,7 +1,6 @@
 package app
 
 import (
-	"dormouse/codec/wire"
 	"dormouse/node/admin"
 	"dormouse/node/service/dataout/streams"
 )
@@ -20,7 +19,7 @@ func (a *App) newRealtime(hub *streams.Hub) serviceEntry {
 	s := streams.NewRealtime(streams.RealtimeOptions{Door: a.door, State: a.allShards(), Hub: hub})
 	return serviceEntry{
 		Name: "realtime sessions", Methods: s, Run: s.Run, Routes: admin.RealtimeRoutes(s),
-		RemoveTenant: s.RemoveTenant, Records: records{wire.ClassRealtime: ofTenant},
+		RemoveTenant: s.RemoveTenant,
 	}
 }
 
@@ -30,8 +29,5 @@ func (a *App) newRealtime(hub *streams.Hub) serviceEntry {
 func (a *App) newNotifications(hub *streams.Hub) serviceEntry {
 	s := streams.NewNotifications(streams.NotificationOptions{Group: a.access.System(), Log: a.changes, State: a.allShards(), Hub: hub, Seal: a.ring})
 	s.DeclareSelections(a.selections)
-	return serviceEntry{
-		Name: "Notifications 2.0", Methods: s, Routes: admin.NotificationRoutes(s), ForgetTenant: s.ForgetTenant,
-		Caches: caches{"notification subscriptions": ofTenant, "claims of consumers": ofHint},
-	}
+	return serviceEntry{Name: "Notifications 2.0", Methods: s, Routes: admin.NotificationRoutes(s), ForgetTenant: s.ForgetTenant}
 }

@@ -39,7 +39,6 @@ func (a *App) subscriptionsEntry() serviceEntry {
 	return serviceEntry{
 		Name: "subscriptions", Methods: s, Run: s.Run, Routes: admin.SubscriptionRoutes(s),
 		RemoveTenant: s.RemoveTenant, ForgetTenant: s.ForgetTenant,
-		Caches: caches{"last messages": ofPast},
 	}
 }
 

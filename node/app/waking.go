@@ -1,7 +1,6 @@
 package app
 
 import (
-	"dormouse/codec/wire"
 	"dormouse/node/admin"
 	"dormouse/node/core/outbound"
 	"dormouse/node/service/wakeup"
@@ -15,8 +14,5 @@ func (a *App) newWaking() serviceEntry {
 		Fleet: func(tenant string) wakeup.Fleet { return a.fleet.In(tenant) },
 	})
 	a.fleet.OnWakeRequest(a.waking.Notify)
-	return serviceEntry{
-		Name: "waking devices", Methods: a.waking, Run: a.waking.Run, Routes: admin.WakingRoutes(a.waking),
-		Records: records{wire.ClassWake: ofHint},
-	}
+	return serviceEntry{Name: "waking devices", Methods: a.waking, Run: a.waking.Run, Routes: admin.WakingRoutes(a.waking)}
 }

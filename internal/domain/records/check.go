@@ -81,7 +81,7 @@ func (r *Row) faults() (faults []string) {
 	need(r.Quota == Uncounted || r.InSystem == (r.Quota == Definitions), "have a Quota that is counted in other shards")
 	need(r.Label.Text != "", "need a Label")
 	need(r.Bound.Growth != 0 && r.Bound.Rule != "", "need a Bound, which says what limits their number")
-	need(!r.Sealed || r.Key == DeviceOnly || r.Key == DeviceFirst, "can be Sealed only if their Key begins with a device")
+	need(!r.Sealed || r.IsByDevice() && r.Kind == "", "can be Sealed only as a class of their own whose Key begins with a device")
 	for c := range LifeCycles {
 		action := r.On[c]
 		need(action.Fate != 0, "must say what %v does with them", c)

@@ -10,5 +10,5 @@
 //   - Other actions are an inseparable part of a feature, such as erasing or replacing a device. The row then names the
 //     package, and serves as a checklist for the tests.
 //
-// Hooks run before the generic deletions, because they may read the records.
+// A hook can always read the records that generic code deletes in the same life cycle.
 package records

@@ -25,6 +25,11 @@ type Row struct {
 // Prefix returns the start of the keys that continue with the given bytes after the row's Kind.
 func (r *Row) Prefix(rest []byte) []byte { return append([]byte(r.Kind), rest...) }
 
+// HasKind reports whether a key of the row's class begins with the row's Kind.
+func (r *Row) HasKind(key []byte) bool {
+	return len(key) >= len(r.Kind) && string(key[:len(r.Kind)]) == r.Kind
+}
+
 // IsByDevice reports whether the keys continue with the ID of a device.
 func (r *Row) IsByDevice() bool { return r.Key == DeviceOnly || r.Key == DeviceFirst }
 

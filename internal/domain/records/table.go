@@ -16,6 +16,14 @@ var Declared Table
 
 var declared = slices.Concat(deviceRows, workRows, historyRows, inventoryRows, tenantRows, shardRows, clusterRows, []Row{archiveRow})
 
+// SealedClasses are the classes of the declared rows that are Sealed.
+var SealedClasses = func() (classes []wire.Class) {
+	for r := range Declared.Where(func(r *Row) bool { return r.Sealed }) {
+		classes = append(classes, r.Class)
+	}
+	return classes
+}()
+
 // NewTable returns a table with the given rows.
 func NewTable(rows []Row) Table { return Table{append([]Row{}, rows...)} }
 
@@ -60,8 +68,7 @@ func (t Table) Runs(c LifeCycle, hook string) bool {
 // Find returns the row of a stored record, or nil if the record is undeclared. The longest matching Kind counts.
 func (t Table) Find(class wire.Class, key []byte) (found *Row) {
 	for r := range t.Where(func(r *Row) bool { return r.Class == class }) {
-		isMatch := len(key) >= len(r.Kind) && string(key[:len(r.Kind)]) == r.Kind
-		if isMatch && (found == nil || len(r.Kind) > len(found.Kind)) {
+		if r.HasKind(key) && (found == nil || len(r.Kind) > len(found.Kind)) {
 			found = r
 		}
 	}

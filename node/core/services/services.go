@@ -1,27 +1,29 @@
-// Package services defines the types for the list of a node's services (features). Each entry describes
-// the work that a service runs, its stored records and its caches. It also specifies what happens to
-// these when a device is moved, removed or cleaned up, and when a tenant is removed. The list itself is
-// in node/app.
+// Package services defines the types for the list of a node's services (features). Each entry describes the routes and
+// the work of a service, and the hooks with which it takes part when a device or a tenant is moved or removed. The list
+// itself is in node/app, and package records declares what these life cycles do with each kind of record.
 package services
 
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/records"
 	"dormouse/node/core/owner"
 )
 
-// Service describes one feature of a node: its routes, background work, stored records, caches and hooks. Any
+// Service describes one feature of a node: its routes, background work and hooks. Any
 // of the function fields may be nil.
 //
 // The type parameter R is always admin.RouteSet. Naming that type directly would cause an import cycle,
 // because node/admin imports the features, and the features import this package.
 type Service[R any] struct {
+	// Name is also the name under which rows of package records ask for ChangeOwner and RemoveTenant.
 	Name string
 	// Methods is the value whose methods other nodes may call (see owner.Door.Open), or nil if the
 	// service has no such methods.
@@ -33,14 +35,15 @@ type Service[R any] struct {
 	// a shard uses an owner.Runner.
 	Run func(ctx context.Context)
 
-	Records map[wire.Class]Fates // the service's record classes; each class belongs to exactly one service
-	Caches  map[string]Fates     // the service's in-memory caches, by name
-
 	// ChangeOwner is called when a managed object is moved to another tenant, removed or cleaned up.
 	ChangeOwner Hook
 	// RemoveTenant deletes the service's data of a tenant from all shards, once the tenant has no
 	// managed objects left. It must be idempotent. tenant is in its stored form (see access.Stored).
 	RemoveTenant func(ctx context.Context, tenant string) error
+
+	// ForgetObject removes a managed object from the service's caches, after it has been moved, removed or cleaned up. Only
+	// the leader of its shard calls it.
+	ForgetObject func(ids.Object)
 	// ForgetTenant removes a tenant's entries from the service's caches. Every node calls it within a
 	// second of the tenant's removal.
 	ForgetTenant func(tenant string)
@@ -56,6 +59,9 @@ const (
 	Remove                        // the device or other managed object is deleted
 	CleanUp                       // the tenant releases the device's endpoint name, but keeps its history
 )
+
+// lifeCycles has the life cycle of each ChangeKind.
+var lifeCycles = map[ChangeKind]records.LifeCycle{Move: records.Move, Remove: records.Delete, CleanUp: records.Release}
 
 // Change describes the move, removal or cleanup by which a managed object leaves its tenant. Tenants
 // are given in their stored form (see access.Stored).
@@ -102,16 +108,59 @@ func (l List[R]) Routes() (all []R) {
 	return all
 }
 
+// Hooks returns the hooks that the services provide.
+func (l List[R]) Hooks() (all []records.Hook) {
+	for i := range l {
+		if l[i].ChangeOwner != nil {
+			all = append(all, records.Hook{Name: l[i].Name, In: slices.Sorted(maps.Values(lifeCycles))})
+		}
+		if l[i].RemoveTenant != nil {
+			all = append(all, records.Hook{Name: l[i].Name, In: []records.LifeCycle{records.RemoveTenant}})
+		}
+	}
+	return all
+}
+
+// DrivenBy returns a copy of the list in which a hook runs only in the life cycles for which the table names it.
+func (l List[R]) DrivenBy(table records.Table) List[R] {
+	driven := slices.Clone(l)
+	for i, s := range l {
+		if !table.Runs(records.RemoveTenant, s.Name) {
+			driven[i].RemoveTenant = nil
+		}
+		if s.ChangeOwner == nil {
+			continue
+		}
+		driven[i].ChangeOwner = func(ctx context.Context, at owner.Here, c Change, commit func(Write) error) error {
+			if !table.Runs(lifeCycles[c.Kind], s.Name) {
+				return commit(nil)
+			}
+			return s.ChangeOwner(ctx, at, c, commit)
+		}
+	}
+	return driven
+}
+
 // ChangeOwner lets every service update its data when a managed object is moved, removed or cleaned up. It
 // runs the ChangeOwner hooks of all services, and calls commit once with their combined writes. It can itself
 // be used as a [Hook].
 func (l List[R]) ChangeOwner(ctx context.Context, at owner.Here, c Change, commit func(Write) error) error {
+	err := l.runHooks(ctx, at, c, commit)
+	for i := range l {
+		if forget := l[i].ForgetObject; forget != nil {
+			forget(c.Object) // the change may have been committed in spite of an error
+		}
+	}
+	return err
+}
+
+func (l List[R]) runHooks(ctx context.Context, at owner.Here, c Change, commit func(Write) error) error {
 	i := slices.IndexFunc(l, func(s Service[R]) bool { return s.ChangeOwner != nil })
 	if i < 0 {
 		return commit(nil)
 	}
 	return l[i].ChangeOwner(ctx, at, c, func(first Write) error {
-		return l[i+1:].ChangeOwner(ctx, at, c, func(rest Write) error { return commit(both(first, rest)) })
+		return l[i+1:].runHooks(ctx, at, c, func(rest Write) error { return commit(both(first, rest)) })
 	})
 }
 

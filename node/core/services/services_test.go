@@ -8,26 +8,40 @@ import (
 
 	"dormouse/actors/history"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/records"
 	"dormouse/node/core/owner"
 )
 
-func TestCheckFindsWhatIsUnstated(t *testing.T) {
-	whole, half := Fates{Follows, Deleted, Stays, Unrelated}, Fates{Moved: Follows, Removed: Deleted}
-	one := Service[any]{Name: "one", Records: map[wire.Class]Fates{'a': whole}}
-	for want, l := range map[string]List[any]{
-		"": {one},
-		"the record class a belongs to 0 services, but must belong to exactly one":                                                                    {},
-		"the record class a belongs to 2 services, but must belong to exactly one":                                                                    {one, one},
-		"the service two must declare what happens to records of class a when a device is moved, removed or cleaned up, and when a tenant is removed": {{Name: "two", Records: map[wire.Class]Fates{'a': half}}},
-		`the service two must declare what happens to the cache "counts" when a device is moved, removed or cleaned up, and when a tenant is removed`: {one, {Name: "two", Caches: map[string]Fates{"counts": half}}},
-	} {
-		got := ""
-		if err := l.Check([]wire.Class{'a'}); err != nil {
-			got = err.Error()
+func TestOnlyDeclaredHooksRun(t *testing.T) {
+	var ran []string
+	service := func(name string) Service[any] {
+		return Service[any]{
+			Name: name,
+			ChangeOwner: func(_ context.Context, _ owner.Here, _ Change, commit func(Write) error) error {
+				ran = append(ran, name)
+				return commit(nil)
+			},
+			RemoveTenant: func(context.Context, string) error {
+				ran = append(ran, name+" for the tenant")
+				return nil
+			},
 		}
-		if got != want {
-			t.Errorf("%q, want %q", got, want)
+	}
+	table := records.NewTable([]records.Row{{On: records.On{records.Move: {Hook: "a"}, records.Delete: {Hook: "b"}, records.RemoveTenant: {Hook: "a"}}}})
+	l := List[any]{service("a"), service("b")}.DrivenBy(table)
+	commits := 0
+	for _, kind := range []ChangeKind{Remove, CleanUp, Move} {
+		err := l.ChangeOwner(t.Context(), owner.Here{}, Change{Kind: kind}, func(Write) error {
+			commits++
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
 		}
+	}
+	err := l.RemoveTenant(t.Context(), "acme")
+	if want := []string{"b", "a", "a for the tenant"}; err != nil || commits != 3 || !slices.Equal(ran, want) {
+		t.Errorf("%q with %d commits, %v", ran, commits, err)
 	}
 }
 

@@ -1,8 +1,10 @@
 package backup
 
 import (
+	"context"
 	"encoding/binary"
 	"math/rand/v2"
+	"slices"
 
 	"dormouse/actors/changelog"
 	"dormouse/actors/client"
@@ -12,63 +14,106 @@ import (
 	"dormouse/actors/session"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/records"
 	"dormouse/internal/domain/traffic"
 	"dormouse/node/core/system"
 	"dormouse/node/ops/peers"
 	"dormouse/node/service/dataout/streams"
+	"dormouse/persistence/archive"
 )
 
-// adjustment is a function that a restore applies to every stored record of one type, for example to pause all
-// subscriptions.
+// A change is a function that a restore applies to a stored record, for example to pause a subscription.
+type change = func(r *restore, shard ids.Shard, key, value []byte) error
+
+// adjustment is a change of every record of a class.
 type adjustment struct {
 	class wire.Class
-	apply func(r *restore, shard ids.Shard, key, value []byte) error
+	apply change
 }
 
-// adjustments lists the changes that a restore makes, in this order, to each shard after copying it.
+// hook is a change of every record of the rows that name it in package records.
+type hook struct {
+	name  string
+	apply change
+}
+
+// hooks lists the changes that a restore makes, in this order, to each shard after copying it.
 //
 // Changes to the system shard, which is restored first, must not depend on time or randomness. Several nodes may each
 // restore that shard, and their copies must be identical.
-var adjustments = []adjustment{
-	{wire.ClassMeta, (*restore).forgetNodes},
-	{wire.ClassMeta, (*restore).markLostPeriod},
-	{wire.ClassToken, (*restore).endToken},
-	{wire.ClassDefinition, (*restore).endRecoveryCodes},
-	{wire.ClassActive, (*restore).adjustOperation},
-	{wire.ClassJob, (*restore).adjustConnectorJob},
-	{wire.ClassBulk, (*restore).adjustBulkOperation},
-	{wire.ClassDefinition, (*restore).pauseDefinition},
-	{wire.ClassWake, (*restore).endWakeRequest},
-	{wire.ClassRealtime, (*restore).adjustRealtimeSession},
-	{wire.ClassFirmware, (*restore).adjustFirmwareJob},
-	drop(wire.ClassSideSessions), // download sessions, whose sequence numbers have been used since the backup
-	drop(wire.ClassResumption),   // resumable sessions, which may have been revoked since the backup
-	drop(wire.ClassAddress),      // addresses of unencrypted devices, which other devices may have taken since the backup
-	{wire.ClassContact, (*restore).adjustContact},
-	{wire.ClassBootstrap, (*restore).dropBootstrapSession},
-	{wire.ClassProvision, (*restore).closePlainBootstrap},
-	{wire.ClassReader, (*restore).announceGap},
-	{wire.ClassCredentials, (*restore).discardLostKeys},
-	{wire.ClassProvision, (*restore).discardLostKeys},
+var hooks = []hook{
+	{"members", (*restore).forgetNode},
+	{"lost period", (*restore).markLostPeriod},
+	{"tokens", (*restore).endToken},
+	{"definitions", (*restore).endRecoveryCodes},
+	{"operations", (*restore).adjustOperation},
+	{"imports", (*restore).adjustConnectorJob},
+	{"bulk operations", (*restore).adjustBulkOperation},
+	{"definitions", (*restore).pauseDefinition},
+	{"waking", (*restore).endWakeRequest},
+	{"realtime sessions", (*restore).adjustRealtimeSession},
+	{"firmware", (*restore).adjustFirmwareJob},
+	{"contacts", (*restore).adjustContact},
+	{"bootstraps", (*restore).dropBootstrapSession},
+	{"configurations", (*restore).closePlainBootstrap},
+	{"log of changes", (*restore).announceGap},
+	{"keys", (*restore).discardLostKeys},
+	{"configurations", (*restore).discardLostKeys},
 }
 
-// finalAdjustments lists the changes that a restore makes only after all shards have been copied, because they access
+// finalHooks lists the changes that a restore makes only after all shards have been copied, because they access
 // more than one shard. In a restore onto several nodes, every node runs them over all shards.
-var finalAdjustments = []adjustment{
-	{wire.ClassCredentials, (*restore).credentials},
-	{wire.ClassProvision, (*restore).provision},
+var finalHooks = []hook{
+	{"keys", (*restore).credentials},
+	{"configurations", (*restore).provision},
 }
 
 // rebuiltClass is the type of the records that map DTLS Connection IDs to devices. A restore rebuilds these records
 // from the sessions that remain usable, instead of copying them.
 const rebuiltClass = wire.ClassCID
 
-// drop returns an adjustment that deletes all restored records of a class.
-func drop(class wire.Class) adjustment {
-	return adjustment{class, func(r *restore, shard ids.Shard, key, _ []byte) error {
-		r.batch(shard).Delete(class, key)
+// Hooks returns the hooks that a restore provides.
+func Hooks() (all []records.Hook) {
+	for _, h := range slices.Concat(hooks, finalHooks) {
+		all = append(all, records.Hook{Name: h.name, In: []records.LifeCycle{records.Restore}})
+	}
+	return all
+}
+
+func (r *restore) runHook(ctx context.Context, shard archive.Shard, h hook) error {
+	for row := range r.Records.Hooked(records.Restore, h.name) {
+		if err := r.adjustRow(ctx, shard, row, h.apply); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// dropRecords deletes a shard's records of each row that leaves its Drop to generic code.
+func (r *restore) dropRecords(ctx context.Context, shard archive.Shard) error {
+	for row := range r.Records.Generic(records.Restore, records.Drop) {
+		err := r.adjustRow(ctx, shard, row, func(r *restore, shard ids.Shard, key, _ []byte) error {
+			r.batch(shard).Delete(row.Class, key)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// adjustRow applies a change to each of a shard's records that belongs to a row.
+func (r *restore) adjustRow(ctx context.Context, shard archive.Shard, row *records.Row, apply change) error {
+	if row.InSystem != (shard.ID == ids.System) {
 		return nil
-	}}
+	}
+	return r.adjust(ctx, shard, adjustment{row.Class, func(r *restore, shard ids.Shard, key, value []byte) error {
+		if row.Kind != "" && r.Records.Find(row.Class, key) != row {
+			return nil
+		}
+		return apply(r, shard, key, value)
+	}})
 }
 
 // announceGap marks a restored consumer of the change log, such as a subscription, as having missed entries. This is
@@ -81,12 +126,9 @@ func (r *restore) announceGap(shard ids.Shard, key, value []byte) error {
 	return err
 }
 
-// forgetNodes deletes a restored record if it describes the old cluster's members or topology. A restore onto several
-// nodes marks the members as removed instead.
-func (r *restore) forgetNodes(shard ids.Shard, key, value []byte) error {
-	if shard != ids.System || !peers.IsMembership(key) {
-		return nil
-	}
+// forgetNode deletes the record of one of the old cluster's members. A restore onto several nodes marks the member as
+// removed instead.
+func (r *restore) forgetNode(shard ids.Shard, key, value []byte) error {
 	r.batch(shard).Delete(wire.ClassMeta, key)
 	if !r.IsPartial() {
 		return nil

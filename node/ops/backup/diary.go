@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"bytes"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -12,10 +11,7 @@ import (
 
 // markLostPeriod records in a shard's diary that nothing is known about the time between the backup and the restore.
 // The timelines of the shard's devices would otherwise show that time as an outage.
-func (r *restore) markLostPeriod(shard ids.Shard, key, value []byte) error {
-	if !bytes.Equal(key, endpoint.ServedKey) {
-		return nil
-	}
+func (r *restore) markLostPeriod(shard ids.Shard, _, value []byte) error {
 	served, err := endpoint.ParseServed(value)
 	if err != nil || served.Until.IsZero() || !served.Until.Before(r.Now) {
 		return nil // the diary can do without a damaged record

@@ -15,11 +15,11 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"dormouse/actors/client"
 	"dormouse/cluster/shards"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/records"
 	"dormouse/internal/testkit/seedtest"
 	"dormouse/internal/testkit/suite"
 	"dormouse/internal/util/journal"
@@ -303,8 +303,8 @@ func TestRestartLeavesTheJournalUnchanged(t *testing.T) {
 
 // A manifest names the seal keys of the secrets in its records, which only reading them reveals.
 func TestClassesWithSecretsAreAlwaysRead(t *testing.T) {
-	if i := slices.IndexFunc(client.SealedClasses, journal.Tracks); i >= 0 {
-		t.Errorf("class %c is tracked", client.SealedClasses[i])
+	if i := slices.IndexFunc(records.SealedClasses, journal.Tracks); i >= 0 {
+		t.Errorf("class %c is tracked", records.SealedClasses[i])
 	}
 }
 

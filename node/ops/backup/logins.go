@@ -14,8 +14,7 @@ import (
 
 // endToken deletes a restored session, and also an API token unless the option KeepTokens is set.
 func (r *restore) endToken(shard ids.Shard, key, value []byte) error {
-	isIndexEntry := len(value) == 0
-	if r.keepsLogins || isIndexEntry {
+	if r.keepsLogins {
 		return nil
 	}
 	t, err := access.ParseToken(access.TokenOfKey(key), value)

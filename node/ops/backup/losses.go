@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/records"
 	"dormouse/node/api"
 	"dormouse/persistence/store"
 )
@@ -46,67 +47,23 @@ type AffectedDevice struct {
 	Name string `json:"name,omitempty"`
 }
 
-// keyForm describes the key layout of a record class. It determines whether the affected devices and times can be
-// derived from a lost range of keys.
-type keyForm int
-
-const (
-	noDevice  keyForm = iota
-	anyDevice         // the records belong to the shard's devices, but are not ordered by them
-	deviceFirst
-	seriesKey
-	operationKey
-)
-
-// recordKind is a category of data, such as "measurements", in the report of what was lost from a damaged store.
-type recordKind struct {
-	name string
-	form keyForm
-	// controlsAccess is true if losing such records could make revoked access valid again.
-	controlsAccess bool
-	classes        []wire.Class
-}
-
-var recordKinds = []recordKind{
-	{"measurements", seriesKey, false, []wire.Class{wire.ClassMeasurement, wire.ClassChunk}},
-	{`names and units of measurements, whose values now have the type "salvaged"`, anyDevice, false, []wire.Class{wire.ClassShape}},
-	{"events and cleared alarms", seriesKey, false, []wire.Class{wire.ClassReport}},
-	{"active alarms", anyDevice, false, []wire.Class{wire.ClassAlarm}},
-	{"operations", operationKey, false, []wire.Class{wire.ClassOperation}},
-	{"lists of operations", deviceFirst, false, []wire.Class{wire.ClassActive, wire.ClassByDevice}},
-	{"last known values", deviceFirst, false, []wire.Class{wire.ClassValue, wire.ClassFields}},
-	{"devices and their registrations", deviceFirst, true, []wire.Class{wire.ClassRegistration, wire.ClassContact, wire.ClassGateway}},
-	{"device configurations and keys", deviceFirst, true, []wire.Class{wire.ClassCredentials, wire.ClassProvision, wire.ClassBootstrap}},
-	{"the replaced keys of deleted devices", noDevice, false, []wire.Class{wire.ClassDeletion}},
-	{"the times up to which devices have been erased", noDevice, false, []wire.Class{wire.ClassCutoff}},
-	{"the readings that Parquet archives must remove", noDevice, false, []wire.Class{wire.ClassRetraction}},
-	{"requests to wake devices, and the counts of their calls", noDevice, false, []wire.Class{wire.ClassWake}},
-	{"DTLS sessions", deviceFirst, true, []wire.Class{wire.ClassSecret, wire.ClassSideSessions, wire.ClassResumption}},
-	{"connection histories", deviceFirst, false, []wire.Class{wire.ClassEvent, wire.ClassHandshakes, wire.ClassDiary}},
-	{"the progress of updates, campaigns, profiles and alarm rules", deviceFirst, false,
-		[]wire.Class{wire.ClassFirmware, wire.ClassCampaigns, wire.ClassDesired, wire.ClassRuleState}},
-	{"managed objects, group memberships and external IDs", deviceFirst, false, []wire.Class{wire.ClassObject, wire.ClassRelation, wire.ClassExternal}},
-	{"files and firmware images", deviceFirst, false, []wire.Class{wire.ClassBinary, wire.ClassFile, wire.ClassBytes, wire.ClassImage}},
-	{"payloads for decoders", anyDevice, false, []wire.Class{wire.ClassDecoding, wire.ClassPayload}},
-	{"timers of devices", anyDevice, false, []wire.Class{wire.ClassTimer}},
-	{"indexes for lists, which are built again", noDevice, false, []wire.Class{wire.ClassTimeline, wire.ClassOperationIndex, wire.ClassOwned}},
-	{"routing entries and reserved identities", noDevice, false, []wire.Class{wire.ClassAddress, wire.ClassSecure, wire.ClassCID, wire.ClassClaim, wire.ClassName}},
-	{"bulk operations, campaigns and imports", noDevice, false, []wire.Class{wire.ClassBulk, wire.ClassJob, wire.ClassPiece}},
-	{"data that waits to be forwarded", noDevice, false, []wire.Class{wire.ClassChange, wire.ClassReader, wire.ClassDeadLetter, wire.ClassRealtime}},
-	{"tenants, users and tokens", noDevice, true, []wire.Class{wire.ClassTenant, wire.ClassUser, wire.ClassToken, wire.ClassLock}},
-	{"device types, rules, trusted certificates, revocations and other settings", noDevice, true, []wire.Class{wire.ClassDefinition}},
-	{"the audit log", noDevice, false, []wire.Class{wire.ClassAudit}},
-	{"the replication log, which matters only for the last writes before a crash", noDevice, false, []wire.Class{wire.ClassLog}},
-	{"the server's own bookkeeping", noDevice, false, []wire.Class{wire.ClassMeta, wire.ClassOnce, wire.ClassJournal, wire.ClassRaft, wire.ClassStaged, wire.ClassNode}},
-}
-
-func kindOf(class wire.Class) (recordKind, bool) {
-	for _, kind := range recordKinds {
-		if slices.Contains(kind.classes, class) {
-			return kind, true
-		}
+// rowOfRange returns the declaration that describes the records in a lost range of keys, or nil if the class is not in use.
+// For a range with several kinds, it returns the first row of the class, without the layout of its keys.
+func rowOfRange(r store.KeyRange) *records.Row {
+	switch r.Class {
+	case wire.ClassLog:
+		return &records.Row{Label: records.Label{Text: "the replication log, which matters only for the last writes before a crash"}}
+	case wire.ClassRaft, wire.ClassStaged, wire.ClassNode:
+		return &records.Row{Label: records.Bookkeeping}
 	}
-	return recordKind{}, false
+	row := records.Declared.Find(r.Class, r.From)
+	if row != nil && row == records.Declared.Find(r.Class, r.To) {
+		return row
+	}
+	for row := range records.Declared.Where(func(row *records.Row) bool { return row.Class == r.Class }) {
+		return &records.Row{Label: row.Label}
+	}
+	return nil
 }
 
 // describeLosses converts the key ranges that were lost from a damaged store into a report for users, which names the
@@ -117,16 +74,16 @@ func describeLosses(s *store.Store, losses []store.Loss) ([]Loss, error) {
 		d := Loss{What: l.What, IsCorrected: l.IsCorrected, Until: l.Until.UTC()}
 		controlsAccess := len(l.Ranges) == 0
 		for _, r := range l.Ranges {
-			kind, isInUse := kindOf(r.Class)
-			if !isInUse {
+			row := rowOfRange(r)
+			if row == nil {
 				continue
 			}
-			a, err := describeRange(s, r, kind)
+			a, err := describeRange(s, r, row)
 			if err != nil {
 				return nil, err
 			}
 			d.Affected = append(d.Affected, a)
-			controlsAccess = controlsAccess || kind.controlsAccess
+			controlsAccess = controlsAccess || row.Label.ControlsAccess
 		}
 		d.MayReviveAccess = controlsAccess && !l.IsCorrected
 		described = append(described, d)
@@ -140,25 +97,26 @@ const seriesBucket, seriesDevice, seriesOffset, seriesEnd = 2, 4, 12, 16
 
 // describeRange returns the devices and the time span that a lost key range may have covered. It leaves out whatever
 // cannot be derived from the keys.
-func describeRange(s *store.Store, r store.KeyRange, kind recordKind) (a Affected, err error) {
-	a = Affected{Kind: kind.name, Shard: api.ShardName(r.Shard)}
-	// The ends of the range may be shortened keys.
-	first := slices.Concat(r.From, make([]byte, seriesEnd))
-	last := slices.Concat(r.To, bytes.Repeat([]byte{0xff}, seriesEnd))
-	var firstDevice, lastDevice []byte
-	switch kind.form {
-	case noDevice:
+func describeRange(s *store.Store, r store.KeyRange, row *records.Row) (a Affected, err error) {
+	a = Affected{Kind: row.Label.Text, Shard: api.ShardName(r.Shard)}
+	if !row.Label.ConcernsDevices {
 		return a, nil
-	case deviceFirst:
+	}
+	// The ends of the range may be shortened keys.
+	first := slices.Concat(r.From[len(row.Kind):], make([]byte, seriesEnd))
+	last := slices.Concat(r.To[len(row.Kind):], bytes.Repeat([]byte{0xff}, seriesEnd))
+	var firstDevice, lastDevice []byte
+	switch row.Key {
+	case records.DeviceOnly, records.DeviceFirst:
 		firstDevice = first[:8]
 		lastDevice = last[:8]
-	case seriesKey:
+	case records.Series:
 		a.From, a.To = seriesTimes(first, last, r.Class)
 		if bytes.HasPrefix(last, first[:seriesDevice]) {
 			firstDevice = first[seriesDevice:seriesOffset]
 			lastDevice = last[seriesDevice:seriesOffset]
 		}
-	case operationKey:
+	case records.OperationFirst:
 		if len(r.From) >= 8 && len(r.To) >= 8 {
 			a.From = ids.Operation(binary.BigEndian.Uint64(first)).Time().UTC()
 			a.To = ids.Operation(binary.BigEndian.Uint64(last)).Time().UTC()

@@ -8,12 +8,17 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/persistence/archive"
+	"dormouse/persistence/store"
 )
 
-func TestEveryClassHasANameForSalvage(t *testing.T) {
-	for _, class := range wire.StateClasses {
-		if _, found := kindOf(class); !found {
-			t.Errorf("add the class %q to recordKinds", class)
+func TestALostRangeIsDescribedByItsRow(t *testing.T) {
+	for want, r := range map[string]store.KeyRange{
+		"last known values":            {Class: wire.ClassValue},
+		"tenants, users and tokens":    {Class: wire.ClassToken, From: []byte("i"), To: []byte("u")},
+		"the server's own bookkeeping": {Class: wire.ClassMeta, From: []byte("plain gate 1")},
+	} {
+		if got := rowOfRange(r).Label.Text; got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/records"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api/access"
 	"dormouse/node/ops/peers"
@@ -29,6 +30,8 @@ type RestoreOptions struct {
 	RerunOperations bool // keep operations queued even if they may have run since the backup
 
 	IgnoreMissingKeys bool // continue without the secrets whose encryption keys are not in Ring
+
+	Records records.Table // says what a restore does with each kind of record
 
 	Part     Part            // the zero value selects the whole backup
 	Progress RestoreProgress // may be nil
@@ -250,20 +253,20 @@ func (r *restore) restoreShard(ctx context.Context, shard archive.Shard) error {
 
 func (r *restore) adjustShard(ctx context.Context, shard archive.Shard) error {
 	r.endedUpdates = map[ids.Endpoint][]string{}
-	for _, a := range adjustments {
-		if err := r.adjust(ctx, shard, a); err != nil {
+	for _, h := range hooks {
+		if err := r.runHook(ctx, shard, h); err != nil {
 			return err
 		}
 	}
-	return nil
+	return r.dropRecords(ctx, shard)
 }
 
 // adjustAcrossShards makes the repairs that involve more than one shard, such as indexing the devices' PSK identities.
 // It must be called after every shard has been restored.
 func (r *restore) adjustAcrossShards(ctx context.Context, shards []archive.Shard) error {
-	for _, a := range finalAdjustments {
+	for _, h := range finalHooks {
 		for _, shard := range shards {
-			if err := r.adjust(ctx, shard, a); err != nil {
+			if err := r.runHook(ctx, shard, h); err != nil {
 				return err
 			}
 		}

@@ -378,18 +378,6 @@ func TestBackupDuringASwitchOfKeys(t *testing.T) {
 	}
 }
 
-// TestEveryClassIsConsidered fails for a new class of records. If these hold a DTLS session,
-// a node's ID, or work that must not be done twice, a restore has to adjust them.
-func TestEveryClassIsConsidered(t *testing.T) {
-	const unchanged = "AEFHIJLMNOQRSTUVWXZ[\\]^_cdefimotuvwxz{|}~\x7f\u0080\u0081\u0082\u0094" // ^ and _ are adjusted with the contact
-	for _, class := range wire.StateClasses {
-		adjusted := class == rebuiltClass || slices.ContainsFunc(slices.Concat(adjustments, finalAdjustments), func(a adjustment) bool { return a.class == class })
-		if adjusted == strings.ContainsRune(unchanged, rune(class)) {
-			t.Errorf("class %c must be either in adjustments or listed here", class)
-		}
-	}
-}
-
 // An update that has not reached its installation may have been cancelled, so it fails at every level.
 func TestRestoreFailsAnUpdateAndDoubtsObservations(t *testing.T) {
 	for _, level := range backupLevels {

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/records"
 	"dormouse/node/service/credentials"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
@@ -41,7 +42,7 @@ func (s keySet) addRecord(w wire.Write) {
 		sealed, _ := sealedrecord.Cut(w.Value)
 		s.add(seal.KeyOf(sealed))
 	}
-	if slices.Contains(client.SealedClasses, w.Class) {
+	if slices.Contains(records.SealedClasses, w.Class) {
 		parts, _ := client.Sealed(w.Class, w.Value)
 		for _, sealed := range parts {
 			s.add(seal.KeyOf(sealed))

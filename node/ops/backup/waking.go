@@ -8,9 +8,6 @@ import (
 
 // endWakeRequest ends a restored request to wake a device, because the old cluster may have made the call after the backup.
 func (r *restore) endWakeRequest(shard ids.Shard, key, value []byte) error {
-	if key[0] != waking.KindRequest {
-		return nil
-	}
 	request, err := waking.ParseRequest(key, value)
 	if err == nil {
 		request.Settle(r.batch(shard), platform.Wake{State: platform.WakeUnknown, Time: r.backup.Time, Reason: "the server was restored from a backup"})

@@ -1,7 +1,6 @@
 package peers
 
 import (
-	"bytes"
 	"encoding/binary"
 	"fmt"
 	"net/netip"
@@ -128,11 +127,4 @@ func (p *Peers) topology() (t ring.Topology, err error) {
 		return ring.Topology{}, err
 	}
 	return ring.ParseTopology(value)
-}
-
-// IsMembership reports that a key of wire.ClassMeta in the system group is that of a node,
-// of the topology, of the outages or of a rebuild.
-func IsMembership(key []byte) bool {
-	return bytes.Equal(key, topologyKey) || bytes.Equal(key, outagesKey) || bytes.Equal(key, rebuildKey) ||
-		bytes.Equal(key, differingKey) || len(key) == len(nodePrefix)+8 && bytes.HasPrefix(key, nodePrefix)
 }

@@ -8,6 +8,8 @@ import (
 	"dormouse/cluster/placement"
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/records"
 	"dormouse/node/api"
 )
 
@@ -34,9 +36,12 @@ func TestDescribeRepair(t *testing.T) {
 	}
 }
 
-func TestRestoreLeavesOutOutages(t *testing.T) {
-	if !IsMembership(outagesKey) {
-		t.Error("a restored cluster would inherit the outages of nodes that it does not have")
+func TestARestoreLeavesOutTheOldMembers(t *testing.T) {
+	for _, key := range [][]byte{(&Record{ID: 1}).key(), topologyKey, outagesKey, rebuildKey, differingKey} {
+		row := records.Declared.Find(wire.ClassMeta, key)
+		if row == nil || row.On[records.Restore].Fate != records.Drop {
+			t.Errorf("a restored cluster would inherit the record %q, which is about nodes that it does not have", key)
+		}
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/records"
 	"dormouse/internal/util/timing"
 	"dormouse/persistence/seal"
 	"dormouse/persistence/store"
@@ -29,7 +30,7 @@ type Devices struct {
 // Reseal re-encrypts the keys and the queued commands of a shard's devices, and returns how many it has changed. It
 // continues after a failure, and returns the first error.
 func (d Devices) Reseal(ctx context.Context, shard ids.Shard) (count int, first error) {
-	for _, class := range client.SealedClasses {
+	for _, class := range records.SealedClasses {
 		n, err := d.resealClass(ctx, shard, class)
 		count += n
 		first = cmp.Or(first, err)

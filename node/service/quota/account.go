@@ -149,8 +149,8 @@ func (c *shardCount) total() (sum int64) {
 // use returns the tenant's storage usage according to the last count, in total and by kind of data.
 func (a *account) use(quota int64) api.StorageUse {
 	u := api.StorageUse{Bytes: a.counted, Quota: quota, Full: quota > 0 && a.counted >= quota, ByKind: map[string]int64{}, Complete: true}
-	for i := range parts {
-		u.ByKind[parts[i].kind] = 0
+	for _, kind := range parts[1:] {
+		u.ByKind[kind] = 0
 	}
 	for _, c := range a.shards {
 		u.Complete = u.Complete && !c.Partial

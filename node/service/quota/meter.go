@@ -14,6 +14,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/records"
 	"dormouse/internal/util/timing"
 	"dormouse/node/core/owner"
 )
@@ -37,6 +38,8 @@ const (
 // write may have changed it. Its methods may be called concurrently.
 type Meter struct {
 	state    wire.Reader
+	table    records.Table
+	counted  countedRows
 	changes  [][len(parts)]changeCounter // indexed by shard; the last entry is the system group
 	watching atomic.Bool                 // true if counts are cached, so that writes must be tracked
 	wake     chan struct{}
@@ -63,7 +66,7 @@ type tenantCounts struct {
 // partCount is the most recent count of a tenant's bytes in one part (one kind of data) of a shard.
 type partCount struct {
 	place
-	part            int
+	part            records.Part
 	bytes, work     int64
 	begun           time.Time // when the count began; zero if it was never completed, so that bytes is too low
 	writes, deletes uint64    // the values of the changeCounter when the count began
@@ -80,9 +83,9 @@ type shardCount struct {
 }
 
 // NewMeter returns a Meter that counts the records in this node's local store.
-func NewMeter(state wire.Reader, shards ids.Shards) *Meter {
+func NewMeter(state wire.Reader, shards ids.Shards, table records.Table) *Meter {
 	return &Meter{
-		state: state, changes: make([][len(parts)]changeCounter, shards+1),
+		state: state, table: table, counted: newCountedRows(table), changes: make([][len(parts)]changeCounter, shards+1),
 		wake: make(chan struct{}, 1), tenants: map[place]*tenantCounts{},
 	}
 }
@@ -104,15 +107,13 @@ func (m *Meter) Wrote(batches []wire.ShardBatch) {
 		}
 		var written, deleted partSet
 		_ = b.Batch.Each(func(w wire.Write) error { // the store accepted the batch, so it is well formed
-			set := partsOfWrite(&w)
-			written |= set
-			if w.Kind != wire.Put && !isRoutine(w.Class) {
-				deleted |= set
-			}
+			changed, shrunk := m.counted.partsOfWrite(&w)
+			written |= changed
+			deleted |= shrunk
 			return nil
 		})
 		for changes := m.changesOf(b.Shard); written != 0; written &= written - 1 {
-			i := bits.TrailingZeros16(uint16(written))
+			i := bits.TrailingZeros32(uint32(written))
 			changes[i].writes.Add(1)
 			if deleted&(1<<i) != 0 {
 				changes[i].deletes.Add(1)
@@ -138,7 +139,7 @@ func (m *Meter) count(ctx context.Context, at place, fresh bool) (shardCount, er
 	for i := range counts.parts {
 		c := &counts.parts[i]
 		if c.bytes > 0 {
-			total.Bytes[parts[i].kind] += c.bytes
+			total.Bytes[parts[i]] += c.bytes
 		}
 		switch {
 		case !c.exists():
@@ -153,7 +154,9 @@ func (m *Meter) count(ctx context.Context, at place, fresh bool) (shardCount, er
 
 // exists reports whether the kind of data that c counts can occur in c's shard. Each kind is stored either in
 // the system group (the cluster-wide configuration) or in the device shards, never in both.
-func (c *partCount) exists() bool { return parts[c.part].system == (c.shard == ids.System) }
+func (c *partCount) exists() bool {
+	return c.part != 0 && (c.part == records.Definitions) == (c.shard == ids.System)
+}
 
 // plan decides which of a tenant's cached byte counts in a shard, one per kind of data, must be updated. It
 // queues the large ones for the background. It returns all cached counts, and the small ones that the caller
@@ -166,7 +169,7 @@ func (m *Meter) plan(at place, fresh bool) (counts *tenantCounts, small []*partC
 	if counts == nil {
 		counts = &tenantCounts{}
 		for i := range counts.parts {
-			counts.parts[i] = partCount{place: at, part: i}
+			counts.parts[i] = partCount{place: at, part: records.Part(i)}
 		}
 		m.tenants[at] = counts
 	}
@@ -221,7 +224,7 @@ func (m *Meter) read(ctx context.Context, c *partCount, maxWork int64) error {
 	deletes := changes.deletes.Load()
 	writes := changes.writes.Load()
 	r := reader{ctx: ctx, state: m.state, shard: c.shard, maxWork: maxWork}
-	parts[c.part].count(&r, c.tenant, parts[c.part].classes)
+	count(&r, m.table, c.part, c.tenant)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	switch {
@@ -230,7 +233,7 @@ func (m *Meter) read(ctx context.Context, c *partCount, maxWork int64) error {
 		c.work = max(c.work, r.work)
 		m.enqueueLocked(c)
 	case r.err != nil:
-		return fmt.Errorf("quota: cannot count the %s of tenant %q in shard %d: %w", parts[c.part].kind, c.tenant, c.shard, r.err)
+		return fmt.Errorf("quota: cannot count the %s of tenant %q in shard %d: %w", parts[c.part], c.tenant, c.shard, r.err)
 	case !begun.Before(c.begun): // otherwise a later count has already stored its result
 		c.bytes = r.bytes
 		c.work = r.work

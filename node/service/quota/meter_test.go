@@ -14,6 +14,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/records"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/binaries"
@@ -43,7 +44,7 @@ func (anySource) Source(string, ids.Object) (string, bool, bool, error) {
 
 func newWorld(t *testing.T) *world {
 	w := &world{T: t, Node: telemetrytest.New(anySource{}, nil)}
-	w.meter = NewMeter(w, w.Env.Shards)
+	w.meter = NewMeter(w, w.Env.Shards, withNotes)
 	for shard := range ids.Shard(w.Env.Shards) {
 		w.commit(shard, func(b *wire.Batch) { b.Put(wire.ClassMeta, []byte("tenant acme"), []byte{0, 1}) })
 	}
@@ -116,21 +117,22 @@ func owned(tenant string, of wire.Class, n int) []byte {
 	return append(wire.OwnedPrefix(tenant, of), id(n)...)
 }
 
-func TestEveryClassIsCountedOrExcused(t *testing.T) {
-	excused := map[wire.Class]string{
-		wire.ClassActive: "index", wire.ClassByDevice: "index", wire.ClassOwned: "index", wire.ClassTimer: "index", wire.ClassTimeline: "index", wire.ClassJournal: "index", wire.ClassOperationIndex: "index",
-		wire.ClassAddress: "index", wire.ClassCID: "index", wire.ClassSecure: "index", wire.ClassClaim: "index", wire.ClassName: "index",
-		wire.ClassBytes: "counted by the heads of files", wire.ClassOnce: "ends within a day", wire.ClassMeta: "of the shard",
-		wire.ClassTenant: "the operator's", wire.ClassToken: "bounded", wire.ClassLock: "bounded", wire.ClassAudit: "bounded; a tenant cannot delete it",
-		wire.ClassChange: "bounded by the operator; a tenant cannot delete it", wire.ClassReader: "bounded", wire.ClassRealtime: "bounded",
-		wire.ClassCutoff:     "a tenant cannot delete it",
-		wire.ClassRetraction: "a tenant cannot delete it",
-		wire.ClassDeletion:   "a tenant cannot delete it",
-		wire.ClassWake:       "bounded by the operations, which are counted",
+// withNotes is the product's table with a further kind of record for each device.
+var withNotes = records.NewTable(append(slices.Clone(records.Declared.Rows()),
+	records.Row{Class: wire.ClassMeta, Kind: "note ", Key: records.DeviceOnly, Quota: records.DeviceState}))
+
+func TestEachPartHasACategory(t *testing.T) {
+	if i := slices.Index(parts[1:], ""); i >= 0 {
+		t.Errorf("the part %d has no category", i+1)
 	}
-	for _, class := range wire.StateClasses {
-		if _, isExcused := excused[class]; isExcused == (partsOf[class] != 0) {
-			t.Errorf("class %c: does it count toward the quota?", class)
+}
+
+func TestOnlyACountedKindMakesItsPartDue(t *testing.T) {
+	counted := newCountedRows(withNotes)
+	for key, want := range map[string]partSet{"note 12345678": 1 << records.DeviceState, "served": 0} {
+		written, deleted := counted.partsOfWrite(&wire.Write{Kind: wire.Delete, Class: wire.ClassMeta, Key: []byte(key)})
+		if written != want || deleted != want {
+			t.Errorf("%s: %b and %b, want %b", key, written, deleted, want)
 		}
 	}
 }
@@ -155,6 +157,7 @@ func TestRecordsCountForTheirTenant(t *testing.T) {
 			put("inventory", append(id(10+n), 1), "RE")
 			put("inventory", id(20+n), "k") // a key without a device
 			put("deviceState", id(10+n), "hbGY")
+			put("deviceState", append([]byte("note "), id(10+n)...), "s")
 			put("deviceState", append(id(10+n), 1), "ve")
 			put("operations", id(30+n), "o")
 			put("operations", wire.BulkKey(wire.BulkTarget, tenant, 1), "B")
@@ -251,7 +254,7 @@ func TestLargePartsAreReadSeldom(t *testing.T) {
 
 // BenchmarkWrote is the cost for the batch of an Update while some tenant has a quota.
 func BenchmarkWrote(b *testing.B) {
-	m := NewMeter(nil, 32)
+	m := NewMeter(nil, 32, records.Declared)
 	m.watching.Store(true)
 	var batch wire.Batch
 	batch.Put(wire.ClassContact, id(1), make([]byte, 80))

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/records"
 	"dormouse/node/core/owner"
 )
 
@@ -89,18 +90,18 @@ func (r *reader) add(key, value []byte) bool {
 	return true
 }
 
-// addPrefix adds the sizes of all records in the given classes whose keys start with prefix.
-func (r *reader) addPrefix(prefix []byte, classes ...wire.Class) {
-	for _, class := range classes {
-		r.scan(class, prefix, wire.PrefixEnd(prefix), false, r.add)
-	}
+func (r *reader) scanPrefix(class wire.Class, prefix []byte, f func(key, value []byte) bool) {
+	r.scan(class, prefix, wire.PrefixEnd(prefix), false, f)
 }
 
-// addOwned adds the sizes of a tenant's records in the given classes, whose keys begin with an ID rather than
+// addOwned adds the sizes of a tenant's records of the given rows, whose keys begin with an ID rather than
 // with the tenant. It looks up the tenant's IDs in the ownership index wire.ClassOwned, under the classes in
 // the argument indexed. The management tenant has no entries in that index, and owns every ID that is not
 // listed there.
-func (r *reader) addOwned(tenant string, indexed, classes []wire.Class) {
+func (r *reader) addOwned(tenant string, indexed []wire.Class, rows []*records.Row) {
+	if len(rows) == 0 {
+		return
+	}
 	var listed []uint64
 	collect := func(key, _ []byte) bool {
 		if of, id, ok := parseOwned(key); ok && slices.Contains(indexed, of) {
@@ -117,11 +118,11 @@ func (r *reader) addOwned(tenant string, indexed, classes []wire.Class) {
 		}
 	}
 	slices.Sort(listed)
-	for _, class := range classes {
+	for _, row := range rows {
 		if tenant == "" {
-			r.addUnlisted(class, listed)
+			r.addUnlisted(row, listed)
 		} else {
-			r.addListed(class, listed)
+			r.addListed(row, listed)
 		}
 	}
 }
@@ -129,13 +130,13 @@ func (r *reader) addOwned(tenant string, indexed, classes []wire.Class) {
 // addListed adds the sizes of the records whose keys begin with one of the given IDs, which must be sorted.
 // It reads through short runs of other records but seeks past long runs, so that counting a small tenant
 // stays cheap even if the shard also holds a large tenant.
-func (r *reader) addListed(class wire.Class, listed []uint64) {
+func (r *reader) addListed(row *records.Row, listed []uint64) {
 	for seek := len(listed) > 0; seek; {
 		seek = false
 		passed := 0
-		r.scan(class, binary.BigEndian.AppendUint64(nil, listed[0]), nil, false, func(key, value []byte) bool {
+		r.scan(row.Class, binary.BigEndian.AppendUint64([]byte(row.Kind), listed[0]), wire.PrefixEnd([]byte(row.Kind)), false, func(key, value []byte) bool {
 			var found bool
-			listed, found = advance(listed, key)
+			listed, found = advance(listed, key[len(row.Kind):])
 			if found {
 				passed = 0
 				return r.add(key, value)
@@ -147,12 +148,12 @@ func (r *reader) addListed(class wire.Class, listed []uint64) {
 	}
 }
 
-// addUnlisted adds the sizes of all records in the class, except those whose keys begin with one of the given
+// addUnlisted adds the sizes of all records of a row, except those whose keys begin with one of the given
 // IDs. The IDs must be sorted.
-func (r *reader) addUnlisted(class wire.Class, listed []uint64) {
-	r.scan(class, nil, nil, false, func(key, value []byte) bool {
+func (r *reader) addUnlisted(row *records.Row, listed []uint64) {
+	r.scanPrefix(row.Class, []byte(row.Kind), func(key, value []byte) bool {
 		var found bool
-		listed, found = advance(listed, key)
+		listed, found = advance(listed, key[len(row.Kind):])
 		return found || r.add(key, value)
 	})
 }

@@ -27,7 +27,7 @@ func (w *world) play(steps string) {
 			w.remove(w.id(words[1]))
 		case "delete-at-level-7": // that level stored no record of a deletion
 			w.remove(w.id(words[1]))
-			w.step(w.Fleet.ForgetDeletions(ctx, ""))
+			w.forgetDeletion()
 		case "suspend":
 			w.step(w.Fleet.Suspend(ctx, w.id(words[1]), true))
 		case "backup":

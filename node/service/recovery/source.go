@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/sealedrecord"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/records"
 	"dormouse/node/api/access"
 	"dormouse/node/core/present"
 	"dormouse/node/service/fleet"
@@ -22,6 +23,7 @@ import (
 // Source reads one tenant's devices from a backup. It is safe for concurrent use if Records is.
 type Source struct {
 	Records wire.Reader
+	Table   records.Table // says which records return
 	Seal    nodeenv.Sealer
 	Key     ids.Key
 	Shards  ids.Shards
@@ -204,7 +206,7 @@ func (s *Source) device(id ids.Object) (d Device, err error) {
 	_, d.Object, err = s.object(id)
 	if err == nil && d.Object == nil {
 		d.Records = new(endpoint.SavedDevice)
-		*d.Records, err = endpoint.ReadSavedDevice(s.Records, s.Shards.OfObject(id), id.Endpoint(), s.Seal, s.Time)
+		*d.Records, err = endpoint.ReadSavedDevice(s.Records, s.Table, s.Shards.OfObject(id), id.Endpoint(), s.Seal, s.Time)
 	}
 	if err == nil {
 		d.Links, err = s.links(id, allRelations...)

@@ -124,7 +124,7 @@ func (w *world) values(id ids.Object) string {
 
 func (w *world) backUp() {
 	w.backup = &recovery.Source{
-		Records: w.Store.Clone(), Seal: w.Env.Seal, Key: w.Env.Key, Shards: w.Env.Shards, Time: time.Now(),
+		Records: w.Store.Clone(), Table: w.Env.Records, Seal: w.Env.Seal, Key: w.Env.Key, Shards: w.Env.Shards, Time: time.Now(),
 	}
 	w.step(nil)
 }
