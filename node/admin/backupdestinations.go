@@ -34,4 +34,7 @@ var backupDestinationSchema = schemaOf[backup.Destination]("BackupDestination", 
 	"restored": "When the cluster's data was last restored, in Unix milliseconds.",
 })
 
-var savedBackupSchema = schemaOf[backup.Saved]("SavedBackup", notes{"backup": "The name of the backup's manifest, or " + backup.ParquetArchive + "."})
+var savedBackupSchema = schemaOf[backup.Saved]("SavedBackup", notes{
+	"backup": "The name of the backup's manifest, or " + backup.ParquetArchive + ". For an archive that knows erasures which the " +
+		"cluster lacks, it is " + backup.ArchiveWithLostErasures + ".",
+})

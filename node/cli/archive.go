@@ -36,7 +36,8 @@ are erased or the deletion asks for that. You can interrupt a run at any time, a
 
 An archive accepts only the cluster that wrote it last, and a cluster that was restored from a backup counts as another one.
 After a restore, add --take-over to the first run. The archive keeps the readings that the backup lacked, and from then on
-refuses the original cluster. Do not take over an archive from a test copy while the original cluster is still in use.
+refuses the original cluster. The command repeats the erasures that the archive knows and the restored cluster lacks. Do not
+take over an archive from a test copy while the original cluster is still in use.
 
 The archive covers all tenants and is not encrypted. You need the permissions platform:admin and data:read.`,
 		Run: func() error { return inv.archiveReadings(inv.arguments[0], erased, takesOver, startsOver) },
@@ -81,7 +82,11 @@ func (inv *invocation) archiveReadings(path, erasedTenant string, takesOver, sta
 		},
 	})
 	progress.end()
-	if err == nil || result.Written > 0 {
+	unrepeated := inv.repeatLostErasures(result.MissingErasures)
+	switch {
+	case unrepeated != nil:
+		unrepeated = errors.Join(unrepeated, inv.api.noteDestination(d, backup.ArchiveWithLostErasures))
+	case err == nil || result.Written > 0:
 		err = errors.Join(err, inv.api.noteDestination(d, backup.ParquetArchive))
 	}
 	if result.MayHaveMissedRetractions {
@@ -97,18 +102,29 @@ func (inv *invocation) archiveReadings(path, erasedTenant string, takesOver, sta
 		progress.warn("The restored cluster has added readings to the archive. If you deleted single measurements from the archive by " +
 			"their IDs after the backup was made, they are among them, so delete them again.")
 	}
-	if result.MissingErasures > 0 {
-		progress.warn(fmt.Sprintf("This restored cluster lacks %s that the archive knows. The erased readings stay out of the archive. To "+
-			"erase them in the cluster too, run dormouse erasures repeat with the file %s.",
-			human.Count(result.MissingErasures, "erasure"), store.Locate(parquetarchive.ErasuresName)))
-	}
 	if err != nil && result.Written+result.Deleted == 0 {
-		return fmt.Errorf("cannot update the archive at %s: %w", path, err)
+		return errors.Join(fmt.Errorf("cannot update the archive at %s: %w", path, err), unrepeated)
 	}
 	if err != nil {
-		return fmt.Errorf("the archive at %s was updated only in part: %w", path, err)
+		return errors.Join(fmt.Errorf("the archive at %s was updated only in part: %w", path, err), unrepeated)
 	}
 	fmt.Fprintln(inv.Err, describeArchiveRun(path, result))
+	return unrepeated
+}
+
+// repeatLostErasures repeats the erasures that an archive knows and a restored cluster lacks. It does not ask, because
+// somebody has confirmed each of them before.
+func (inv *invocation) repeatLostErasures(lost []api.Erasure) error {
+	if len(lost) == 0 {
+		return nil
+	}
+	fmt.Fprintf(inv.Err, "This restored cluster lacks %s that the archive knows.\n", human.Count(len(lost), "erasure"))
+	inv.api.confirmed = append(inv.api.confirmed, api.EffectEraseData)
+	_, err := inv.sendErasures(lost, inv.Err)
+	if err != nil {
+		return fmt.Errorf("the erased data is readable again, because the erasures cannot be repeated; run this command once "+
+			"as a user with the role platform-admin: %w", err)
+	}
 	return nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -190,18 +191,26 @@ func (inv *invocation) repeatErasures() error {
 		return fmt.Errorf("%s is not a list of erasures: specify the file _dormouse/erasures.json of an archive", shown(inv.arguments[0]))
 	}
 	erasures := slices.DeleteFunc(list.Erasures, hasOnlyMoved)
-	repeated := 0
+	repeated, err := inv.sendErasures(erasures, inv.Out)
+	if err != nil {
+		return err
+	}
+	return inv.say("%s repeated. The cluster already has the other %d, or no longer has their tenants.",
+		human.Count(int64(repeated), "erasure"), len(erasures)-repeated)
+}
+
+// sendErasures has the cluster repeat those of the erasures that it lacks, names them on out, and returns their number.
+func (inv *invocation) sendErasures(erasures []api.Erasure, out io.Writer) (repeated int, err error) {
 	for some := range slices.Chunk(erasures, api.MaxErasures) {
 		var done api.RepeatedErasures
 		err := inv.ask(http.MethodPost, api.ErasuresPath, api.ErasureList{Erasures: some}, &done)
 		if err != nil {
-			return err
+			return repeated, err
 		}
 		for _, e := range done.Repeated {
-			fmt.Fprintf(inv.Out, "Erasing %s of the tenant %s before %s.\n", shown(e.Endpoint), shown(e.Tenant), e.Until.Format(time.RFC3339))
+			fmt.Fprintf(out, "Erasing %s of the tenant %s before %s.\n", shown(e.Endpoint), shown(e.Tenant), e.Until.Format(time.RFC3339))
 		}
 		repeated += len(done.Repeated)
 	}
-	return inv.say("%s repeated. The cluster already has the other %d, or no longer has their tenants.",
-		human.Count(int64(repeated), "erasure"), len(erasures)-repeated)
+	return repeated, nil
 }

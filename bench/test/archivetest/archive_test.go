@@ -232,15 +232,15 @@ func TestWhoMayWriteToAnArchive(t *testing.T) {
 	s.measure("", one, 5, 10)
 	s.call("", http.MethodPost, "/service/lwm2m-agent/devices/"+two+"/erasure", fmt.Sprintf(`{"until":%q}`, s.at(1)))
 
-	withToken := func(permissions ...string) *site {
+	withToken := func(s *site, permissions ...string) *site {
 		c := exec.Command(s.program, append([]string{"tokens", "add", "nightly"}, permissions...)...)
 		c.Env = s.env
 		token, err := c.Output()
 		s.check(err)
 		return s.with("DORMOUSE_TOKEN=" + strings.TrimSpace(string(token)))
 	}
-	withToken("backup:create", "data:read").run(1, "platform:admin", "archive", dir)
-	withToken("platform:admin", "data:read").expect(dir, "Created", "management,one,11.0")
+	withToken(s, "backup:create", "data:read").run(1, "platform:admin", "archive", dir)
+	withToken(s, "platform:admin", "data:read").expect(dir, "Created", "management,one,11.0")
 	s.withNode(t.TempDir()).run(1, "use another destination", "archive", dir, "--take-over")
 
 	data := filepath.Join(t.TempDir(), "data")
@@ -248,8 +248,10 @@ func TestWhoMayWriteToAnArchive(t *testing.T) {
 	restored := s.withNode(data, "--seal-key-file", key)
 	restored.measure("", one, 4, 100)
 	restored.run(1, "--take-over", "archive", dir)
-	restored.run(0, "lacks 1 erasure", "archive", dir, "--take-over")
-	restored.run(0, "", "erasures", "repeat", filepath.Join(dir, "_dormouse", "erasures.json"), "--confirm", "erase-data")
+	withToken(restored, "platform:admin", "data:read").run(1, "cannot be repeated", "archive", dir, "--take-over")
+	restored.run(1, "lacks erasures that an archive knows", "doctor")
+	restored.run(0, "Erasing ", "archive", dir)
+	restored.run(0, "0 erasures repeated", "erasures", "repeat", filepath.Join(dir, "_dormouse", "erasures.json"))
 	if output := restored.run(0, "up to date", "archive", dir); strings.Contains(output, "lacks") {
 		t.Errorf("after the erasures were repeated: %s", output)
 	}

@@ -25,6 +25,9 @@ const DestinationPath = api.BackupPath + "/destinations/"
 // ParquetArchive takes the place of a backup's name if the destination holds a Parquet archive of readings.
 const ParquetArchive = "parquet-archive"
 
+// ArchiveWithLostErasures takes the place of ParquetArchive while the archive knows erasures that the cluster lacks.
+const ArchiveWithLostErasures = "parquet-archive-with-lost-erasures"
+
 // The keys of two wire.ClassMeta records. Each value begins with the version byte.
 var (
 	restoredKey     = []byte("restored at")         // Unix milliseconds in 8 bytes
@@ -107,6 +110,12 @@ func (s *Tracker) Destination(id string) (Destination, error) {
 	return d, err
 }
 
+// LacksErasures reports whether the last run of some archive has found erasures that it could not repeat in this cluster.
+func (s *Tracker) LacksErasures() (bool, error) {
+	_, all, err := s.readDestinations("")
+	return slices.ContainsFunc(all, func(d Destination) bool { return slices.Index(d.Backups, ArchiveWithLostErasures) == 0 }), err
+}
+
 var noteDestination = system.NewVoidMethod("noteDestination", owner.Again,
 	func(s *Tracker, ctx context.Context, at owner.Here, _ *access.Principal, next *Destination) error {
 		return s.group.Turn(ctx, at, nil, func(c *system.Change) error {
@@ -124,7 +133,7 @@ var noteDestination = system.NewVoidMethod("noteDestination", owner.Again,
 
 // NoteDestination records that a destination has received a backup.
 func (s *Tracker) NoteDestination(ctx context.Context, id string, saved Saved) error {
-	isNamed := archive.IsManifestName(saved.Backup) || saved.Backup == ParquetArchive
+	isNamed := archive.IsManifestName(saved.Backup) || saved.Backup == ParquetArchive || saved.Backup == ArchiveWithLostErasures
 	if len(id) > maxID || len(saved.Mount) > maxMount || !isNamed {
 		return api.Refuse(api.ErrUnprocessable, "The ID must have at most %d bytes, mount at most %d, and backup must be the name of a manifest.", maxID, maxMount)
 	}

@@ -228,6 +228,7 @@ func TestDiagnose(t *testing.T) {
 		"an old backup":               {func(f *Facts) { f.Backup.Last = now.Add(-5 * day) }, []string{"warning old_backup|5 days old. It was saved on 2027-02-24|dormouse backup"}, "backup"},
 		"a backup token near its end": {func(f *Facts) { f.Backup.Token = &access.Token{Label: "nightly", Expires: now.Add(14 * day)} }, []string{"warning backup_token_expiring|nightly|14 days"}, "backup"},
 		"a removed backup token":      {func(f *Facts) { f.Backup.Token = &access.Token{ID: 7} }, []string{"warning backup_token_expired"}, "backup"},
+		"lost erasures":               {func(f *Facts) { f.Backup.LacksErasures = true }, []string{"fault lost_erasures|dormouse archive"}, "backup"},
 		"never a backup":              {func(f *Facts) { f.Backup.Last = time.Time{} }, []string{"warning no_backup"}, "backup"},
 		"backup unknown":              {func(f *Facts) { f.Backup = nil }, []string{"unchecked not_asked|last backup"}, "backup"},
 	} {

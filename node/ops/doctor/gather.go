@@ -66,7 +66,11 @@ func ReadBackup(tracker *backup.Tracker, group *system.Group) *Backup {
 	if err != nil {
 		return nil
 	}
-	return &Backup{Last: last, Founded: foundingTime(group), Token: token, WasSent: tracker.WasSent()}
+	lacksErasures, err := tracker.LacksErasures()
+	if err != nil {
+		return nil
+	}
+	return &Backup{Last: last, Founded: foundingTime(group), Token: token, WasSent: tracker.WasSent(), LacksErasures: lacksErasures}
 }
 
 // foundingTime returns the time at which the cluster created its first tenant, or the zero time if that

@@ -49,6 +49,9 @@ type Backup struct {
 	Founded time.Time // when the cluster was created; zero if unknown
 	WasSent bool      // a node has sent a backup, which need not have been successful
 
+	// LacksErasures says that an archive knows erasures which a restore has undone.
+	LacksErasures bool
+
 	// Token is the API token that made the last backup, or nil. A token that has been removed has only its ID.
 	Token *access.Token
 }
@@ -100,6 +103,10 @@ func (e *exam) checkBackup() string {
 	const cure = "Run dormouse backup DIR/ --keep 14 every day, and keep a copy of the seal key in another place."
 	if e.Backup != nil && e.Backup.Token != nil {
 		e.checkBackupToken(e.Backup.Token)
+	}
+	if e.Backup != nil && e.Backup.LacksErasures {
+		e.add(fault, "lost_erasures", "Erased data is readable again, because this restored cluster lacks erasures that an archive knows.",
+			"Run dormouse archive for that archive once as a user with the role platform-admin.")
 	}
 	if b := e.Backup; b != nil && (b.WasSent || !b.Last.IsZero() || e.Now.Sub(b.Founded) >= firstBackupDue) {
 		e.checkSealKeyCopies()

@@ -61,8 +61,8 @@ type Result struct {
 	HasTakenOver bool
 	// Withheld counts the rows of the merged days that were left out because a restore may have brought them back.
 	Withheld int64
-	// MissingErasures counts the archive's cut-offs that a tenant of the cluster lacks, as it does after a restore.
-	MissingErasures int
+	// MissingErasures are the archive's cut-offs that a tenant of the cluster lacks, as it does after a restore.
+	MissingErasures []api.Erasure
 	// MayHaveMissedRetractions says that the previous run was more than retraction.Lifetime ago.
 	MayHaveMissedRetractions bool
 }
@@ -306,11 +306,11 @@ func (r *run) readCutoffs(ctx context.Context) error {
 			note(former.Tenant, e.Source, former.Until)
 		}
 	}
-	r.MissingErasures = 0
+	r.MissingErasures = nil
 	for id, p := range living {
 		for source, c := range p.Cutoffs {
 			if r.Restored != 0 && inCluster[[2]string{id, source}] < c.Until {
-				r.MissingErasures++
+				r.MissingErasures = append(r.MissingErasures, p.erasureOf(source))
 			}
 		}
 	}

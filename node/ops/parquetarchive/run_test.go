@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -78,7 +79,7 @@ func TestALateReadingRewritesOnlyItsDay(t *testing.T) {
 	result := mustRun(t, c, store)
 	wantValues(t, store, "a:0 a:7 a:1 a:2")
 	want := []string{stateName, "tenant=a/day=2024-10-04/readings.parquet", stateName}
-	if !slices.Equal(store.written, want) || c.downloads != 1 || result != (Result{Written: 1, Added: 1}) {
+	if !slices.Equal(store.written, want) || c.downloads != 1 || !reflect.DeepEqual(result, Result{Written: 1, Added: 1}) {
 		t.Errorf("%+v: %d downloads, and the writes %q", result, c.downloads, store.written)
 	}
 }
@@ -188,7 +189,7 @@ func TestOtherClustersAndRestoredCopies(t *testing.T) {
 	restored.add("a", 3, firstDay.Start(), 3)
 	wantRefusal(t, restored, store, "--take-over")
 	result, err := Run(t.Context(), Options{Feed: restored, Store: store, TakesOver: true})
-	if err != nil || result.MissingErasures != 1 {
+	if err != nil || len(result.MissingErasures) != 1 {
 		t.Fatalf("%+v, %v", result, err)
 	}
 	wantValues(t, store, "a:2 a:3")

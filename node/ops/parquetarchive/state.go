@@ -121,14 +121,19 @@ func (s *state) encodeErasures() ([]byte, error) {
 	list := api.ErasureList{Erasures: []api.Erasure{}}
 	for _, p := range s.Partitions {
 		for _, source := range slices.Sorted(maps.Keys(p.Cutoffs)) {
-			c := p.Cutoffs[source]
-			list.Erasures = append(list.Erasures, api.Erasure{
-				Tenant: p.Tenant.ID, Endpoint: c.Endpoint, Source: source,
-				Until: time.UnixMilli(c.Until).UTC(), ErasedAt: time.UnixMilli(c.ErasedAt).UTC(),
-			})
+			list.Erasures = append(list.Erasures, p.erasureOf(source))
 		}
 	}
 	return json.MarshalIndent(list, "", " ")
+}
+
+// erasureOf returns the cut-off of a source in the form of the API.
+func (p *partition) erasureOf(source string) api.Erasure {
+	c := p.Cutoffs[source]
+	return api.Erasure{
+		Tenant: p.Tenant.ID, Endpoint: c.Endpoint, Source: source,
+		Until: time.UnixMilli(c.Until).UTC(), ErasedAt: time.UnixMilli(c.ErasedAt).UTC(),
+	}
 }
 
 // adoptTenants gives each of the cluster's tenants a partition, and notes which tenants have ended. The entries tell when.
