@@ -2,15 +2,16 @@ package records
 
 // These constants are the packages that rows name.
 const (
-	inEndpoint = "actors/endpoint"
-	inShell    = "actors/shell"
-	inBackup   = "node/ops/backup"
-	inArchive  = "node/ops/parquetarchive"
-	inErasure  = "node/service/erasure"
-	inFleet    = "node/service/fleet"
-	inKeys     = "node/service/credentials"
-	inLogin    = "node/service/login"
-	inRecovery = "node/service/recovery"
+	inEndpoint  = "actors/endpoint"
+	inShell     = "actors/shell"
+	inBackup    = "node/ops/backup"
+	inArchive   = "node/ops/parquetarchive"
+	inCampaigns = "node/service/campaigns"
+	inErasure   = "node/service/erasure"
+	inFleet     = "node/service/fleet"
+	inKeys      = "node/service/credentials"
+	inLogin     = "node/service/login"
+	inRecovery  = "node/service/recovery"
 )
 
 // historyHook is the name of the service that stores measurements, events and alarms.

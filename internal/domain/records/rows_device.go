@@ -85,11 +85,14 @@ var deviceRows = []Row{
 	},
 	{
 		Name: "signposts of DTLS addresses", Class: wire.ClassSecure, Key: Other,
-		On: ofHint, Quota: Uncounted, Label: labelRouting, Bound: bySignposts,
+		On: ofSessionSignpost, Quota: Uncounted, Label: labelRouting, Bound: bySignposts,
 	},
 	{
 		Name: "signposts of Connection IDs", Class: wire.ClassCID, Key: Other,
-		On:    ofHint.except(On{Restore: custom.in(inBackup)}), // they are built again from the sessions that remain
+		On: ofSessionSignpost.except(On{
+			Move:    custom.in(inShell),  // those of ended sessions go
+			Restore: custom.in(inBackup), // they are built again from the sessions that remain
+		}),
 		Quota: Uncounted, Label: labelRouting, Bound: bySignposts,
 	},
 	{
@@ -99,7 +102,7 @@ var deviceRows = []Row{
 	},
 	{
 		Name: "last values", Class: wire.ClassValue, Key: DeviceFirst,
-		On:    ofDevice.except(On{Erase: drop.in(inEndpoint)}),
+		On:    ofDevice.except(On{Move: custom.in(inEndpoint), Erase: drop.in(inEndpoint)}),
 		Quota: DeviceState, Label: labelValues, Bound: Bound{PerObject, "10 000 last values per device"},
 	},
 	{
@@ -115,7 +118,7 @@ var deviceRows = []Row{
 	{
 		Name: "diaries of devices", Class: wire.ClassDiary, Key: DeviceOnly,
 		On: ofDevice.except(On{
-			Delete: drop.by("diaries"), Takeover: drop.by("diaries"), Erase: custom.in(inEndpoint),
+			Delete: drop.by("diaries"), Takeover: drop.by("diaries"), Replace: custom.in(inEndpoint), Erase: custom.in(inEndpoint),
 			Move: custom.by("diaries"), // only the time of the move remains
 		}),
 		Quota: DeviceState, Label: labelConnections, Bound: Bound{PerObject, "one record per device, with the counts of 32 days"},
@@ -140,13 +143,18 @@ var deviceRows = []Row{
 		Name: "gateways", Class: wire.ClassGateway, Key: DeviceFirst,
 		On: ofDevice.except(On{
 			Delete: drop.by("gateways"), Release: custom.by("gateways"), Takeover: drop.by("gateways"), Move: custom.by("gateways"),
-			Erase: custom.in(inEndpoint), Recover: custom.in(inEndpoint), Restore: custom.in(inBackup),
+			Replace: custom.in(inEndpoint), Erase: custom.in(inEndpoint), Recover: custom.in(inEndpoint), Restore: custom.in(inBackup),
 		}),
 		Quota: DeviceState, Label: labelDevices, Bound: Bound{PerObject, "1000 end devices and 1000 held messages per gateway"},
 	},
 }
 
 // ofSession is for the records that end with a device's DTLS session.
-var ofSession = ofDevice.except(On{Delete: drop.by("sessions"), Release: drop.by("keys"), Takeover: drop.by("sessions")})
+var ofSession = ofDevice.except(On{
+	Delete: drop.by("sessions"), Release: drop.by("keys"), Takeover: drop.by("sessions"), Replace: drop.in(inEndpoint),
+})
+
+// ofSessionSignpost is for the routing entries of a DTLS session.
+var ofSessionSignpost = ofHint.except(On{Release: drop.in(inShell), Replace: drop.in(inShell)})
 
 var bySignposts = Bound{AsIndex, "the addresses and sessions of devices; a weekly sweep removes other entries"}

@@ -25,7 +25,7 @@ var historyRows = []Row{
 	},
 	{
 		Name: "open alarms", Class: wire.ClassAlarm, Key: TenantNumber,
-		On:    ofHistory.except(On{Replace: custom.in(inFleet), Erase: keep, Recover: copied.by("open alarms")}),
+		On:    ofHistory.except(On{Release: custom.in(inEndpoint), Replace: custom.in(inFleet), Erase: keep, Recover: copied.by("open alarms")}),
 		Quota: Alarms, Label: Label{"active alarms", true, false},
 		Bound: Bound{PerObject, "1000 open alarms per source, and a few that report exceeded limits"},
 	},

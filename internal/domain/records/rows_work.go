@@ -9,7 +9,9 @@ import (
 var workRows = []Row{
 	{
 		Name: "operations", Class: wire.ClassOperation, Key: OperationFirst,
-		On:    ofOperation.except(On{Move: copied.by("operations"), Erase: drop.in(inErasure), Restore: custom.in(inBackup)}),
+		On: ofOperation.except(On{
+			Move: copied.by("operations"), Replace: custom.in(inFleet), Erase: drop.in(inErasure), Restore: custom.in(inBackup),
+		}),
 		Quota: Operations, Label: Label{"operations", true, false},
 		Bound: Bound{ByAge, "the retention rules for operations, or 400 days after the end; a cluster founded before format level 6 needs such a rule"},
 	},
@@ -36,7 +38,7 @@ var workRows = []Row{
 	{
 		Name: "firmware jobs", Class: wire.ClassFirmware, Key: DeviceOnly,
 		On: ofDevice.except(On{
-			Delete: drop.by("firmware"), Takeover: drop.by("firmware"), Restore: custom.by("firmware"),
+			Delete: drop.by("firmware"), Takeover: drop.by("firmware"), Replace: drop.in(inEndpoint), Restore: custom.by("firmware"),
 			Move: custom.by("operations"), // the job ends with its operation, and may leave a note for the next update
 		}),
 		Quota: DeviceState, IsTransient: true, Sealed: true, Label: labelProgress, Bound: onePerDevice,
@@ -50,12 +52,12 @@ var workRows = []Row{
 		Quota: DeviceState, IsTransient: true, Sealed: true, Label: labelProgress,
 		Bound: Bound{PerObject, "a device's unfinished parts in up to 32 campaigns, and its newest claims"},
 	},
-	bulkRow("bulk operations and campaigns", wire.BulkJob, BulkJobs, On{Restore: custom.by("bulk operations")}),
+	bulkRow("bulk operations and campaigns", wire.BulkJob, BulkJobs, takenOut.except(On{Restore: custom.by("bulk operations")})),
 	bulkRow("operations of bulk operations", wire.BulkOperation, BulkJobs, On{}),
 	bulkRow("outcomes of bulk operations", wire.BulkTarget, BulkJobs, On{}),
-	bulkRow("participants of campaigns", wire.BulkParticipant, BulkJobs, On{}),
-	bulkRow("participants by state", wire.BulkByState, BulkJobs, On{}),
-	bulkRow("totals of campaigns", wire.BulkTally, Uncounted, On{}),
+	bulkRow("participants of campaigns", wire.BulkParticipant, BulkJobs, takenOut),
+	bulkRow("participants by state", wire.BulkByState, BulkJobs, takenOut),
+	bulkRow("totals of campaigns", wire.BulkTally, Uncounted, takenOut),
 	// A device that leaves its tenant reports that to the campaigns that have selected it.
 	bulkRow("reports to campaigns", wire.BulkReport, Uncounted, On{
 		Delete: custom.by("bulk operations"), Release: custom.by("bulk operations"), Takeover: custom.in(inEndpoint), Move: custom.by("bulk operations"),
@@ -121,6 +123,12 @@ var (
 		Delete: drop.by("values for decoders"), Takeover: drop.by("values for decoders"), Move: drop.by("values for decoders"),
 		Erase: drop.in(inErasure), RemoveTenant: drop.by("values for decoders"),
 	})
+
+	// takenOut is for the records of a campaign, which notes that a device no longer takes part.
+	takenOut = On{
+		Delete: custom.in(inCampaigns), Release: custom.in(inCampaigns), Takeover: custom.in(inCampaigns), Move: custom.in(inCampaigns),
+		Replace: custom.in(inCampaigns),
+	}
 
 	byImports = Bound{ByLimit, "a tenant's limited queue of unfinished jobs, and its newest 50 finished jobs"}
 )
