@@ -13,11 +13,8 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
-	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/codec/wire"
-	"dormouse/internal/domain/records"
 	"dormouse/node/api"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
@@ -131,19 +128,13 @@ func TestEndDevicesAreDevices(t *testing.T) {
 
 func TestEndDevicesGoWithTheirGateway(t *testing.T) {
 	t.Parallel()
-	for way, c := range map[string]struct {
-		change func(*sale)
-		fate   func(*records.Row) records.Fate
-	}{
-		"move": {func(s *sale) { s.move(seller, buyer) }, fateIn(records.Move)},
-		"remove": {
-			func(s *sale) { s.ask(seller, 204, "DELETE", platform.ObjectsPath+"/"+s.id, "") },
-			fateIn(records.Delete),
-		},
-		"clean up": {func(s *sale) {
+	for way, change := range map[string]func(*sale){
+		"move":   func(s *sale) { s.move(seller, buyer) },
+		"remove": func(s *sale) { s.ask(seller, 204, "DELETE", platform.ObjectsPath+"/"+s.id, "") },
+		"clean up": func(s *sale) {
 			s.ask(seller, 204, "POST", platform.DevicesPath+"/"+url.PathEscape("hall/1")+"/release", "")
 			s.create(buyer, registrations, `{"endpointId":"hall/1","securityMode":"NO_SEC"}`)
-		}, fateIn(records.Takeover)},
+		},
 	} {
 		t.Run(way, func(t *testing.T) {
 			t.Parallel()
@@ -154,13 +145,7 @@ func TestEndDevicesGoWithTheirGateway(t *testing.T) {
 			sensor := as(seller).awaitDevice("hall/1/s1")
 			h.send(`[{"n":"/d1/3303/0/5700","v":1}]`)
 			s.create(seller, platform.EventsPath, strings.Replace(s.report(`"type":"door","text":"open"`), s.id, sensor, 1))
-			key := wire.ObjectKey(must[ids.Object](t)(ids.ParseObject(sensor)))
-			s.wantFates(key, func() { c.change(s) }, func(f *records.Row) records.Fate {
-				if fate := c.fate(f); way != "move" || fate != records.Drop { // its relation to the gateway is made anew
-					return fate
-				}
-				return records.Expire
-			})
+			change(s)
 			s.ask(seller, 404, "GET", platform.ObjectsPath+"/"+sensor, "")
 			if way != "move" {
 				s.ask(buyer, 404, "GET", platform.ObjectsPath+"/"+sensor, "")

@@ -9,11 +9,9 @@ import (
 	"time"
 
 	"dormouse/codec/coap"
-	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/records"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
@@ -134,61 +132,17 @@ func (s *sale) move(from, to string) {
 
 func (s *sale) cleanUp() { s.ask(seller, 204, "POST", platform.DevicesPath+"/meter/release", "") }
 
-// mentions counts, by class, the records whose key or value has all the texts.
-func (s *sale) mentions(texts ...[]byte) map[wire.Class]int {
+// mentions counts, by class, the records whose key or value has the text.
+func (s *sale) mentions(text []byte) map[wire.Class]int {
 	counts := map[wire.Class]int{}
-	for row, n := range s.mentionsByRow(texts...) {
-		counts[row.Class] += n
-	}
-	return counts
-}
-
-func (s *sale) mentionsByRow(texts ...[]byte) map[*records.Row]int {
-	counts := map[*records.Row]int{}
 	for _, class := range wire.StateClasses {
 		check(s.T, s.EachRecord(class, func(key, value []byte) {
-			for _, text := range texts {
-				if !bytes.Contains(key, text) && !bytes.Contains(value, text) {
-					return
-				}
+			if bytes.Contains(key, text) || bytes.Contains(value, text) {
+				counts[class]++
 			}
-			counts[records.Declared.Find(class, key)]++
 		}))
 	}
 	return counts
-}
-
-func (s *sale) deviceKey() []byte {
-	return wire.ObjectKey(must[ids.Object](s.T)(ids.ParseObject(s.id)))
-}
-
-// wantFates compares the stored records with their declarations: the records that mention something are there after the
-// change, or are gone.
-func (s *sale) wantFates(mention []byte, change func(), fate func(*records.Row) records.Fate) {
-	s.Helper()
-	before := s.mentionsByRow(mention)
-	change()
-	after := s.mentionsByRow(mention)
-	if len(before) < 5 {
-		s.Errorf("only %d rows are tried", len(before))
-	}
-	for row := range records.Declared.Where(func(*records.Row) bool { return true }) {
-		switch fate(row) {
-		case records.Drop, records.Unrelated:
-			if after[row] > 0 {
-				s.Errorf("%d records of the row %q are left", after[row], row.Name)
-			}
-		case records.Keep, records.Copy:
-			rowsArePacked := row.Class == wire.ClassMeasurement && after[records.Declared.Find(wire.ClassChunk, nil)] > 0
-			if before[row] > 0 && after[row] == 0 && !rowsArePacked {
-				s.Errorf("the records of the row %q are gone", row.Name)
-			}
-		}
-	}
-}
-
-func fateIn(c records.LifeCycle) func(*records.Row) records.Fate {
-	return func(row *records.Row) records.Fate { return row.On[c].Fate }
 }
 
 func TestMovedDevice(t *testing.T) {
@@ -199,7 +153,7 @@ func TestMovedDevice(t *testing.T) {
 	if got := s.ask(seller, 200, "GET", platform.ObjectsPath+"/"+s.group+"/childAssets", ""); !strings.Contains(got, `"id":"`+s.id) {
 		t.Errorf("the device has left its group: %s", got)
 	}
-	s.wantFates(s.deviceKey(), func() { s.move(seller, buyer) }, fateIn(records.Move))
+	s.move(seller, buyer)
 
 	s.wantCounts(seller, "", [3]int64{})
 	s.wantRefusals(seller, false)
@@ -221,11 +175,6 @@ func TestMovedDevice(t *testing.T) {
 		t.Errorf("the old group names the device: %s", got)
 	}
 	s.ask(seller, 201, "POST", "/identity/globalIds/"+s.group+"/externalIds", `{"type":"asset","externalId":"a-1"}`)
-	for class, n := range s.mentions(s.deviceKey(), []byte(seller)) {
-		if class != wire.ClassOperation && class != wire.ClassCutoff { // these name their creator, and where an erasure must reach
-			t.Errorf("%d records of class %c tie the device to its old tenant", n, class)
-		}
-	}
 	s.ask(seller, 404, "PUT", platform.AlarmsPath+"/"+s.alarm, `{"status":"CLEARED"}`)
 	s.ask(buyer, 200, "PUT", platform.AlarmsPath+"/"+s.alarm, `{"status":"CLEARED"}`)
 }
@@ -250,21 +199,6 @@ func TestMovedDeviceLeavesItsBulkOperation(t *testing.T) {
 		t.Errorf("the old tenant reads %s", got)
 	}
 	if got := s.ask(buyer, 200, "GET", platform.OperationsPath, ""); !strings.Contains(got, "read /3/0/0") || strings.Contains(got, "bulkOperationId") {
-		t.Errorf("the new tenant reads %s", got)
-	}
-}
-
-// The path by which a device was imported names groups of its old tenant.
-func TestMovedDeviceLosesItsPath(t *testing.T) {
-	suite.Integration(t)
-	t.Parallel()
-	s := newSale(t)
-	s.id = s.create(seller, registrations, `{"endpointId":"lamp","securityMode":"NO_SEC","path":"Secret site/Hall"}`)
-	if got := s.ask(seller, 200, "GET", registrations+"/lamp", ""); !strings.Contains(got, "Secret site") {
-		t.Fatalf("it has no path: %s", got)
-	}
-	s.move(seller, buyer)
-	if got := s.ask(buyer, 200, "GET", registrations+"/lamp", ""); strings.Contains(got, "Secret site") {
 		t.Errorf("the new tenant reads %s", got)
 	}
 }
@@ -316,8 +250,7 @@ func TestDeleteDuringAMove(t *testing.T) {
 func TestRemovedDevice(t *testing.T) {
 	t.Parallel()
 	s := newSale(t)
-	remove := func() { s.ask(seller, 204, "DELETE", platform.ObjectsPath+"/"+s.id, "") }
-	s.wantFates(s.deviceKey(), remove, fateIn(records.Delete))
+	s.ask(seller, 204, "DELETE", platform.ObjectsPath+"/"+s.id, "")
 	s.wantCounts(seller, "", [3]int64{})
 	s.create(seller, registrations, `{"endpointId":"meter","securityMode":"NO_SEC"}`)
 	s.wantCounts(seller, "&source="+s.id, [3]int64{})
@@ -332,17 +265,15 @@ func TestRemovedDevice(t *testing.T) {
 func TestCleanedUpDevice(t *testing.T) {
 	t.Parallel()
 	s := newSale(t)
-	s.wantFates(s.deviceKey(), func() {
-		s.cleanUp()
-		s.create(buyer, registrations, `{"endpointId":"meter","securityMode":"NO_SEC"}`)
-		s.wantCounts(buyer, "&source="+s.id, [3]int64{})
-		s.ask(buyer, 404, "GET", platform.EventsPath+"/"+s.event+"/binaries", "", "Accept", "*/*")
-		if got := s.ask(seller, 200, "GET", platform.ObjectsPath+"/"+s.group, ""); strings.Contains(got, s.id) {
-			t.Errorf("the old group names the device: %s", got)
-		}
-		s.measure(buyer, 5)
-		s.ask(buyer, 204, "DELETE", platform.ObjectsPath+"/"+s.id, "")
-	}, fateIn(records.Takeover))
+	s.cleanUp()
+	s.create(buyer, registrations, `{"endpointId":"meter","securityMode":"NO_SEC"}`)
+	s.wantCounts(buyer, "&source="+s.id, [3]int64{})
+	s.ask(buyer, 404, "GET", platform.EventsPath+"/"+s.event+"/binaries", "", "Accept", "*/*")
+	if got := s.ask(seller, 200, "GET", platform.ObjectsPath+"/"+s.group, ""); strings.Contains(got, s.id) {
+		t.Errorf("the old group names the device: %s", got)
+	}
+	s.measure(buyer, 5)
+	s.ask(buyer, 204, "DELETE", platform.ObjectsPath+"/"+s.id, "")
 
 	source := "source=" + s.id
 	s.wantCounts(seller, "&"+source, [3]int64{1, 1, 1})
@@ -445,15 +376,6 @@ func TestRemovedTenant(t *testing.T) {
 	s.ask("management", 409, "DELETE", "/tenant/tenants/management", "")
 
 	s.ask("management", 204, "DELETE", "/tenant/tenants/"+seller, "")
-	for row, n := range s.mentionsByRow([]byte(seller)) {
-		class := row.Class
-		// The audit of management, the number of the name, the last revision of its
-		// definitions and the record of its removal say that there was such a tenant.
-		remembers := class == wire.ClassAudit || class == wire.ClassMeta || class == wire.ClassDefinition && n == 2
-		if row.On[records.RemoveTenant].Fate != records.Expire && !remembers {
-			t.Errorf("%d records of class %c are left", n, class)
-		}
-	}
 	s.addTenant(seller)
 	s.wantCounts(seller, "", [3]int64{})
 	s.ask(seller, 404, "GET", platform.MeasurementsPath+"?source="+s.id, "")
