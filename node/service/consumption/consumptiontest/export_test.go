@@ -125,7 +125,7 @@ func TestAnExportRestsWhileDevicesWait(t *testing.T) {
 			if !r.IsExport {
 				t.Error("the leader is not asked to give way to devices")
 			}
-			time.Sleep(step)
+			<-time.After(step)
 			lastRead.Store(time.Now())
 			return nil
 		}}
