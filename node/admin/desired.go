@@ -14,6 +14,7 @@ import (
 	"dormouse/internal/util/jsonobject"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
+	"dormouse/node/service/devicechange"
 )
 
 // KeepingDevices manages the desired state of one tenant's devices. A desired state is a profile (a named set
@@ -101,7 +102,7 @@ func (d desiredStates) setDesiredState(w http.ResponseWriter, r *http.Request) (
 	if err != nil {
 		return answer{}, err
 	}
-	d.audit(r, id, access.Record{Activity: "desiredState.set", After: map[string]any{"profile": profile, "revision": revision.Number, "keep": keep}})
+	d.site.audit(r, devicechange.KeepRecord(id, profile, revision, keep))
 	return d.get(w, r, id)
 }
 
@@ -111,16 +112,9 @@ func (d desiredStates) stop(_ http.ResponseWriter, r *http.Request, id ids.Objec
 		err = d.of(r).StopKeeping(r.Context(), id)
 	}
 	if err == nil {
-		d.audit(r, id, access.Record{Activity: "desiredState.ended", Before: map[string]any{"profile": was.Profile, "revision": was.Revision}})
+		d.site.audit(r, devicechange.StopKeepingRecord(id, &was))
 	}
 	return answer{}, err
-}
-
-// audit writes an audit entry for a change of a device's desired state, identifying the device by its ID. The
-// entry contains no resource values, because the tenant might later mark one of the resources as secret.
-func (d desiredStates) audit(r *http.Request, id ids.Object, record access.Record) {
-	record.What = platform.DeviceAddress(id.String(), "desired")
-	d.site.audit(r, record)
 }
 
 // readKeepRequest parses the body of a request that sets a device's desired state. It returns the name of the

@@ -102,14 +102,22 @@ func (d deviceSelection) isOnlyGroup() bool {
 	return d.devices == nil && d.group != 0 && d.filter == ""
 }
 
+// includesUnknown reports whether an action is to include the devices for which the filter has no certain result.
+func (d deviceSelection) includesUnknown() bool { return d.includeUnknown != nil && *d.includeUnknown }
+
 func (d deviceSelection) text() string { return api.JoinSelection(d.endpoints, d.group, d.filter) }
 
 // readSelection reads the parameters device and group, and the named parameters that hold search filters. It records any
 // error in q.
-func (s *site) readSelection(r *http.Request, q *parameters, filterNames ...string) (d deviceSelection) {
+func (s *site) readSelection(r *http.Request, q *parameters, filterNames ...string) deviceSelection {
+	return s.readSelectionUpTo(r, q, search.MaxValues, filterNames...)
+}
+
+// readSelectionUpTo is readSelection with another limit for the number of named devices.
+func (s *site) readSelectionUpTo(r *http.Request, q *parameters, most int, filterNames ...string) (d deviceSelection) {
 	names := q.repeated("device")
-	if len(names) > search.MaxValues {
-		q.unprocessable("The parameter device must not be given more than %d times. Use a group instead.", search.MaxValues)
+	if len(names) > most {
+		q.unprocessable("The parameter device must not be given more than %d times. Use a group instead.", most)
 	}
 	for _, name := range names {
 		if q.err == nil {
@@ -129,7 +137,12 @@ func (s *site) readSelection(r *http.Request, q *parameters, filterNames ...stri
 
 // readSet is readSelection for a route that selects bySet, and reads setParameters too.
 func (s *site) readSet(r *http.Request, q *parameters) deviceSelection {
-	d := s.readSelection(r, q, "filter", "q")
+	return s.readSetUpTo(r, q, search.MaxValues)
+}
+
+// readSetUpTo is readSet with another limit for the number of named devices.
+func (s *site) readSetUpTo(r *http.Request, q *parameters, most int) deviceSelection {
+	d := s.readSelectionUpTo(r, q, most, "filter", "q")
 	if q.text("includeUnknown") != "" {
 		d.includeUnknown = new(q.bool("includeUnknown"))
 	}

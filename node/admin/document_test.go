@@ -315,6 +315,9 @@ func (d *documented) ask(query string) reply {
 		content, header := form(d.T, `{"name":"n"}`, "f", "text/plain", file, false)
 		body, headers = content, []string{header}
 	}
+	if code := fill["consent of "+d.name]; code != "" { // a feature names the code that its route always needs
+		headers = append(slices.Clone(headers), platform.ConfirmHeader+": "+code)
+	}
 	if d.pattern == historyimport.Path {
 		body, headers = readingsFile("urn:imei:1", "1"), []string{"Content-Type: text/csv"}
 	}
@@ -384,7 +387,7 @@ func (d *documented) success() {
 func (d *documented) parameters(known []string) {
 	var said []string
 	for _, p := range d.op().Parameters {
-		if at := strings.LastIndexByte(p.Ref, '/'); at >= 0 && p.Ref != idempotencyKey {
+		if at := strings.LastIndexByte(p.Ref, '/'); at >= 0 && theDocument().Components.Parameters[p.Ref[at+1:]].In == "query" {
 			said = append(said, strings.TrimSuffix(p.Ref[at+1:], "Param"))
 		} else if p.In == "query" {
 			said, known = append(said, p.Name), append(slices.Clone(known), p.Name)

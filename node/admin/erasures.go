@@ -147,6 +147,11 @@ func (x erasureRoutes) repeat(_ http.ResponseWriter, r *http.Request, list api.E
 
 // erasureAuditor returns the auditor for the erasures of a request. If an erasure fails, a second entry says so.
 func (s *site) erasureAuditor(r *http.Request) api.ErasureAuditor {
+	return s.erasureAuditorWith(r, s.Access.RecordFirst)
+}
+
+// erasureAuditorWith is erasureAuditor with another function that commits the entries.
+func (s *site) erasureAuditorWith(r *http.Request, recordFirst func(context.Context, *access.Principal, []access.Record) error) api.ErasureAuditor {
 	return func(ctx context.Context, entries []api.ErasureEntry, erase func(context.Context) error) error {
 		if len(entries) == 0 {
 			return erase(ctx)
@@ -158,7 +163,7 @@ func (s *site) erasureAuditor(r *http.Request) api.ErasureAuditor {
 		// A client that disconnects must not separate the entries from their erasure.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.Timeout)
 		defer cancel()
-		err := s.Access.RecordFirst(ctx, callerOf(r), records)
+		err := recordFirst(ctx, callerOf(r), records)
 		if err == nil {
 			err = erase(ctx)
 		} else if !errors.Is(err, api.ErrFull) {

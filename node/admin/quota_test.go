@@ -41,6 +41,7 @@ var openWhenFull = []string{
 	"POST " + api.CancelOperationsPath, "PUT /cancelFirmwareUpdate", "PUT /credentials/{endpointId...}", "POST /rotate",
 	"PUT /suspension", "POST /invalidate", "POST /release", "POST /move", "PUT /messages", "POST " + platform.CommandsPath,
 	"POST " + platform.IdentitySearchPath, "POST /try", "POST /dead", "POST /trial", "POST /plain-bootstrap",
+	"POST deviceChanges/suspend", "POST deviceChanges/resume", "POST /stop-keeping", "POST /unassign", "POST /erase", "POST deviceChanges/remove",
 	"POST /retire", "POST /secondFactor", "POST /secondFactor/confirm", "POST /secondFactor/remove", "PUT /loginPolicy",
 }
 

@@ -18,6 +18,8 @@ type Plan struct {
 	Summary string
 	// Targets has everything that the request deletes, changes or acts on, in any order.
 	Targets []platform.Target
+	// MoreTargets is the number of further targets, which are too many to list. A digest of them must be among the Versions.
+	MoreTargets int
 	// Versions has a text for each stored definition that the request runs or changes. The text changes whenever the
 	// definition does. The keys are any names, such as "schedule/nightly".
 	Versions map[string]string
@@ -47,6 +49,7 @@ func (p *Plan) Add(part Plan) {
 		isListed[t] = true
 	}
 	p.Targets = append(p.Targets, slices.DeleteFunc(slices.Clone(part.Targets), func(t platform.Target) bool { return isListed[t] })...)
+	p.MoreTargets += part.MoreTargets
 	p.Effects = append(p.Effects, part.Effects...)
 	p.Implied = append(p.Implied, part.Implied...)
 	p.Notices = append(p.Notices, part.Notices...)
@@ -102,7 +105,7 @@ const (
 func (p *Plan) Show(r PlanRequest) *platform.Plan {
 	shown := &platform.Plan{
 		Token: p.token(r), Summary: p.Summary, Notices: p.Notices,
-		Targets: p.Targets[:min(len(p.Targets), maxShownTargets)], TargetCount: len(p.Targets),
+		Targets: p.Targets[:min(len(p.Targets), maxShownTargets)], TargetCount: len(p.Targets) + p.MoreTargets,
 	}
 	for _, e := range p.Effects {
 		if len(e.Devices) > 0 {

@@ -103,12 +103,12 @@ func TestGroupPages(t *testing.T) {
 	f.post("/ui/groups/"+d.south, "do=add&name=Harbour", "This group has no devices.")
 	f.open("/ui/devices?q=groupid:"+d.north, "3 devices in North", `groupid%3A`+d.harbour+`">Harbour</a> 1</span>`)
 	f.open("/ui/devices?q=groupid:"+d.south, `">Harbour</a></span>`)
-	change := "/ui/bulk/change?kind=group&q=s1"
+	change := "/ui/bulk/change?kind=assign&q=s1"
 	f.post(change, "do=change&group=Harbour", "2 groups match")
-	f.post(change, "do=change&group=North/Harbour", "The devices are in the group North/Harbour")
-	change = "/ui/bulk/change?kind=ungroup&q=s1+groupid:" + d.harbour
-	f.open(change, "Remove 1 device from a group", `value="North/Harbour"`)
-	f.post(change, "do=change&group=North/Harbour", "no longer assigned to the group North/Harbour")
+	f.acceptPlan(change, "group=North/Harbour", "Added 1 device to the group North/Harbour.")
+	change = "/ui/bulk/change?kind=unassign&q=s1+groupid:" + d.harbour
+	f.open(change, "Remove from group: 1 selected device", `value="North/Harbour"`)
+	f.acceptPlan(change, "group=North/Harbour", "Removed 1 device from the group North/Harbour.")
 
 	f.post(north, "do=assign&devices=s1%0D%0Anobody", "no device has the endpoint name or ID “nobody”")
 	f.post(north, "do=unassign&devices=n2", "n2 is assigned to the subgroup North/Harbour")

@@ -47,13 +47,13 @@ func TestDoubtfulSelectionsNeedAConfirmation(t *testing.T) {
 	d.command(cli.Done, "devices export --keys --filter=-hw:M20O --confirm "+code, "securityMode")
 
 	f := newFormFiller(t, d.node, "admin", apptest.AdminPassword)
-	const confirmed = "&confirmed-effect=" + code
 	const suspension = "/ui/bulk/change?kind=suspend&q=s1+-hw:M20O&includeUnknown=true"
 	f.post("/ui/bulk/new?q=-hw:M20O&includeUnknown=true", "do=start&text=write+/1/0/1+3600", "Confirm this change")
 	f.post("/ui/firmware/campaigns/1/exclude", "do=exclude&filter=hw:X", "Confirm this change")
-	f.post(suspension, "do=change", "Confirm this change", "on the page “Suspend")
+	f.open(suspension, "the devices that you meant to spare")
+	f.post(suspension, "do=change&plan=", "Suspend 1 device")
 	d.wantAnswer(http.StatusOK, "GET", platform.DevicesPath+"?strict=true&q=state:suspended", "", `"total":0`)
-	f.post(suspension, "do=change"+confirmed)
+	f.post(suspension, "do=change", "Suspended 1 device.")
 	d.wantAnswer(http.StatusOK, "GET", platform.DevicesPath+"?strict=true&q=state:suspended", "", `"total":1`)
 }
 

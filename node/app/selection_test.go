@@ -98,7 +98,7 @@ func TestSelectionsWithoutEffectAreReported(t *testing.T) {
 	d.wantAnswer(http.StatusCreated, "POST", alarmrules.Path, rule, warning)
 	f := newFormFiller(t, d.node, "admin", apptest.AdminPassword)
 	f.open("/ui/bulk/new?q=-hw:M20O", warning)
-	f.open("/ui/bulk/change?kind=delete&q=-hw:M20O", warning)
+	f.open("/ui/bulk/change?kind=remove&q=-hw:M20O", warning)
 	f.open("/ui/devices/keep?q=-hw:M20O&includeUnknown=true&value/3/0/15=UTC&preview", warning)
 	f.open("/ui/firmware/campaigns/1/start", warning)
 	d.command(cli.Done, "devices export --filter=-hw:M20O", warning)

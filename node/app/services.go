@@ -84,6 +84,7 @@ func (a *App) listServices() serviceList {
 		},
 		{Name: "time index of events and alarms", Run: a.telemetry.MaintainTimeline},
 		erasureEntry(eraser),
+		a.deviceChangesEntry(eraser),
 		a.newArchiveFeed(), // after the erasures, whose removal leaves retractions of the tenant
 		a.newLossReports(),
 		a.newHistoryImport(),

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/desired"
 	"dormouse/codec/platform"
+	"dormouse/node/service/devicechange"
 	"dormouse/node/view"
 )
 
@@ -16,18 +17,19 @@ func desiredVerbs(inv *invocation) []command {
 	var keep platform.Keep
 	var asJSON bool
 	return []command{
-		{Use: "keep DEVICE PROFILE", Short: "make the server enforce a profile (a saved set of settings) on a device", Run: func() error { return inv.keepProfile(keep) },
+		inv.withSelection(devicechange.Keep, command{Use: "keep [DEVICE] PROFILE", Short: "make the server enforce a profile (a saved set of settings) on devices",
+			Run: func() error { return inv.keepProfile(keep) },
 			Long: "The server writes the settings that differ from the profile, and writes them again if they change later (drift). " +
 				"It gives up after 3 failed repair attempts, and it stops enforcing a setting that you overwrite with another operation. " +
 				"Repeat this command to enforce all settings again, with the profile's current values and a reset count of failed attempts.",
 			Flags: func(f *flagSet) {
 				f.BoolVar(&keep.ReportOnly, "report", false, "only report settings that differ from the profile, and never write to the device")
-			}},
+			}}),
 		{Use: "desired DEVICE", Short: "show the profile that is enforced on a device, and the settings that " +
 			"differ from it", Run: func() error { return inv.showDesiredState(asJSON) },
 			Flags: func(f *flagSet) { f.BoolVar(&asJSON, "json", false, "print the API response as JSON") }},
-		{Use: "stop-keeping DEVICE", Short: "stop enforcing a profile on a device; the device's current settings are " +
-			"not changed", Run: inv.stopKeeping},
+		inv.withSelection(devicechange.StopKeeping, command{Use: "stop-keeping [DEVICE]",
+			Short: "stop enforcing a profile on devices; their current settings are not changed", Run: inv.stopKeeping}),
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
 	"dormouse/internal/util/cmdtree"
+	"dormouse/node/service/devicechange"
 )
 
 func init() { register(declareDevices) }
@@ -50,21 +51,23 @@ To read a certificate or key from a file, write @FILE as the value, for example 
 					f.StringVar(&psk, "psk", "", "the PSK `IDENTITY` that the device uses in DTLS")
 					p.generateFlag(f, "16-byte key for each PSK identity")
 				}},
-			{Use: "move DEVICE TENANT", Short: "move a device to another tenant", Run: p.moveDevice,
+			p.withSelection(devicechange.Move, command{Use: "move [DEVICE] TENANT", Short: "move devices to another tenant", Run: p.moveDevice,
 				Long: "The device's measurements, events and alarms move with it. Its queued operations fail, and it is removed from " +
 					"its groups. If the device is a gateway, its end devices are moved too. The retention rules of the new tenant " +
 					"then apply to its history. If they let some of it expire, the move needs a confirmation.\n\n" +
 					"If the new tenant has erased the history of this endpoint name up to a later time, the move erases the device's " +
-					"data before that time. The command then asks first. In a script, add --confirm erase-data."},
-			{Use: "suspend DEVICE", Short: "block a device from connecting, but keep its data", Run: func() error { return p.suspendDevice(true) }},
-			{Use: "resume DEVICE", Short: "allow a suspended device to connect again", Run: func() error { return p.suspendDevice(false) }},
-			{Use: "remove DEVICE", Short: "delete a device with its keys, measurements, events, alarms and operations",
+					"data before that time. The command then asks first. In a script, add --confirm erase-data."}),
+			p.withSelection(devicechange.Suspend, command{Use: "suspend [DEVICE]", Short: "block devices from connecting, but keep their data",
+				Run: func() error { return p.suspendDevice(true) }}),
+			p.withSelection(devicechange.Resume, command{Use: "resume [DEVICE]", Short: "allow suspended devices to connect again",
+				Run: func() error { return p.suspendDevice(false) }}),
+			p.withSelection(devicechange.Remove, command{Use: "remove [DEVICE]", Short: "delete devices with their keys, measurements, events, alarms and operations",
 				Run:  func() error { return p.removeDevice(fromArchive) },
 				Long: "If the device is a gateway, its end devices are deleted too.",
 				Flags: func(f *flagSet) {
 					f.BoolVar(&fromArchive, "from-archive", false, "let the next run of dormouse archive remove the device's readings too; "+
 						"by default, an archive keeps them")
-				}},
+				}}),
 			{Use: "import FILE", Short: "add the devices that are listed in a file", Run: func() error { return p.sendFile(http.MethodPost, file) },
 				Long: "If FILE is a dash (-), the list is read from standard input. The command prints the first lines that could not be " +
 					"imported for each reason. docs/device-fields.md lists the columns of a CSV file or an .xlsx workbook.",

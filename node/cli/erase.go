@@ -14,6 +14,7 @@ import (
 	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
+	"dormouse/node/service/devicechange"
 )
 
 func init() { register(declareErasures) }
@@ -31,8 +32,8 @@ type eraseCommand struct {
 // eraseVerbs returns the subcommand of `dormouse devices` that erases a device's history.
 func eraseVerbs(inv *invocation) []command {
 	c := &eraseCommand{invocation: inv}
-	return []command{{
-		Use: "erase DEVICE", Short: "erase what a device has reported and done before a time", Run: c.erase, Once: "until zone",
+	return []command{inv.withSelection(devicechange.Erase, command{
+		Use: "erase [DEVICE]", Short: "erase what devices have reported and done before a time", Run: c.erase, Once: "until zone",
 		Long: "The device keeps working, and keeps its keys, its open alarms and its unfinished operations. " +
 			"Data from before that time can never be stored again. The command shows what it will erase, and asks. " +
 			"In a script, add --confirm " + api.EffectEraseData + ".",
@@ -43,7 +44,7 @@ func eraseVerbs(inv *invocation) []command {
 			f.BoolVar(&c.request.IncludeReplaced, "include-replaced", false, "also erase the devices that DEVICE has replaced")
 			f.BoolVar(&c.request.SpareReplaced, "spare-replaced", false, "keep the data of the devices that DEVICE has replaced")
 		},
-	}}
+	})}
 }
 
 func (c *eraseCommand) erase() error {

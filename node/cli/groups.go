@@ -17,6 +17,7 @@ import (
 	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
+	"dormouse/node/service/devicechange"
 	"dormouse/node/service/groups"
 	"dormouse/node/view/groupedit"
 )
@@ -32,6 +33,7 @@ North/Harbour, an ID, or a name that only one group has. DEVICE is the endpoint 
 
   dormouse groups add North/Harbour
   dormouse groups assign North/Harbour meter-1 meter-2
+  dormouse groups assign North/Harbour --filter 'attr.district:Harbour'
   dormouse groups move Harbour South`,
 		Verbs: []command{
 			{Use: "list [GROUP]", Short: "list the groups with their devices by state and their open alarms",
@@ -43,8 +45,8 @@ North/Harbour, an ID, or a name that only one group has. DEVICE is the endpoint 
 				Run: inv.moveGroup},
 			{Use: "remove GROUP", Short: "remove a group; its devices are kept, and its subgroups move to the top level",
 				Run: inv.removeGroup},
-			{Use: "assign GROUP DEVICE...", Short: "add devices to a group", Run: inv.assignDevices},
-			{Use: "unassign GROUP DEVICE...", Short: "take devices out of a group", Run: inv.unassignDevices},
+			inv.withSelection(devicechange.Assign, command{Use: "assign GROUP [DEVICE...]", Short: "add devices to a group", Run: inv.assignDevices}),
+			inv.withSelection(devicechange.Unassign, command{Use: "unassign GROUP [DEVICE...]", Short: "take devices out of a group", Run: inv.unassignDevices}),
 		},
 	}
 }

@@ -11,6 +11,7 @@ var helpTopics = map[string]string{
 	"alarms.csv":                "groups#export-alarms",
 	"alarms.xlsx":               "groups#export-alarms",
 	"alarms/rules":              "alarms#creating-an-alarm-rule",
+	"bulk/change":               "many-devices",
 	"bulk":                      "campaigns#bulk-operations",
 	"certificates":              "certificates",
 	"certificates/revocations":  "certificates#revoke-a-certificate",

@@ -140,7 +140,7 @@ var outcomes = web.Outcomes{
 	"operations/takeback":    {"confirm": "The waiting operations have been cancelled."},
 	"bulk/new":               {"start": "The bulk operation has been started."},
 	"bulk/{bulk}":            {"cancel": "The bulk operation has been cancelled.", "retry": "The failed devices will be tried again."},
-	"bulk/change":            {"change": "The change of the selected devices has been accepted."},
+	"bulk/change":            {"change": ""},
 	"connector":              {"run": shownByPage, "cancel": operationCancelled},
 
 	"profiles":      {"forget": "The profile has been deleted."},

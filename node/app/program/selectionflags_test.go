@@ -39,10 +39,6 @@ var withoutSelection = map[string][]string{
 	"It works through the payloads of one decoder, which the mappings select.":    {"decoders dead", "decoders redecode", "decoders retry"},
 	"It summarizes the whole tenant; devices find lists a part of it.":            {"overview"},
 	"Its flag --filter is a condition on messages, so the selection is --select.": {"subscriptions", "tail"},
-	"It is destructive, and takes the names of its devices as arguments.": {
-		"devices remove", "devices move", "devices erase", "devices suspend", "devices resume", "devices keep", "devices stop-keeping",
-		"groups assign", "groups unassign",
-	},
 }
 
 // deviceCommands collects the flags of the commands and subcommands that the help lists under the topics about devices.

@@ -2,6 +2,8 @@ package fleet
 
 import (
 	"context"
+	"math"
+	"slices"
 
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -9,32 +11,83 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
+	"dormouse/node/core/listing"
+	"dormouse/node/core/owner"
 )
 
 // SelectDevices implements api.DeviceSelector. It makes one pass over the tables in memory, and reads no device's records.
-// Nodes below format level 9 can only return pages of devices.
 func (f *Fleet) SelectDevices(ctx context.Context, s search.Search) (*api.DeviceSet, error) {
-	s = s.Unsorted()
-	request := searchRequest{WithIDs: true}
-	if f.env.FormatLevel() < format.Ninth {
-		s.Order = search.New
-		request = searchRequest{Limit: platform.MaxPageSize, NamesOnly: true}
+	selected, total, err := f.selectIDs(ctx, s, f.requestForIDs(), api.MaxSelected)
+	if total > api.MaxSelected {
+		err = api.Refuse(api.ErrUnprocessable, "The selection has %d devices, but the limit is %d. "+
+			"Select fewer devices, or omit the selection to include all of them.", total, api.MaxSelected)
 	}
-	var selected []ids.Object
+	if err != nil {
+		return nil, err
+	}
+	return api.NewDeviceSet(selected), nil
+}
+
+// SelectAllDevices is like SelectDevices for any number of devices.
+func (f *Fleet) SelectAllDevices(ctx context.Context, s search.Search) (*api.DeviceSet, error) {
+	selected, err := f.selectInParts(ctx, s, listing.ShardRange(0, ids.Shard(f.env.Shards)), api.MaxSelected)
+	return api.NewDeviceSet(selected), err
+}
+
+// selectInParts halves the list of shards until no search finds more than limit devices. It reads a single shard with more
+// devices in pages.
+func (f *Fleet) selectInParts(ctx context.Context, s search.Search, shards []ids.Shard, limit int64) ([]ids.Object, error) {
+	request := f.requestForIDs()
+	request.Shards = shards
+	selected, total, err := f.selectIDs(ctx, s, request, limit)
+	if err != nil || total <= limit {
+		return selected, err
+	}
+	if len(shards) == 1 {
+		request = requestForPages
+		request.Shards = shards
+		selected, _, err = f.selectIDs(ctx, s, request, math.MaxInt64)
+		return selected, err
+	}
+	for half := range slices.Chunk(shards, (len(shards)+1)/2) {
+		some, err := f.selectInParts(ctx, s, half, limit)
+		if err != nil {
+			return nil, err
+		}
+		selected = append(selected, some...)
+	}
+	return selected, nil
+}
+
+var requestForPages = searchRequest{Limit: platform.MaxPageSize, NamesOnly: true}
+
+// requestForIDs returns the cheapest request for the IDs of devices. Nodes below format level 9 can only return pages.
+func (f *Fleet) requestForIDs() searchRequest {
+	if f.env.FormatLevel() < format.Ninth {
+		return requestForPages
+	}
+	return searchRequest{WithIDs: true}
+}
+
+// selectIDs returns the matching devices and their number, or only the number if that exceeds the limit.
+func (f *Fleet) selectIDs(ctx context.Context, s search.Search, request searchRequest, limit int64) (selected []ids.Object, total int64, err error) {
+	s = s.Unsorted()
+	if !request.WithIDs {
+		s.Order = search.New
+	}
 	for {
 		part, gaps, err := f.searchCluster(ctx, s, request)
 		switch {
 		case err != nil:
-			return nil, err
+			return nil, 0, err
 		case len(gaps.Missing) > 0:
-			return nil, api.Refuse(api.ErrBusy, "Cannot select the devices of all shards. %s", gaps.Missing[0].Reason)
-		case part.Total > api.MaxSelected:
-			return nil, api.Refuse(api.ErrUnprocessable, "The selection has %d devices, but the limit is %d. "+
-				"Select fewer devices, or omit the selection to include all of them.", part.Total, api.MaxSelected)
+			return nil, 0, api.Refuse(api.ErrBusy, "Cannot select the devices of all shards. %s", gaps.Missing[0].Reason)
+		case part.Total > limit:
+			return nil, part.Total, nil
 		case gaps.Counting > 0:
 			hasWaited := timing.Sleep(ctx, tableWait)
 			if !hasWaited {
-				return nil, ctx.Err()
+				return nil, 0, ctx.Err()
 			}
 			continue
 		}
@@ -43,8 +96,11 @@ func (f *Fleet) SelectDevices(ctx context.Context, s search.Search) (*api.Device
 			selected = append(selected, d.Place.ID)
 		}
 		if part.Upto == nil {
-			return api.NewDeviceSet(selected), nil
+			return selected, part.Total, nil
 		}
 		request.After = part.Upto
+		if !f.door.YieldToDevices(ctx, owner.ShortYield) {
+			return nil, 0, ctx.Err()
+		}
 	}
 }

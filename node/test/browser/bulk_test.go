@@ -193,13 +193,17 @@ func TestGroupSuspendAndDeleteASelection(t *testing.T) {
 	n.searchable(t, "group:any")
 	w := open(t, n, desktop)
 	w.signIn("admin", apptest.AdminPassword)
-	for range 2 { // the second time changes nothing
+	showPlan := func() {
 		w.visit("/ui/devices?q=meter")
 		w.press("Group, suspend, delete")
 		w.fill("Name of the group", "Mill's end")
-		w.press("Add 2 devices to a group")
-		w.see("The devices are in the group Mill's end")
+		w.press("Show the plan")
 	}
+	showPlan()
+	w.press("Add 2 devices to the group Mill's end")
+	w.see("Added 2 devices to the group Mill's end.")
+	showPlan()
+	w.see("There is nothing to do.")
 	var groups, members struct{ ManagedObjects []struct{ ID string } }
 	n.readJSON(t, platform.ObjectsPath+"?type=c8y_DeviceGroup", &groups)
 	n.readJSON(t, platform.ObjectsPath+"?query=bygroupid("+groups.ManagedObjects[0].ID+")", &members)
@@ -216,11 +220,15 @@ func TestGroupSuspendAndDeleteASelection(t *testing.T) {
 			t.Errorf("after %s the meter gets %v, or the valve is refused", verb, err)
 		}
 	}
-	w.visit("/ui/bulk/change?kind=delete&q=meter")
-	n.absentDevice(t, "meter-3") // it came after the count, and stays
+	w.visit("/ui/bulk/change?kind=remove&q=meter")
+	n.absentDevice(t, "meter-3")
+	n.searchable(t, "meter-3")
 	w.press("Delete 2 devices")
-	w.see("meter-3")
-	w.lacks("meter-1")
+	w.see("has changed since it was shown")
+	w.expected("409")
+	w.see("meter-1, meter-2 and meter-3")
+	w.press("Go ahead")
+	w.see("Deleted 3 devices.")
 }
 
 // A factory reset is named before it is sent, to one device or to many. A bulk operation says which

@@ -33,7 +33,7 @@ func showErase(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	inputs := []web.Input{{
-		Name: "until", Label: "Erase everything before", Type: timeFieldType(v, "until"), Required: true,
+		Name: "until", Label: "Erase everything before", Type: web.TimeFieldType(v, "until"), Required: true,
 		Hint: "In the time zone " + web.ZoneOf(v.Clock).String() + ". The next page shows what will be erased, and asks you to confirm.",
 	}}
 	if links.Replaces != nil {
@@ -49,7 +49,7 @@ func showErase(v *web.Visit) (web.View, error) {
 }
 
 func eraseDevice(v *web.Visit) (web.APIChange, error) {
-	until, err := parseTimeField(v, "until")
+	until, err := web.ParseTimeField(v, "until")
 	if err != nil {
 		return web.APIChange{}, err
 	}

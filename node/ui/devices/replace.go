@@ -63,7 +63,7 @@ func showReplace(v *web.Visit) (web.View, error) {
 func newReplaceForm(v *web.Visit) *web.ChangeForm {
 	return web.NewChangeForm(v, "replace", "Replace the device", "main",
 		web.Input{Name: "device", Label: "New device", Required: true, Hint: "The endpoint name of a device that you have already added."},
-		web.Input{Name: "at", Label: "Time of the exchange", Type: timeFieldType(v, "at"),
+		web.Input{Name: "at", Label: "Time of the exchange", Type: web.TimeFieldType(v, "at"),
 			Hint: "In the time zone " + web.ZoneOf(v.Clock).String() + ". The default is the current time. " +
 				"In consumption, the old device counts up to this time, and the new device from then on."},
 		web.Input{Name: "oldReading", Label: "Final reading of the old meter",
@@ -78,7 +78,7 @@ func replaceDevice(v *web.Visit) (web.APIChange, error) {
 		OldReading: json.Number(v.FormText("oldReading")), NewReading: json.Number(v.FormText("newReading")),
 	}
 	if v.FormText("at") != "" {
-		at, err := parseTimeField(v, "at")
+		at, err := web.ParseTimeField(v, "at")
 		if err != nil {
 			return web.APIChange{}, err
 		}

@@ -6,6 +6,7 @@ import (
 	"embed"
 
 	"dormouse/node/api/access"
+	"dormouse/node/service/devicechange"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/operationview"
 	"dormouse/node/ui/web"
@@ -50,7 +51,10 @@ func Area() web.Area {
 				Actions: map[string]web.FormAction{"back": operationview.Cancel, "sweep": setSweep},
 			},
 			"operations/takeback": web.ConfirmationPage(confirmCancelAll, web.RequireTypedCount(cancelAllOperations)),
-			"bulk/change":         {Show: showSelectionChange, Actions: map[string]web.FormAction{"change": changeSelection}},
+			"bulk/change": {
+				Show: showSelectionChange, FormTimeout: devicechange.Timeout,
+				Actions: map[string]web.FormAction{"change": changeSelection},
+			},
 		},
 		MainMenu: web.Menu{
 			{

@@ -25,11 +25,11 @@ import (
 // device list, or else to all devices that match the list's filter.
 type bulkFormPage struct {
 	deviceview.Selection
-	Sentence   string
-	Effect     string
-	MaxDevices int // the most devices that the form takes, or 0 for no limit
-	Tabs       []web.Tab
-	Form       *web.ChangeForm // nil if there is no package or no device
+	Sentence string
+	Effect   string
+	Plan     string // describes the devices that the form will change
+	Tabs     []web.Tab
+	Form     *web.ChangeForm // nil if there is no package or no device
 
 	NoPackages bool
 }

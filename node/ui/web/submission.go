@@ -111,13 +111,17 @@ type formReply struct {
 	body       bytes.Buffer
 	isStreamed bool // the content of the form's file is not part of the submission's key
 	isRepeated bool // the response has been sent, and further output is discarded
+
+	isContinued bool // Visit.ShowProgress has sent the beginning of the page
 }
 
 // Unwrap lets http.ResponseController reach the connection.
 func (f *formReply) Unwrap() http.ResponseWriter { return f.ResponseWriter }
 
 func (f *formReply) WriteHeader(status int) {
-	if !f.isRepeated {
+	if f.isContinued {
+		f.Header().Del("Content-Length") // a repetition gets these headers with the whole page
+	} else if !f.isRepeated {
 		f.status = status
 		f.ResponseWriter.WriteHeader(status)
 	}

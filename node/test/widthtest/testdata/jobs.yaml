@@ -346,6 +346,19 @@ jobs:
       items: "{{.batch}}"
       until: [{run: 'GET /~/devices/count?q={{.tag}}-', count: '"total":0', poll: true}]
   - {run: DELETE /~/deviceRegistration/bulk, type: text/csv, input: *file, <<: *removesDevices}
+  - {run: 'dormouse devices remove --group {{.tag}} --confirm delete-devices', <<: *removesDevices}
+  - <<: &changesDevices {before: [*importDevices, *allAreAdded], items: "{{.batch}}", after: [*removeDevices]}
+    run: dormouse devices erase --group {{.tag}} --until now --confirm erase-data
+  - {<<: [&suspend {run: 'dormouse devices suspend --group {{.tag}}'}, *changesDevices]}
+  - {run: 'POST /~/deviceChanges/suspend?group={{.tag}}', count: '"changed":{{.batch}}', <<: *changesDevices}
+  - {run: 'dormouse devices resume --group {{.tag}}', before: &suspended [*importDevices, *allAreAdded, *suspend], <<: *changesDevices}
+  - {run: 'POST /~/deviceChanges/resume?group={{.tag}}', count: '"changed":{{.batch}}', before: *suspended, <<: *changesDevices}
+  - run: POST /~/deviceChanges/assign?group={{.region}}
+    input: '{"group":"{{.tag}}"}'
+    count: '"changed":{{.batch}}'
+    before: [*addGroup]
+    items: "{{.batch}}"
+  - {run: 'POST /~/deviceChanges/unassign?group={{.id}}', input: '{"group":"{{.tag}}"}', count: '"changed":{{.batch}}', <<: *emptiesGroup}
   - {run: 'DELETE /inventory/managedObjects/{{.id}}?cascade=true', before: [*importDevices, *allAreAdded, *addGroup], <<: *removesDevices}
 
   # Changes of keys

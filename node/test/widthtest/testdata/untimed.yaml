@@ -9,7 +9,12 @@ It handles many items, but the fleet of the benchmark lacks what it needs, such 
   DELETE /~/subscriptions/{subscription}/deadLetters, GET /~/subscriptions/{subscription}/deadLetters, GET /~/subscriptions/{subscription}/messages,
   POST /~/subscriptions/{subscription}/rewind, dormouse bulk firmware, dormouse campaigns next, dormouse campaigns retry,
   dormouse certificates revoke, dormouse certificates revoked, dormouse decoders dead, dormouse decoders redecode, dormouse decoders retry,
-  dormouse reports send, dormouse subscriptions dead-letters, dormouse subscriptions rewind, dormouse tenants remove
+  dormouse reports send, dormouse subscriptions dead-letters, dormouse subscriptions rewind, dormouse tenants remove,
+  POST /~/deviceChanges/keep, POST /~/deviceChanges/stop-keeping, POST /~/deviceChanges/move, dormouse devices keep,
+  dormouse devices stop-keeping, dormouse devices move
+
+It needs a confirmation header, which a job cannot send, and the job of its command times it: >-
+  POST /~/deviceChanges/erase, POST /~/deviceChanges/remove
 
 It lasts as long as the caller wants, or belongs to a stream that does: >-
   POST /cep/realtime, GET /cep/realtime, POST /cep/realtime/{messageType}, GET /debug/pprof/profile, GET /debug/pprof/trace,
@@ -59,11 +64,11 @@ It handles one device, or one of its records: >-
   DELETE /~/deviceRegistration/{id}, GET /~/deviceRegistration/{id}, PUT /~/deviceRegistration/{id}, POST /~/devices/{id}/bootstrap,
   GET /~/devices/{id}/compare, DELETE /~/devices/{id}/desired, PUT /~/devices/{id}/desired, GET /~/devices/{id}/desired,
   POST /~/devices/{id}/invalidate, PUT /~/devices/{id}/messages, GET /~/devices/{id}/messages.pcapng, POST /~/devices/{id}/move,
-  GET /~/devices/{id}/erasure, POST /~/devices/{id}/erasure, GET /ui/devices/{id}/erase, dormouse devices erase,
+  GET /~/devices/{id}/erasure, POST /~/devices/{id}/erasure, GET /ui/devices/{id}/erase,
   POST /~/devices/{id}/release, DELETE /~/devices/{id}/replacement, PUT /~/devices/{id}/replacement, PUT /~/devices/{id}/suspension,
   POST /~/devices/{id}/update, PUT /~/shell/{tenant}/{id}/cancelFirmwareUpdate, dormouse compare, dormouse credentials add,
-  dormouse credentials remove, dormouse devices add, dormouse devices desired, dormouse devices keep, dormouse devices move, dormouse devices remove,
-  dormouse devices replace, dormouse devices resume, dormouse devices show, dormouse devices stop-keeping, dormouse devices suspend,
+  dormouse credentials remove, dormouse devices add, dormouse devices desired,
+  dormouse devices replace, dormouse devices show,
   dormouse devices undo-replace, dormouse firmware cancel, dormouse firmware history, dormouse firmware status, dormouse firmware update,
   dormouse operations cancel, dormouse operations show, dormouse software cancel, dormouse software history, dormouse software show,
   dormouse software status, dormouse software uninstall, dormouse software update, dormouse test-device

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
+	"dormouse/node/service/devicechange"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -132,16 +133,6 @@ func (p *Selection) readFiltered(v *web.Visit, limit int) (err error) {
 	return err
 }
 
-// ConfirmSelection returns the API's error if the devices of a posted form were selected by a doubtful filter that the user has
-// not confirmed. A form needs it if it changes the devices one by one, so that the API never sees the filter.
-func ConfirmSelection(v *web.Visit) error {
-	params := v.URL.Query()
-	if params.Has("device") || params.Get("q") == "" {
-		return nil
-	}
-	return v.Get(platform.DevicesPath, url.Values{"q": {params.Get("q")}, "pageSize": {"1"}, "forAction": {"true"}}, new(api.Found))
-}
-
 func (p *Selection) add(id, name string) {
 	p.IDs = append(p.IDs, id)
 	p.Devices = append(p.Devices, web.Link{Name: name, Address: web.DeviceURL(id, "")})
@@ -153,6 +144,5 @@ var FilterField = web.Input{
 	Hint:  "A search filter as in the device list, such as group:North fw:<4.2.1. Leave empty for all devices.",
 }
 
-// MaxSelectedDevices limits the devices that one form changes. The form sends a request for each,
-// so that each gets an entry in the audit log.
-const MaxSelectedDevices = 500
+// MaxSelectedDevices limits the devices that a form names individually.
+const MaxSelectedDevices = devicechange.MaxListed

@@ -29,12 +29,6 @@ func QueryGroups(v *web.Visit, condition string) ([]platform.ManagedObjectJSON, 
 	return list, err
 }
 
-// NewGroupLink returns a link to the list of the devices in the group with the given name.
-func NewGroupLink(name string) GroupLink {
-	s := search.Search{Words: []search.Word{{Key: search.Group, Values: []search.Value{{Text: name}}}}}
-	return GroupLink{Name: name, Address: web.DevicesURL(s.String())}
-}
-
 // LinkToGroup returns a link to the list of the devices in one group. The link selects the group by its ID.
 func LinkToGroup(id, name string) GroupLink {
 	return GroupLink{Name: name, Address: web.DevicesURL(web.GroupFilter(id))}

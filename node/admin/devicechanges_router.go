@@ -1,0 +1,128 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"sync"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/node/api"
+	"dormouse/node/api/access"
+	"dormouse/node/service/devicechange"
+)
+
+// changeRouter implements devicechange.Router for one request.
+type changeRouter struct {
+	site    *site
+	request *http.Request
+
+	writing sync.Mutex // is held while a batch of entries is committed
+	mu      sync.Mutex // guards next
+	next    *recordBatch
+}
+
+func (c *changeRouter) Record(record access.Record) { c.site.audit(c.request, record) }
+
+func (c *changeRouter) BaseURL() string { return baseOf(c.request) }
+
+func (c *changeRouter) CheckTenant(id string) error {
+	_, err := c.site.Access.Tenant(callerOf(c.request), id)
+	if errors.Is(err, api.ErrNotFound) {
+		return api.RefuseField(api.ErrUnprocessable, "tenant", "there is no tenant %q.", id)
+	}
+	return err
+}
+
+func (c *changeRouter) PlanRegrouping(changes api.ConfigPlan) (api.Plan, error) {
+	return c.site.planRegrouping(c.request, changes)
+}
+
+func (c *changeRouter) PlanMove(devices []ids.Object, tenant string) (api.Plan, devicechange.Apply, error) {
+	plan, move, err := c.site.planMove(c.request, devices, tenant)
+	return plan, func(ctx context.Context, id ids.Object, _ api.Consent) error {
+		err := move(ctx, id)
+		if err == nil {
+			c.Record(access.Record{Activity: "device.moved", What: platform.DeviceAddress(id.String(), "move"), After: platform.Move{Tenant: tenant}})
+		}
+		return err
+	}, err
+}
+
+func (c *changeRouter) PlanDeletion(devices []ids.Object) (api.Plan, devicechange.Apply, error) {
+	d, err := c.site.planDeletion(c.request, devices, api.Cascade{})
+	if err != nil {
+		return api.Plan{}, nil, err
+	}
+	plan := d.Plan
+	d.Plan = api.Plan{} // the function below would keep its long lists in memory
+	return plan, func(ctx context.Context, id ids.Object, consent api.Consent) error {
+		err := c.deleteDevice(ctx, *d, id, consent)
+		if errors.Is(err, api.ErrNotFound) { // somebody else has deleted it
+			return nil
+		}
+		return err
+	}, nil
+}
+
+func (c *changeRouter) deleteDevice(ctx context.Context, d deletion, id ids.Object, consent api.Consent) error {
+	record, err := c.removalRecord(ctx, id)
+	if err != nil {
+		return err
+	}
+	d.request = c.request.WithContext(ctx)
+	d.request.URL = &url.URL{Path: record.What} // the entry about a gateway's end devices names the gateway
+	err = d.apply(ctx, id, consent)
+	if err == nil {
+		c.Record(record)
+	}
+	return err
+}
+
+// removalRecord describes a device by its configuration, or else by its managed object.
+func (c *changeRouter) removalRecord(ctx context.Context, id ids.Object) (access.Record, error) {
+	inventory := c.site.in(c.request)
+	registration, err := inventory.Registration(ctx, id)
+	if !errors.Is(err, api.ErrNotFound) {
+		before := appendRegistration(nil, &registration, "")
+		return access.Record{Activity: "device.removed", What: platform.RegistrationAddress(id.String()), Before: identifyingMembers(before)}, err
+	}
+	m, err := inventory.Object(ctx, id)
+	before := platform.AppendManagedObject(nil, &m, c.BaseURL())
+	return access.Record{Activity: "object.removed", What: platform.ObjectsPath + "/" + id.String(), Before: identifyingMembers(before)}, err
+}
+
+func (c *changeRouter) RecordErasures(ctx context.Context, entries []api.ErasureEntry, erase func(context.Context) error) error {
+	return c.site.erasureAuditorWith(c.request, c.recordTogether)(ctx, entries, erase)
+}
+
+// recordBatch has audit entries that share a commit.
+type recordBatch struct {
+	records   []access.Record
+	isWritten bool
+	err       error
+}
+
+// recordTogether is api.Access.RecordFirst for concurrent callers. Those that wait for one commit share the next.
+func (c *changeRouter) recordTogether(ctx context.Context, by *access.Principal, records []access.Record) error {
+	c.mu.Lock()
+	if c.next == nil {
+		c.next = new(recordBatch)
+	}
+	batch := c.next
+	batch.records = append(batch.records, records...)
+	c.mu.Unlock()
+
+	c.writing.Lock()
+	defer c.writing.Unlock()
+	if !batch.isWritten {
+		c.mu.Lock()
+		c.next = nil
+		c.mu.Unlock()
+		batch.err = c.site.Access.RecordFirst(ctx, by, batch.records)
+		batch.isWritten = true
+	}
+	return batch.err
+}
