@@ -115,6 +115,6 @@ func (r *route) describePlanning(operation tree) {
 		return
 	}
 	parameters, _ := operation["parameters"].([]tree)
-	operation["parameters"] = append(parameters, refer("parameters", "confirmParam"), refer("parameters", "previewParam"))
+	operation["parameters"] = append(parameters, refer("parameters", "confirmHeaderParam"), refer("parameters", "previewParam"))
 	operation["x-preview"] = shared("Plan").reference()
 }
