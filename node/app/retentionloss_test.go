@@ -181,7 +181,7 @@ func TestConcurrentChangesOfGroupsAreReviewedOneByOne(t *testing.T) {
 			replies <- fmt.Sprint(string(reply.Body), err)
 		}()
 	}
-	if both := <-replies + <-replies; strings.Count(both, `"code":"expire-data"`) != 1 {
+	if both := <-replies + <-replies; strings.Count(both, `"unconfirmed"`) != 1 {
 		t.Errorf("exactly one removal must ask for a confirmation: %s", both)
 	}
 	u.wantReadings(3)
