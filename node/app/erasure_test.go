@@ -19,7 +19,6 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/model"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -221,7 +220,7 @@ func TestAnErasureReachesReadingsThatAFastClockHasDatedAfterIt(t *testing.T) {
 	t.Parallel()
 	n := start(t, settings(t.TempDir()), app.Options{})
 	admin := caller{t, n.api}
-	admin.do("POST", api.ProtocolsPath, string(model.AppendDDF(nil, []*model.Object{model.Core().Object(3303, lwm2m.V1_0)})))
+	define(t, n.api)
 	d := n.device(t, "meter")
 	id := n.object(t, d).ID.String()
 	const lead = 2 * time.Hour
