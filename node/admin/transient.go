@@ -32,6 +32,8 @@ func checkMode(m *route, r *http.Request) error {
 	switch mode := modeOf(r); {
 	case mode == "", mode == "PERSISTENT", mode == "QUIESCENT":
 		return nil
+	case mode == "PREVIEW" && isPreview(r): // the Go client sends this mode, so that a node without previews rejects the request
+		return nil
 	case !isTransient(r):
 		return api.Refuse(api.ErrBadRequest, "The header %s has the unknown value %.40q. It must be PERSISTENT, QUIESCENT, TRANSIENT or CEP.", modeHeader, mode)
 	case !m.transient:

@@ -208,8 +208,11 @@ func (a *nodeAPI) client() *client.Client {
 // RoundTrip implements http.RoundTripper.
 func (a *nodeAPI) RoundTrip(request *http.Request) (*http.Response, error) {
 	request = request.Clone(request.Context())
-	request.Header.Del("Accept") // not every answer is JSON
-	headers := map[string]string{"Accept": a.accept, "Content-Type": a.media, "Idempotency-Key": a.once, "X-Dormouse-Tenant": a.tenant}
+	headers := map[string]string{"Content-Type": a.media, "Idempotency-Key": a.once, "X-Dormouse-Tenant": a.tenant}
+	if request.Header.Get(platform.PreviewHeader) == "" { // the media type of a preview keeps an earlier release from carrying it out
+		request.Header.Del("Accept") // not every answer is JSON
+		headers["Accept"] = a.accept
+	}
 	for name, value := range headers {
 		if value != "" {
 			request.Header.Set(name, value)

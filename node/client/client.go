@@ -76,6 +76,7 @@ func (c *Client) Send(ctx context.Context, method, path string, header http.Head
 	for name, values := range header {
 		r.Header[http.CanonicalHeaderKey(name)] = values
 	}
+	guardPreview(r.Header)
 	response, err := c.config.Transport.RoundTrip(r)
 	if err != nil {
 		return nil, fmt.Errorf("client: the request %s %s failed: %w", method, path, err)

@@ -23,13 +23,20 @@ func confirmedCodes(ctx context.Context) []string {
 }
 
 // Preview returns what a request would do, and changes nothing. The arguments are those of [Client.Do]. It fails with
-// status 400 for a route without a plan, and with status 406 if the node's release has no previews.
+// status 400 for a route without a plan, and with status 400 or 406 if the node's release has no previews.
 func (c *Client) Preview(ctx context.Context, method, path string, body any) (*platform.Plan, error) {
-	// A node without previews would ignore their header and carry the request out, but it rejects this media type.
-	header := http.Header{platform.PreviewHeader: {"true"}, "Accept": {"application/vnd.dormouse.plan+json"}}
 	plan := new(platform.Plan)
-	if err := c.do(ctx, method, path, header, body, plan); err != nil {
+	if err := c.do(ctx, method, path, http.Header{platform.PreviewHeader: {"true"}}, body, plan); err != nil {
 		return nil, err
 	}
 	return plan, nil
+}
+
+// guardPreview makes a node without previews reject one, which it would otherwise carry out. It takes two headers, because the
+// routes for files accept any media type, and those for operators ignore the processing mode.
+func guardPreview(header http.Header) {
+	if len(header.Values(platform.PreviewHeader)) > 0 {
+		header.Set("Accept", "application/vnd.dormouse.plan+json")
+		header.Set("X-Cumulocity-Processing-Mode", "PREVIEW")
+	}
 }
