@@ -164,6 +164,9 @@ func (s *site) planMove(r *http.Request, devices []ids.Object, to string) (api.P
 		plan, err = s.Coverage.PlanMove(r.Context(), devices, to)
 	}
 	move := func(ctx context.Context, id ids.Object) error {
+		if err := plan.CheckEndDevices(id); err != nil {
+			return err
+		}
 		return s.erasureAuditor(r)(ctx, plan.Erasures[id], func(ctx context.Context) error { return s.in(r).MoveDevice(ctx, id, to) })
 	}
 	return plan.Plan, move, err

@@ -132,6 +132,10 @@ func (w *world) ExternalID(_ context.Context, kind, id string) (platform.Externa
 func (w *world) Object(context.Context, ids.Object) (platform.ManagedObject, error) {
 	return platform.ManagedObject{}, api.ErrNotFound
 }
+func (w *world) PlanDeletion(context.Context, []ids.Object, api.Cascade) ([]api.DeletedObject, error) {
+	return nil, nil
+}
+
 func (w *world) DeleteObject(context.Context, ids.Object, api.Cascade) error   { return nil }
 func (w *world) Invalidate(context.Context, ids.Object) error                  { return nil }
 func (w *world) Release(context.Context, string, ...string) error              { return nil }

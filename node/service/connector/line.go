@@ -184,7 +184,7 @@ func (w *worker) remove(ctx context.Context, line *provision.Line) connector.Out
 			return w.devices.Credentials().Remove(ctx, name)
 		}
 		if err == nil {
-			err = w.watch.Remove(ctx, e.Object, func() error { return w.devices.DeleteObject(ctx, e.Object, api.Cascade{}) })
+			err = w.watch.Remove(ctx, e.Object, func() error { return w.deleteAsPlanned(ctx, e.Object) })
 			mayBeDeleted = mayBeDeleted || !errors.Is(err, api.ErrNotFound)
 		}
 		return err
@@ -196,4 +196,28 @@ func (w *worker) remove(ctx context.Context, line *provision.Line) connector.Out
 		return connector.Outcome{Line: line.Number, Name: name, Result: connector.Missing}
 	}
 	return w.outcome(ctx, line, connector.Deleted, err)
+}
+
+// deleteAsPlanned deletes a device with those end devices that existed when the file was uploaded. These are the ones that
+// the plan of the upload has listed, so a newer end device keeps its gateway from being deleted.
+func (w *worker) deleteAsPlanned(ctx context.Context, id ids.Object) error {
+	c := api.Cascade{Planned: map[ids.Object]bool{id: true}}
+	err := w.devices.DeleteObject(ctx, id, c) // this is enough for any device but a gateway
+	if !errors.Is(err, api.ErrConflict) {
+		return err
+	}
+	affected, err := w.devices.PlanDeletion(ctx, []ids.Object{id}, api.Cascade{})
+	if err != nil {
+		return err
+	}
+	for _, o := range affected {
+		m, err := w.devices.Object(ctx, o.ID)
+		if err != nil && !errors.Is(err, api.ErrNotFound) {
+			return err
+		}
+		if !m.Created.After(w.id.Time()) {
+			c.Planned[o.ID] = true
+		}
+	}
+	return w.devices.DeleteObject(ctx, id, c)
 }

@@ -39,6 +39,7 @@ type Devices interface {
 	EnsureGroup(ctx context.Context, path string) (ids.Object, error)
 	AssignNewDevice(ctx context.Context, group, device ids.Object) error
 	Object(ctx context.Context, id ids.Object) (platform.ManagedObject, error)
+	PlanDeletion(ctx context.Context, named []ids.Object, c api.Cascade) ([]api.DeletedObject, error)
 	DeleteObject(ctx context.Context, id ids.Object, c api.Cascade) error
 	Invalidate(ctx context.Context, id ids.Object) error
 	Release(ctx context.Context, endpoint string, consent ...string) error

@@ -17,12 +17,37 @@ type MovePlan struct {
 	api.Plan
 	// Erasures has the erasures that the move causes, by the named device. Those of end devices are with their gateway.
 	Erasures map[ids.Object][]api.ErasureEntry
+
+	endDevices map[ids.Object]plannedEndDevices // by the named device
+}
+
+// plannedEndDevices are those that a device had when its move was planned.
+type plannedEndDevices struct {
+	planned []ids.Object
+	fleet   interface {
+		EndDeviceIDs(ids.Object) ([]ids.Object, error)
+	}
+}
+
+// CheckEndDevices returns a conflict if one of the named devices has gained an end device that the plan lacks. Call it
+// directly before that device is moved.
+func (p *MovePlan) CheckEndDevices(id ids.Object) error {
+	then, isPlanned := p.endDevices[id]
+	if !isPlanned {
+		return nil
+	}
+	now, err := then.fleet.EndDeviceIDs(id)
+	isNew := func(endDevice ids.Object) bool { return !slices.Contains(then.planned, endDevice) }
+	if err == nil && slices.ContainsFunc(now, isNew) {
+		return api.Refuse(api.ErrConflict, "The gateway %s was not moved, because it has just reported another end device. Repeat the request.", id)
+	}
+	return err
 }
 
 // PlanMove returns what would happen if devices of any tenants were given to the tenant to, together with their end devices.
 // It skips the devices that have no inventory entry, and those that belong to that tenant already.
 func (s *Service) PlanMove(ctx context.Context, devices []ids.Object, to string) (MovePlan, error) {
-	plan := MovePlan{Erasures: map[ids.Object][]api.ErasureEntry{}}
+	plan := MovePlan{Erasures: map[ids.Object][]api.ErasureEntry{}, endDevices: map[ids.Object]plannedEndDevices{}}
 	byTenant := map[string][]ids.Object{}
 	movesWith := map[ids.Object]ids.Object{}
 	for _, id := range devices {
@@ -37,6 +62,7 @@ func (s *Service) PlanMove(ctx context.Context, devices []ids.Object, to string)
 		if err != nil {
 			return plan, err
 		}
+		plan.endDevices[id] = plannedEndDevices{endDevices, s.Fleet(from)}
 		for _, member := range append(endDevices, id) {
 			if movesWith[member] == 0 {
 				byTenant[from] = append(byTenant[from], member)
