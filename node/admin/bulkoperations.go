@@ -161,6 +161,7 @@ func (b bulkOperations) create(s *site, w http.ResponseWriter, r *http.Request) 
 		warnings = append(warnings, "The deviceId in operationPrototype is ignored. All selected devices get the operation.")
 	}
 	plan := api.Plan{Effects: slices.Concat(inherited, doubts, calls), Notices: warnings}
+	s.bindToSelection(r, &plan, wanted.Selection, onlyReads(wanted.Prototype))
 	return plannedWithWarnings(plan, func(api.Consent) (answer, error) {
 		made, err := b.of(r).Create(r.Context(), wanted, callerOf(r).Actor(), key)
 		made.Warnings = append(warnings, made.Warnings...)

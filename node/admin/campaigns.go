@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -385,6 +386,10 @@ func (h campaignHandlers) start(w http.ResponseWriter, r *http.Request) (answer,
 	}
 	plan := api.Plan{Effects: append(doubts, deleted...), Notices: review.Warnings}
 	plan.Versions = map[string]string{"campaign": string(platform.Encode([]any{draft.Plan, draft.Exclusions}))}
+	if draft.State == rollout.Draft {
+		targets := platform.BulkSelection{Filter: draft.Plan.Targets.Filter, Group: ids.Object(draft.Plan.Targets.Group), IncludeUnknown: draft.Plan.IncludeUnknown}
+		h.site.bindToSelection(r, &plan, targets, onlyReads(draft.Plan.Prototype))
+	}
 	return plannedWithWarnings(plan, func(api.Consent) (answer, error) {
 		c, err := h.of(r).Start(r.Context(), callerOf(r), draft.ID)
 		if err != nil {

@@ -39,15 +39,20 @@ func (s *site) cancelOperations(_ http.ResponseWriter, r *http.Request, wanted a
 	case len(search.Words) < 2: // the only term is the one added above
 		return answer{}, api.Refuse(api.ErrUnprocessable, "No operations were cancelled: the field \"q\" must contain a search filter, as in %s.", cancelExample)
 	}
-	warnings, err := s.confirmSelection(r, wanted.Q)
+	review, err := s.reviewAction(r, wanted.Q, "")
 	if err != nil {
 		return answer{}, err
 	}
 	spared, notes := s.findSpared(r, search.String(), wanted.IncludeUnknown)
-	search.Current = true
-	c := &canceller{fleet: s.in(r), before: wanted.Before, deadline: time.Now().Add(cancelTime)}
-	more, err := c.run(r.Context(), search.Unsorted().ForAction(wanted.IncludeUnknown))
-	return jsonAnswer("", api.Cancelled{Count: c.count.Load(), More: more, Spared: spared, Warnings: append(warnings, notes...)}, err)
+	warnings := append(review.Warnings, notes...)
+	plan := api.Plan{Effects: review.Effects(), Notices: warnings}
+	s.bindToSelection(r, &plan, platform.BulkSelection{Filter: search.String(), IncludeUnknown: wanted.IncludeUnknown}, false)
+	return plannedWithWarnings(plan, func(api.Consent) (answer, error) {
+		search.Current = true
+		c := &canceller{fleet: s.in(r), before: wanted.Before, deadline: time.Now().Add(cancelTime)}
+		more, err := c.run(r.Context(), search.Unsorted().ForAction(wanted.IncludeUnknown))
+		return jsonAnswer("", api.Cancelled{Count: c.count.Load(), More: more, Spared: spared, Warnings: warnings}, err)
+	})
 }
 
 // canceller holds the state of one request that cancels the pending operations of many devices.

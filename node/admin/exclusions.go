@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"slices"
 	"time"
@@ -34,13 +35,18 @@ func (s *site) reviewAction(r *http.Request, filter, installs string) (coverage.
 }
 
 // confirmSelection is reviewAction for a route without a plan. It returns an error if the filter is doubtful and the request
-// does not confirm it.
+// does not confirm it. The error has a token, which accepts only this filter with about its present number of devices.
 func (s *site) confirmSelection(r *http.Request, filter string) (warnings []string, err error) {
 	result, err := s.reviewAction(r, filter, "")
 	if err != nil {
 		return nil, err
 	}
-	return result.Warnings, consentOf(r).Require(result.Effects()...)
+	plan := api.Plan{Effects: result.Effects(), Selected: result.Selected()}
+	if len(plan.Effects) > 0 {
+		identity := fmt.Sprintf("%q %s %q %q", callerOf(r).Tenant, r.Method, r.URL.Path, filter)
+		_, _, err = plan.Approve(api.PlanRequest{Identity: identity, Consent: consentOf(r)})
+	}
+	return result.Warnings, err
 }
 
 // reviewOperation returns the doubts about the filter of a request that sends an operation to the selected devices. An

@@ -26,7 +26,7 @@ func KeyRoutes(of func(tenant string) credentials.RotationService) RouteSet {
 			{id: "rotateKeys", method: "POST", path: credentials.RotatePath, serve: need(changes|access.OperationCreate, h.rotate), scope: denied, plans: true,
 				summary: "Generate new keys for up to 2000 devices; the command deliverkeys then brings them to the devices",
 				body:    keyRotationSchema, example: keySelectionExample, answer: keyOutcomeSchema, audit: "credentials.rotated", quotaFree: true},
-			{id: "retireKeys", method: "POST", path: credentials.RetirePath, serve: need(changes, h.retire), scope: denied,
+			{id: "retireKeys", method: "POST", path: credentials.RetirePath, serve: need(changes, h.retire), scope: denied, plans: true,
 				summary: "End the older keys of up to 2000 devices, together with their sessions",
 				body:    keyRetirementSchema, example: keySelectionExample, answer: keyOutcomeSchema, audit: "credentials.retired", quotaFree: true},
 			{id: "permitPlainBootstrap", method: "POST", path: credentials.PermitPath, serve: need(changes, h.permit), scope: denied, plans: true,
@@ -129,11 +129,8 @@ func (h keyHandlers) retire(w http.ResponseWriter, r *http.Request) (answer, err
 	if err != nil {
 		return answer{}, err
 	}
-	if err := consentOf(r).Require(h.doubts(r, request.RotationPage)...); err != nil {
-		return answer{}, err
-	}
-	outcome, err := h.of(callerOf(r).Tenant).RetireKeys(r.Context(), request, consentOf(r))
-	return h.outcomeAnswer(r, request.RotationPage, outcome, err)
+	plan, retire, err := h.of(callerOf(r).Tenant).PlanRetirement(r.Context(), request)
+	return h.planAnswer(r, request.RotationPage, plan, retire, err)
 }
 
 func (h keyHandlers) permit(w http.ResponseWriter, r *http.Request) (answer, error) {

@@ -27,8 +27,8 @@ func (noKeys) PlanRotation(_ context.Context, r credentials.Rotation) (api.Plan,
 	return planNothing(r.RotationPage)
 }
 
-func (noKeys) RetireKeys(_ context.Context, r credentials.Retirement, _ api.Consent) (credentials.RotationOutcome, error) {
-	return credentials.RotationOutcome{RotationSelection: r.RotationSelection}, nil
+func (noKeys) PlanRetirement(_ context.Context, r credentials.Retirement) (api.Plan, credentials.ApplyToKeys, error) {
+	return planNothing(r.RotationPage)
 }
 
 func (noKeys) PlanPermit(_ context.Context, r credentials.Permit) (api.Plan, credentials.ApplyToKeys, error) {

@@ -18,7 +18,7 @@ func (s *site) overviewRoutes(upkeep api.Upkeep) []route {
 		{id: "cancelOperations", method: "POST", path: api.CancelOperationsPath, serve: need(access.InventoryRead|access.OperationCreate, withJSON(s.cancelOperations)), scope: denied,
 			summary: "Cancel the PENDING operations of all devices that match a search filter; " +
 				"repeat the request while the response's field more is true",
-			body: shared("CancelOperations"), example: cancelExample, answer: cancelledSchema, audit: "operations.cancelled", quotaFree: true},
+			body: shared("CancelOperations"), example: cancelExample, answer: cancelledSchema, audit: "operations.cancelled", quotaFree: true, plans: true},
 		{id: "getOverview", method: "GET", path: api.OverviewPath, serve: need(access.InventoryRead, o.get), scope: denied,
 			summary: "Show the fleet's problems grouped by what the affected devices have in common, the " +
 				"check-ins per hour, and counts of device states and operations",

@@ -138,3 +138,34 @@ func TestARouteWithoutAPlanRejectsAPreview(t *testing.T) {
 		}
 	}
 }
+
+func TestATokenCoversASelectionUntilItHasGrownByATenth(t *testing.T) {
+	for _, c := range []struct {
+		shown, now *int64
+		isApplied  bool
+	}{
+		{new(int64(5)), new(int64(5)), true},
+		{new(int64(5)), new(int64(1)), true},
+		{new(int64(5)), new(int64(6)), false},
+		{new(int64(0)), new(int64(1)), false},
+		{new(int64(1000)), new(int64(1100)), true},
+		{new(int64(1000)), new(int64(1101)), false},
+		{new(int64(1000)), nil, false},
+		{nil, new(int64(1000)), true},
+	} {
+		s := newLampShop(t)
+		s.plan.Selected = c.shown
+		token := s.token(t, "/smash")
+		s.plan.Selected = c.now
+		w := s.post("/smash", "{}", platform.ConfirmHeader, token)
+		if isApplied := len(s.applied) > 0; isApplied != c.isApplied {
+			t.Errorf("the token %s gets %d %s", token, w.Code, w.Body)
+		}
+		if !c.isApplied {
+			s.post("/smash", "{}", platform.ConfirmHeader, token+","+platform.ParsePlan(w.Body.Bytes()).Token)
+		}
+		if len(s.applied) != 1 {
+			t.Errorf("after the token %s and any second question, the request has been applied %d times", token, len(s.applied))
+		}
+	}
+}

@@ -1,21 +1,30 @@
 package admin
 
 import (
+	"context"
+	"io"
 	"net/http"
 
+	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/recovery"
 )
 
+// Recovery is the service behind the routes for recovering a tenant's devices.
+type Recovery interface {
+	PlanRecovery(context.Context, *recovery.Request) (api.Plan, func(api.Consent) (recovery.Result, error), error)
+	RecoverHistory(ctx context.Context, stream io.Reader, includesExisting bool) (recovery.HistoryResult, error)
+}
+
 // RecoveryRoutes returns the API routes that bring deleted devices back from a backup. Its argument looks up the service of a
 // tenant.
-func RecoveryRoutes(of func(tenant string) recovery.Cluster) RouteSet {
+func RecoveryRoutes(of func(tenant string) Recovery) RouteSet {
 	return RouteSet{func(s *site) []route { return recoveryRoutes{s, of}.routes() }}
 }
 
 type recoveryRoutes struct {
 	*site
-	of func(tenant string) recovery.Cluster
+	of func(tenant string) Recovery
 }
 
 func (x recoveryRoutes) routes() []route {
@@ -23,7 +32,7 @@ func (x recoveryRoutes) routes() []route {
 		{id: "recoverDevices", method: "POST", path: recovery.DevicesPath, serve: need(access.PlatformAdmin, x.recoverDevices), scope: denied,
 			summary: "Bring deleted devices and their groups back from the records of a backup, as dormouse devices recover does",
 			body:    recoveryRequestSchema, example: `{"backup":"2027-01-15T08:00:00Z"}`, answer: recoveryResultSchema,
-			audit: "devices.recovered", changesMany: true},
+			audit: "devices.recovered", changesMany: true, plans: true},
 		{id: "recoverHistory", method: "POST", path: recovery.HistoryPath, serve: need(access.PlatformAdmin, x.recoverHistory), scope: denied,
 			summary: "Store the history of recovered devices, in the form that docs/formats/recovery.md describes",
 			parameters: []parameter{{name: "existing", schema: tree{"type": "boolean"},
@@ -70,7 +79,6 @@ func (x recoveryRoutes) recoverDevices(w http.ResponseWriter, r *http.Request) (
 	if err != nil {
 		return answer{}, err
 	}
-	request.Consent = consentOf(r)
 	caller := callerOf(r)
 	if caller.Tenant != access.Management {
 		tenant, err := x.Access.Tenant(caller, caller.Tenant)
@@ -79,10 +87,16 @@ func (x recoveryRoutes) recoverDevices(w http.ResponseWriter, r *http.Request) (
 		}
 		request.IsOtherTenant = tenant.Created.UnixMilli() != request.TenantCreated.UnixMilli()
 	}
-	result, err := x.of(caller.Tenant).Recover(r.Context(), &request)
-	a, err := jsonAnswer("", result, err)
-	a.signed = request.DryRun // it has changed nothing
-	return a, err
+	plan, apply, err := x.of(caller.Tenant).PlanRecovery(r.Context(), &request)
+	if err != nil {
+		return answer{}, err
+	}
+	return planned(plan, func(consent api.Consent) (answer, error) {
+		result, err := apply(consent)
+		a, err := jsonAnswer("", result, err)
+		a.signed = request.DryRun // it has changed nothing
+		return a, err
+	})
 }
 
 func (x recoveryRoutes) recoverHistory(_ http.ResponseWriter, r *http.Request) (answer, error) {

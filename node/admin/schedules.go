@@ -69,8 +69,12 @@ func (h scheduleHandlers) runNow(_ http.ResponseWriter, r *http.Request) (answer
 		Versions: map[string]string{"schedule/" + name: p.Version},
 	}
 	hazards := h.site.planHazards(r, &p.Review)
-	if hazards.Summary == "" && isPreview(r) {
-		plan.Summary += " " + h.site.describeSelected(r, &p.Review)
+	if hazards.Summary == "" && isPlanSeen(r, &plan) {
+		selected := h.site.countRun(r, &p.Review)
+		plan.Summary += " " + describeSelected("a run", selected)
+		if !onlyReads(p.Review.Operation) {
+			plan.Selected = selected
+		}
 	}
 	plan.Add(hazards)
 	return planned(plan, func(api.Consent) (answer, error) {

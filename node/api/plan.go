@@ -1,11 +1,13 @@
 package api
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"dormouse/codec/ids"
@@ -20,6 +22,9 @@ type Plan struct {
 	Targets []platform.Target
 	// MoreTargets is the number of further targets, which are too many to list. A digest of them must be among the Versions.
 	MoreTargets int
+	// Selected, if it is set, is the number of devices of a selection that is evaluated only when the request is carried out.
+	// Its devices may come and go all the time, so a token stays valid until the selection [HasOutgrown] the number that was shown.
+	Selected *int64
 	// Versions has a text for each stored definition that the request runs or changes. The text changes whenever the
 	// definition does. The keys are any names, such as "schedule/nightly".
 	Versions map[string]string
@@ -32,6 +37,9 @@ type Plan struct {
 	// Notices are shown with the plan. If the sender has not seen the plan, they are the response's Warning headers.
 	Notices []string
 }
+
+// HasOutgrown reports whether a selection has grown by more than a tenth since a user has seen the number of its devices.
+func HasOutgrown(shown, now int64) bool { return now-shown > shown/10 }
 
 // DeviceKind is the kind of a target that is a device.
 const DeviceKind = "device"
@@ -50,6 +58,7 @@ func (p *Plan) Add(part Plan) {
 	}
 	p.Targets = append(p.Targets, slices.DeleteFunc(slices.Clone(part.Targets), func(t platform.Target) bool { return isListed[t] })...)
 	p.MoreTargets += part.MoreTargets
+	p.Selected = cmp.Or(p.Selected, part.Selected)
 	p.Effects = append(p.Effects, part.Effects...)
 	p.Implied = append(p.Implied, part.Implied...)
 	p.Notices = append(p.Notices, part.Notices...)
@@ -66,14 +75,39 @@ type PlanRequest struct {
 	Consent  Consent // the values of platform.ConfirmHeader
 }
 
+// tokenMark is the beginning of every token.
+const tokenMark = "plan-"
+
+// HasToken reports whether the sender has accepted any plan, which may be that of another request.
+func (c Consent) HasToken() bool {
+	return slices.ContainsFunc(c, func(value string) bool { return strings.HasPrefix(value, tokenMark) })
+}
+
 // tokenPrefix returns the beginning of all tokens for the request. It tells an outdated token from the token of another
 // request, because a form sends all its tokens with each of its requests.
 func (r PlanRequest) tokenPrefix() string {
 	sum := sha256.Sum256([]byte(r.Identity))
-	return "plan-" + hex.EncodeToString(sum[:8]) + "-"
+	return tokenMark + hex.EncodeToString(sum[:8]) + "-"
 }
 
+// token returns the request's own token if that is still valid, and otherwise a new one. The number of selected devices
+// follows the digest. A token without it was given although the devices could not be counted, so it covers any number.
 func (p *Plan) token(r PlanRequest) string {
+	digest := p.digest(r)
+	if p.Selected == nil || r.Consent.Covers(digest) {
+		return digest
+	}
+	for _, value := range r.Consent {
+		number, hasDigest := strings.CutPrefix(value, digest+"-")
+		shown, err := strconv.ParseInt(number, 10, 64)
+		if hasDigest && err == nil && shown >= 0 && !HasOutgrown(shown, *p.Selected) {
+			return value
+		}
+	}
+	return fmt.Sprint(digest, "-", *p.Selected)
+}
+
+func (p *Plan) digest(r PlanRequest) string {
 	lines := []string{fmt.Sprintf("request %q %q", r.Identity, r.File)}
 	for _, t := range p.Targets {
 		lines = append(lines, fmt.Sprintf("target %q %q", t.Kind, t.ID))
@@ -106,6 +140,9 @@ func (p *Plan) Show(r PlanRequest) *platform.Plan {
 	shown := &platform.Plan{
 		Token: p.token(r), Summary: p.Summary, Notices: p.Notices,
 		Targets: p.Targets[:min(len(p.Targets), maxShownTargets)], TargetCount: len(p.Targets) + p.MoreTargets,
+	}
+	if p.Selected != nil {
+		shown.TargetCount = max(shown.TargetCount, int(*p.Selected))
 	}
 	for _, e := range p.Effects {
 		if len(e.Devices) > 0 {

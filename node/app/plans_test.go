@@ -1,13 +1,17 @@
 package app_test
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"slices"
 	"strings"
@@ -26,6 +30,7 @@ import (
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/service/dataout/subscriptions"
 	"dormouse/node/service/historyimport"
+	"dormouse/node/service/recovery"
 	"dormouse/node/service/schedules"
 )
 
@@ -48,14 +53,16 @@ func (r plannedRequest) showing(text, path string) plannedRequest {
 // planWorld is a node with the meter a, which has a reading, in the group Street.
 type planWorld struct {
 	*districts
-	t         *testing.T
-	street, a string
-	sink      string // the URL of a server that nothing is delivered to, because reports and subscriptions are paused
+	t           *testing.T
+	street, a   string
+	sealKeyFile string
+	sink        string // the URL of a server that nothing is delivered to, because reports and subscriptions are paused
 }
 
 func newPlanWorld(t *testing.T) *planWorld {
 	config := settings(t.TempDir())
 	config.Shards = 2
+	config.SealKeyFile = keyFile(t, 3)
 	sink := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(sink.Close)
 	config.OutboundTargets = "127.0.0.1"
@@ -63,6 +70,7 @@ func newPlanWorld(t *testing.T) *planWorld {
 	config.Mail.From, config.Mail.Domains = "node@example.com", []string{"example.com"}
 	n := start(t, config, app.Options{})
 	w := &planWorld{t: t, sink: sink.URL, districts: &districts{caller: caller{t, n.api}, node: n, run: typed(t, n)}}
+	w.sealKeyFile = config.SealKeyFile
 	w.street = w.group("Street")
 	w.a = w.meter("a")
 	return w
@@ -134,6 +142,24 @@ func (w *planWorld) subscribed(method, suffix, body string) plannedRequest {
 		w.do("PUT", subscriptions.Path+"/all", `{"kinds":["measurements","alarms"]}`)
 		w.addB()
 	}}
+}
+
+// recoveryRequest makes a backup, and returns the body of the request that recovers its devices.
+func (w *planWorld) recoveryRequest() (body string) {
+	folder := w.t.TempDir()
+	w.cli("backup " + folder)
+	node := httputil.NewSingleHostReverseProxy(must[*url.URL](w.t)(url.Parse(w.api.Base)))
+	recorder := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+		sent, _ := io.ReadAll(r.Body) // the node rejects an incomplete body
+		if bytes.Contains(sent, []byte(`"records"`)) {
+			body = strings.Replace(string(sent), `"dryRun":true`, `"dryRun":false`, 1)
+		}
+		r.Body = io.NopCloser(bytes.NewReader(sent))
+		node.ServeHTTP(out, r)
+	}))
+	w.cli("devices recover " + folder + " --all --dry-run --seal-key-file " + w.sealKeyFile + " --api " + recorder.URL)
+	recorder.Close()
+	return body
 }
 
 func (w *planWorld) draft() (path string) {
@@ -265,11 +291,14 @@ var planCases = map[string]func(*planWorld) plannedRequest{
 	},
 	"excludeFromCampaign": func(w *planWorld) plannedRequest {
 		b := w.meter("b")
-		c := w.meter("c")
+		w.meter("c")
+		spare := w.group("Spare")
+		join := func(id string) { w.post(objectPath(spare)+"/childAssets", `{"managedObject":{"id":%q}}`, id) }
+		join(w.a)
 		campaign := w.draft()
 		w.do("POST", campaign+"/start", "{}")
-		r := plannedRequest{method: "POST", path: campaign + "/exclude", body: `{"filter":"endpoint:a"}`, watch: campaign, text: "endpoint:a",
-			outdate: func() { w.post(campaign+"/exclude", `{"deviceIds":[%q,%q]}`, b, c) }}
+		r := plannedRequest{method: "POST", path: campaign + "/exclude", body: `{"filter":"groupid:` + spare + `"}`, watch: campaign, text: "groupid",
+			outdate: func() { join(b) }}
 		check(w.t, apptest.Eventually(func() error { // the campaign selects its devices in the background
 			if _, plan := w.send(r, platform.PreviewHeader, "true"); !strings.Contains(plan.Summary, "1 of 3") {
 				return fmt.Errorf("the plan is %+v", plan)
@@ -293,6 +322,29 @@ var planCases = map[string]func(*planWorld) plannedRequest{
 		return w.edited(mail.ReportsPath+"/use", `{"to":["b@example.com"]}`, "PUT", "", `{"every":"month"}`).showing(`"every":"month"`, mail.ReportsPath)
 	},
 	"rotateKeys": func(w *planWorld) plannedRequest { return w.rekeying(credentials.RotatePath, `{"filter":"*"}`) },
+	"retireKeys": func(w *planWorld) plannedRequest {
+		rotate := func(name string) {
+			w.cli("devices add " + name + " securityMode=PSK_GENERATED")
+			w.do("POST", credentials.RotatePath, `{"endpointId":"`+name+`"}`, platform.ConfirmHeader, "plain-bootstrap")
+		}
+		rotate("k1")
+		return plannedRequest{method: "POST", path: credentials.RetirePath, body: `{"filter":"*","allowLockout":true}`,
+			outdate: func() { rotate("k2") }, watch: credentials.RotationStatusPath}
+	},
+	"cancelOperations": func(w *planWorld) plannedRequest {
+		queue := func(id string) {
+			w.post(platform.OperationsPath, `{"deviceId":%q,"c8y_Command":{"text":"read /3/0"}}`, id)
+		}
+		queue(w.a)
+		return plannedRequest{method: "POST", path: api.CancelOperationsPath, body: `{"q":"*"}`,
+			outdate: func() { queue(w.meter("b")) }}.showing("PENDING", platform.OperationsPath)
+	},
+	"recoverDevices": func(w *planWorld) plannedRequest {
+		w.addB()
+		body := w.recoveryRequest()
+		w.cli("devices remove a")
+		return plannedRequest{method: "POST", path: recovery.DevicesPath, body: body, outdate: func() { w.cli("devices remove b") }, watch: objectCount}
+	},
 	"rotateCredentials": func(w *planWorld) plannedRequest {
 		return w.rekeying(platform.CredentialsPath+"/rotate?fragmentType=lwm2mEndpoint", "")
 	},

@@ -12,6 +12,6 @@ func (a *App) newRecovery() serviceEntry {
 		Door: a.door, State: a.allShards(), Credentials: a.credentials, Telemetry: a.telemetry,
 		Inventory: func(tenant string) recovery.Inventory { return a.fleet.In(tenant) },
 	})
-	of := func(tenant string) recovery.Cluster { return service.In(access.Stored(tenant)) }
+	of := func(tenant string) admin.Recovery { return service.In(access.Stored(tenant)) }
 	return serviceEntry{Name: "recovery of devices", Methods: service, Routes: admin.RecoveryRoutes(of)}
 }

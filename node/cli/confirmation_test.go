@@ -5,10 +5,12 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
 	"dormouse/codec/platform"
+	"dormouse/node/service/recovery"
 )
 
 func TestEffectsAreConfirmedByFlagOrAtTheTerminal(t *testing.T) {
@@ -47,6 +49,41 @@ func TestEffectsAreConfirmedByFlagOrAtTheTerminal(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestAPreviewKeepsTheHeadersThatAnEarlierReleaseRejects(t *testing.T) {
+	var got http.Header
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		got = r.Header
+		io.WriteString(w, "{}")
+	}))
+	defer node.Close()
+	a := &nodeAPI{base: node.URL, token: "token", accept: "text/csv"}
+	_, err := a.client().Preview(t.Context(), http.MethodPost, "/change", nil)
+	if err != nil || got.Get("Accept") != "application/vnd.dormouse.plan+json" || got.Get("X-Cumulocity-Processing-Mode") != "PREVIEW" {
+		t.Errorf("the preview has the headers %v, and gives %v", got, err)
+	}
+}
+
+func TestARecoveryAsksAgainIfItHasGrown(t *testing.T) {
+	returning := func(devices int64) *recovery.Report {
+		report := new(recovery.Report)
+		report.Devices = map[recovery.Status]int64{recovery.Returns: devices}
+		return report
+	}
+	for later, want := range map[int64]int{4: 1, 5: 1, 6: 2} {
+		questions := 0
+		c := &recoverCommand{invocation: new(invocation)}
+		c.Err = io.Discard
+		c.api = &nodeAPI{askUser: func(*platform.Plan) bool {
+			questions++
+			return true
+		}}
+		_, err := c.confirm(returning(5), func() (*recovery.Report, error) { return returning(later), nil })
+		if err != nil || questions != want || !slices.Contains(c.api.confirmed, recovery.ConfirmRecovery) {
+			t.Errorf("from 5 to %d devices: %d questions, the codes %q and %v", later, questions, c.api.confirmed, err)
 		}
 	}
 }

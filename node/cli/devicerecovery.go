@@ -75,7 +75,10 @@ func (c *recoverCommand) run() error {
 		return err
 	}
 	ctx := context.Background() // an interrupted recovery needs no cleanup
-	preview, err := c.withProgress("Checking", func() (*recovery.Report, error) { return c.job.Preview(ctx, c.selection) })
+	check := func() (*recovery.Report, error) {
+		return c.withProgress("Checking", func() (*recovery.Report, error) { return c.job.Preview(ctx, c.selection) })
+	}
+	preview, err := check()
 	if err != nil {
 		return err
 	}
@@ -84,7 +87,7 @@ func (c *recoverCommand) run() error {
 		fmt.Fprintln(c.Out, "Nothing was changed.")
 		return failureOf(preview)
 	}
-	err = c.confirm(preview.Effects(c.job.WithoutUnverifiedKeys, c.job.FillsExisting))
+	preview, err = c.confirm(preview, check)
 	if err != nil {
 		return err
 	}
@@ -129,18 +132,50 @@ func (c *recoverCommand) withProgress(activity string, pass func() (*recovery.Re
 	return pass()
 }
 
-// confirm asks once for all requests, because each of them knows only its own devices.
-func (c *recoverCommand) confirm(effects []platform.Effect) error {
-	open := slices.DeleteFunc(effects, func(e platform.Effect) bool { return slices.Contains(c.api.confirmed, e.Code) })
-	if len(open) == 0 {
-		return nil
+// confirm asks once for all requests, because each of them knows only its own devices. The user may take long to answer, so it
+// then repeats the preview with check, and asks again if the recovery would do more. It returns the last preview.
+func (c *recoverCommand) confirm(preview *recovery.Report, check func() (*recovery.Report, error)) (*recovery.Report, error) {
+	var accepted []platform.Effect
+	for {
+		effects := preview.Effects(c.job.WithoutUnverifiedKeys, c.job.FillsExisting)
+		open := slices.DeleteFunc(effects, func(e platform.Effect) bool { return slices.Contains(c.api.confirmed, e.Code) })
+		if len(open) == 0 {
+			return preview, nil
+		}
+		if isWithin(open, accepted) {
+			c.api.confirmed = append(c.api.confirmed, platform.ConfirmationOf(accepted))
+			return preview, nil
+		}
+		plan := &platform.Plan{Effects: open}
+		if accepted != nil {
+			_ = c.say("The recovery would now do more than you have accepted, so nothing has been done.")
+		}
+		if c.api.askUser == nil || !c.api.askUser(plan) {
+			return nil, errUnconfirmed(plan)
+		}
+		accepted = open
+		var err error
+		preview, err = check()
+		if err != nil {
+			return nil, err
+		}
 	}
-	plan := &platform.Plan{Effects: open}
-	if c.api.askUser == nil || !c.api.askUser(plan) {
-		return errUnconfirmed(plan)
+}
+
+// isWithin reports whether the effects have no other codes than the accepted ones, and concern no more devices.
+func isWithin(effects, accepted []platform.Effect) bool {
+	room := map[string]int64{}
+	for _, e := range accepted {
+		room[e.Code] += e.Counts["devices"]
 	}
-	c.api.confirmed = append(c.api.confirmed, platform.ConfirmationOf(open))
-	return nil
+	for _, e := range effects {
+		left, isAccepted := room[e.Code]
+		if !isAccepted || e.Counts["devices"] > left {
+			return false
+		}
+		room[e.Code] = left - e.Counts["devices"]
+	}
+	return true
 }
 
 // printCounts prints a line for each count that is not zero.

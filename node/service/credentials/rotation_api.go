@@ -106,7 +106,7 @@ func (o *RotationOutcome) Add(other RotationOutcome) {
 type RotationService interface {
 	KeyStatus(context.Context, RotationSelection) (RotationStatus, error)
 	PlanRotation(context.Context, Rotation) (api.Plan, ApplyToKeys, error)
-	RetireKeys(context.Context, Retirement, api.Consent) (RotationOutcome, error)
+	PlanRetirement(context.Context, Retirement) (api.Plan, ApplyToKeys, error)
 	PlanPermit(context.Context, Permit) (api.Plan, ApplyToKeys, error)
 }
 

@@ -47,11 +47,11 @@ var changeKeys = owner.New("changeKeys", owner.Again, (*Service).changeKeys)
 
 // PlanRotation implements credentials.RotationService.
 func (s *Service) PlanRotation(ctx context.Context, r credentials.Rotation) (api.Plan, credentials.ApplyToKeys, error) {
-	found, err := s.findKeys(ctx, r.RotationSelection, Query{After: r.After, Limit: credentials.RotationPageSize})
+	found, plan, err := s.planPage(ctx, r.RotationPage, Query{})
 	if err != nil {
 		return api.Plan{}, nil, err
 	}
-	effects, err := s.rotationEffects(ctx, r, found.Devices)
+	plan.Effects, err = s.rotationEffects(ctx, r, found.Devices)
 	rotate := func(consent api.Consent) (credentials.RotationOutcome, error) {
 		return s.changePageOfKeys(ctx, r.RotationPage, found, keyChangeArgs{
 			BootstrapKey:        r.ChangesBootstrapKey(),
@@ -59,14 +59,31 @@ func (s *Service) PlanRotation(ctx context.Context, r credentials.Rotation) (api
 			OpensPlainBootstrap: consent.Covers(keyring.PlainEffectCode),
 		}, consent)
 	}
-	return api.Plan{Targets: targetsOf(found.Devices), Effects: effects}, rotate, err
+	return plan, rotate, err
 }
 
-func targetsOf(devices []Holder) (targets []platform.Target) {
-	for _, d := range devices {
-		targets = append(targets, api.DeviceTarget(d.ID, d.Endpoint))
+// planPage finds the devices of a page, which are the targets of its plan. Only the first page asks for consent, so its plan
+// also counts the devices of the later pages.
+func (s *Service) planPage(ctx context.Context, page credentials.RotationPage, q Query) (found Result, plan api.Plan, err error) {
+	q.After = page.After
+	q.Limit = credentials.RotationPageSize
+	found, err = s.findKeys(ctx, page.RotationSelection, q)
+	if err != nil {
+		return found, plan, err
 	}
-	return targets
+	for _, d := range found.Devices {
+		plan.Targets = append(plan.Targets, api.DeviceTarget(d.ID, d.Endpoint))
+	}
+	if page.After != 0 || len(found.Devices) < q.Limit {
+		return found, plan, nil
+	}
+	q.Limit = 0
+	all, err := s.findKeys(ctx, page.RotationSelection, q)
+	plan.Selected = &all.Status.Devices
+	if q.IsForPlain {
+		plan.Selected = &all.Status.PlainBootstrap
+	}
+	return found, plan, err
 }
 
 var noBackupEffect = platform.Effect{
@@ -109,14 +126,14 @@ func (s *Service) hasAnyBootstrapKey(devices []Holder) (bool, error) {
 	return false, nil
 }
 
-// RetireKeys implements credentials.RotationService.
-func (s *Service) RetireKeys(ctx context.Context, r credentials.Retirement, consent api.Consent) (credentials.RotationOutcome, error) {
-	found, err := s.findKeys(ctx, r.RotationSelection, Query{Terms: "key:old", After: r.After, Limit: credentials.RotationPageSize})
-	if err != nil {
-		return credentials.RotationOutcome{}, err
+// PlanRetirement implements credentials.RotationService.
+func (s *Service) PlanRetirement(ctx context.Context, r credentials.Retirement) (api.Plan, credentials.ApplyToKeys, error) {
+	found, plan, err := s.planPage(ctx, r.RotationPage, Query{Terms: "key:old"})
+	retire := func(consent api.Consent) (credentials.RotationOutcome, error) {
+		allowsLockout := r.AllowLockout || consent.Covers(credentials.LockOutCode)
+		return s.changePageOfKeys(ctx, r.RotationPage, found, keyChangeArgs{Retires: true, AllowLockout: allowsLockout}, consent)
 	}
-	allowsLockout := r.AllowLockout || consent.Covers(credentials.LockOutCode)
-	return s.changePageOfKeys(ctx, r.RotationPage, found, keyChangeArgs{Retires: true, AllowLockout: allowsLockout}, consent)
+	return plan, retire, err
 }
 
 func (s *Service) changePageOfKeys(ctx context.Context, p credentials.RotationPage, found Result, change keyChangeArgs,

@@ -19,11 +19,10 @@ func (s *Service) PlanPermit(ctx context.Context, r credentials.Permit) (plan ap
 	if !slices.Contains([]keyring.PlainPermission{keyring.PlainOnce, keyring.PlainAlways, keyring.PlainUnused, keyring.PlainNone}, r.Allow) {
 		return plan, nil, api.Refuse(api.ErrUnprocessable, "allow: must be once, always, unused or none.")
 	}
-	found, err := s.findKeys(ctx, r.RotationSelection, Query{After: r.After, Limit: credentials.RotationPageSize, IsForPlain: true})
+	found, plan, err := s.planPage(ctx, r.RotationPage, Query{IsForPlain: true})
 	if err != nil {
 		return plan, nil, err
 	}
-	plan.Targets = targetsOf(found.Devices)
 	unchanged := credentials.RotationOutcome{RotationSelection: r.RotationSelection}
 	opens := r.Allow != keyring.PlainNone
 	// A device whose bootstrap is still open needs no permission for one bootstrap, so nothing is stored for it.

@@ -53,7 +53,7 @@ type Request struct {
 	FillsExisting         bool `json:"existing,omitempty"` // history follows also for the devices that exist
 
 	IsOtherTenant bool        `json:"-"` // the route derives it from TenantCreated; see Result
-	Consent       api.Consent `json:"-"` // the route takes it from the header
+	Consent       api.Consent `json:"-"` // the route takes it from the router
 }
 
 // Device is a device from a backup. It has Records if it is an LwM2M device, and otherwise Object.

@@ -57,9 +57,19 @@ type recoverer struct {
 	rejoining map[ids.Object]string // the names of the objects in request.Members that must join their group
 }
 
-// Recover brings devices back from a backup, with their groups, relations and external IDs. They stay unfinished until
-// FinishRecovery is called, and repeating the call completes only such devices. The request needs consent to its effects.
+// Recover is PlanRecovery for a caller in the same process. The request needs consent to its effects.
 func (s *Service) Recover(ctx context.Context, request *Request) (Result, error) {
+	plan, apply, err := s.PlanRecovery(ctx, request)
+	err = cmp.Or(err, request.Consent.Require(plan.Effects...))
+	if err != nil {
+		return Result{}, err
+	}
+	return apply(request.Consent)
+}
+
+// PlanRecovery plans to bring devices back from a backup, with their groups, relations and external IDs. They stay unfinished
+// until their history has been recovered, and a repeated request completes only such devices. A dry run has an empty plan.
+func (s *Service) PlanRecovery(ctx context.Context, request *Request) (api.Plan, func(api.Consent) (Result, error), error) {
 	r := &recoverer{Service: s, request: request, byID: map[ids.Object]*returningDevice{}}
 	r.result.IsOtherTenant = request.IsOtherTenant
 	err := r.decode()
@@ -70,21 +80,38 @@ func (s *Service) Recover(ctx context.Context, request *Request) (Result, error)
 		r.result.Partners, err = s.findPartners(ctx, request.FindPartners)
 	}
 	if err != nil || request.DryRun {
-		return r.result, err
+		return api.Plan{}, func(api.Consent) (Result, error) { return r.result, nil }, err
 	}
 	var summary Summary
 	summary.Include(&r.result)
-	err = request.Consent.Require(summary.Effects(request.WithoutUnverifiedKeys, request.FillsExisting)...)
-	if err == nil {
-		err = r.inheritPasts(ctx)
+	plan := api.Plan{Targets: r.targets(), Effects: summary.Effects(request.WithoutUnverifiedKeys, request.FillsExisting)}
+	return plan, func(consent api.Consent) (Result, error) {
+		request.Consent = consent
+		err := r.inheritPasts(ctx)
+		if err == nil {
+			err = r.createDevices(ctx)
+		}
+		if err == nil {
+			err = r.connectDevices(ctx)
+		}
+		return r.result, err
+	}, nil
+}
+
+// targets returns the devices and groups that the request creates, completes or fills, and the members that rejoin a group.
+func (r *recoverer) targets() (targets []platform.Target) {
+	for _, o := range r.result.Devices {
+		if o.Status.IsRecovered() || o.Status == Exists && r.request.FillsExisting {
+			targets = append(targets, api.DeviceTarget(o.ID, o.Name))
+		}
 	}
-	if err == nil {
-		err = r.createDevices(ctx)
+	for _, g := range r.result.Groups {
+		targets = append(targets, platform.Target{Kind: "group", ID: g.ID.String(), Name: g.Name})
 	}
-	if err == nil {
-		err = r.connectDevices(ctx)
+	for _, id := range slices.Sorted(maps.Keys(r.rejoining)) {
+		targets = append(targets, platform.Target{Kind: "member", ID: id.String(), Name: r.rejoining[id]})
 	}
-	return r.result, err
+	return targets
 }
 
 var errForeignBackup = api.Refuse(api.ErrUnprocessable, "The devices are from a backup of another cluster or tenant. "+

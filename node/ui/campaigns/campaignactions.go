@@ -244,10 +244,10 @@ func confirmCampaignStart(v *web.Visit) (web.View, error) {
 	}
 	var preview rollout.Preview
 	if web.StreamOf(v.Request) == nil {
-		if err := v.Do(http.MethodPost, rollout.Path+"/preview?draft="+strconv.FormatInt(c.ID, 10), planToPreview(c),
-			&preview); err != nil {
-			return web.View{}, err
-		}
+		preview, err = previewDraft(v, c)
+	}
+	if err != nil {
+		return web.View{}, err
 	}
 	inputs := append(web.ConfirmInputs(preview.Fit, planWarning(&c.Plan)),
 		web.HiddenInput("previewed", digestOfDraft(c)))
@@ -255,6 +255,23 @@ func confirmCampaignStart(v *web.Visit) (web.View, error) {
 	p.Preview = newCampaignPreview(&preview, v.Clock)
 	p.Form = web.NewChangeForm(v, "start", "Start", "main", inputs...)
 	return web.View{Template: "campaign-step", Title: p.Heading, Section: "campaigns", Data: p}, nil
+}
+
+func previewDraft(v *web.Visit, c *rollout.Campaign) (preview rollout.Preview, err error) {
+	err = v.Do(http.MethodPost, rollout.Path+"/preview?draft="+strconv.FormatInt(c.ID, 10), planToPreview(c), &preview)
+	return preview, err
+}
+
+// checkDraftSize returns an error if a draft has outgrown the number of devices that its preview has shown.
+func checkDraftSize(v *web.Visit, c *rollout.Campaign) error {
+	if c.State != rollout.Draft {
+		return nil
+	}
+	preview, err := previewDraft(v, c)
+	if err != nil {
+		return err
+	}
+	return web.CheckShownCount(v, preview.Fit)
 }
 
 // planToPreview returns the plan of a draft in a form that the API can preview. The API would reject a
@@ -303,6 +320,9 @@ var startDraft = web.ChangeAction(func(v *web.Visit) (web.APIChange, error) {
 	}
 	if err == nil {
 		err = web.CheckTypedCount(v, planWarning(&c.Plan))
+	}
+	if err == nil {
+		err = checkDraftSize(v, c)
 	}
 	return web.APIChange{Method: http.MethodPost, Path: campaignPath(v) + "/start", Next: campaignPageAddress(v)}, err
 })

@@ -81,6 +81,13 @@ func startNewCampaign(v *web.Visit) (string, error) {
 	if err := web.CheckTypedCount(v, planWarning(&plan)); err != nil {
 		return "", err
 	}
+	var preview rollout.Preview
+	if err := v.Do(http.MethodPost, rollout.Path+"/preview", body, &preview); err != nil {
+		return "", err
+	}
+	if err := web.CheckShownCount(v, preview.Fit); err != nil {
+		return "", err
+	}
 	address, err := saveCampaign(v)
 	if err != nil {
 		return "", err

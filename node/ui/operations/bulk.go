@@ -241,7 +241,7 @@ func retryBulk(v *web.Visit) (c web.APIChange, err error) {
 	}
 	retry := &platform.BulkRequestJSON{FailedParent: earlier.ID}
 	c = web.APIChange{Method: http.MethodPost, Path: platform.BulkOperationsPath, Body: retry, OnAnswer: createdBulkAddress}
-	expiresAt, err := operationview.TypedExpiry(v, v.Clock.Now)
+	expiresAt, err := operationview.TypedExpiry(v, web.SubmissionTime(v))
 	if err != nil || expiresAt.IsZero() {
 		return c, err
 	}

@@ -155,7 +155,7 @@ func startBulk(v *web.Visit) (c web.APIChange, err error) {
 		}
 		bulk.Ramp = &seconds
 	}
-	start := submissionTime(v)
+	start := web.SubmissionTime(v)
 	if typed := v.FormText("start"); typed != "" {
 		start, _ = web.ParseFormTime(typed, web.ZoneOf(v.Clock)) // an invalid time is zero, and thus in the past
 		if start.Before(v.Clock.Now.Add(-5 * time.Minute)) {
@@ -180,19 +180,14 @@ func startBulk(v *web.Visit) (c web.APIChange, err error) {
 				words.Number(shown))
 		}
 	}
-	return c, web.CheckTypedCount(v, "")
-}
-
-// submissionTime returns when the form was first submitted. A confirmation posts all fields again, and must lead to the very
-// request whose plan it accepts.
-func submissionTime(v *web.Visit) time.Time {
-	const field = "submitted"
-	first, err := time.Parse(time.RFC3339Nano, v.PostForm.Get(field))
-	if err != nil {
-		first = v.Clock.Now
-		v.PostForm.Set(field, first.Format(time.RFC3339Nano))
+	if err := web.CheckTypedCount(v, ""); err != nil || bulk.Filter == "" {
+		return c, err
 	}
-	return first.In(v.Clock.Now.Location())
+	var now deviceview.Selection
+	if err := now.Read(v, deviceview.MaxNamed); err != nil {
+		return c, err
+	}
+	return c, web.CheckShownCount(v, now.Count)
 }
 
 // bulkPrototype returns the operation that each device gets: the chosen firmware update, or the

@@ -332,6 +332,13 @@ func cancelAllOperations(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", web.InvalidInput("The form is incomplete. Reload the page, and try again.")
 	}
+	o, err := operationCounts(v)
+	if err == nil {
+		err = web.CheckShownCount(v, reason.Count(o.Operations))
+	}
+	if err != nil {
+		return "", err
+	}
 	err = v.Do(http.MethodPost, api.CancelOperationsPath, wanted, &done)
 	if err == nil && done.More {
 		err = web.NewError(http.StatusAccepted, words.Number(done.Count)+

@@ -276,7 +276,7 @@ func setDesiredState(v *web.Visit) (string, error) {
 			"Check the new preview, and confirm again.")
 	}
 	inWaves := v.FormText("do") == "waves"
-	if err := web.CheckTypedCount(v, ""); err != nil && !inWaves {
+	if err := cmp.Or(web.CheckShownCount(v, f.Selection.Count), web.CheckTypedCount(v, "")); err != nil && !inWaves {
 		return "", err
 	}
 	if !p.stored {

@@ -200,6 +200,9 @@ func rotateKeys(v *web.Visit) (string, error) {
 	if len(p.selections) == 0 {
 		return "", web.InvalidInput(noSuchKey)
 	}
+	if err := web.CheckShownCount(v, p.Status.Devices); err != nil {
+		return "", err
+	}
 	c := p.client(v)
 	outcome, err := c.Rotate(v.Context(), requestedRotation(v))
 	if err != nil {
@@ -249,6 +252,9 @@ func retireKeys(v *web.Visit) (string, error) {
 	accepted, _ := strconv.ParseInt(v.PostFormValue("digest"), 10, 64) // without it, no lockout is accepted
 	if p.Status.Harms() > accepted {
 		return "", &web.Error{Status: http.StatusConflict, Message: "No key was ended, because more devices would be locked out than the page said."}
+	}
+	if err := web.CheckShownCount(v, p.Status.Old); err != nil {
+		return "", err
 	}
 	outcome, err := p.client(v).Retire(v.Context(), accepted > 0)
 	v.Warnings = rejectionsOf(outcome)

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"time"
 
 	"dormouse/codec/platform"
 )
@@ -53,6 +54,18 @@ func (c *APIChange) RequireSummaryShown(v *Visit) error {
 		return err
 	}
 	return &Error{Status: http.StatusConflict, Message: plan.Summary, Body: string(platform.Encode(platform.Fault{Plan: plan}))}
+}
+
+// SubmissionTime returns when the form was first submitted. A form must use it in place of the current time, because a
+// confirmation posts all fields again, and must lead to the very request whose plan it accepts.
+func SubmissionTime(v *Visit) time.Time {
+	const field = "submitted"
+	first, err := time.Parse(time.RFC3339Nano, v.PostForm.Get(field))
+	if err != nil {
+		first = v.Clock.Now
+		v.PostForm.Set(field, first.Format(time.RFC3339Nano))
+	}
+	return first.In(v.Clock.Now.Location())
 }
 
 // ShownPlan is the data of the template "plan", which shows a plan inside a form. Submitting that form accepts the plan.

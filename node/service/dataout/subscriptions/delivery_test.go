@@ -384,3 +384,14 @@ func TestStateIsNotFailingWhenNothingWaits(t *testing.T) {
 		}
 	})
 }
+
+func TestANarrowerFilterAppliesToTheBacklog(t *testing.T) {
+	scenario(t, feed.Retention{}, func(w *world) {
+		w.add("a")
+		w.update("a", change{Paused: new(true)})
+		w.wait(time.Second)
+		w.alarms(0, "wanted unwanted")
+		w.update("a", change{Filter: new("endpoint eq 'wanted'"), Paused: new(false)})
+		w.want(time.Second, "a", "wanted")
+	})
+}

@@ -50,6 +50,7 @@ const DiscardMessages = "discard-messages"
 // planDiscarding returns the plan of a request that discards n. In the message, %s stands for their description.
 func (d *definition) planDiscarding(n unsent, message string) api.Plan {
 	plan := api.Plan{Targets: []platform.Target{{Kind: "subscription", ID: strconv.FormatUint(d.Record.ID, 10), Name: d.Name}}}
+	plan.Versions = map[string]string{"subscription/" + d.Name: strconv.FormatUint(d.Revision, 10)}
 	var lost []string
 	switch {
 	case n.Changes > 0 && n.Incomplete:
