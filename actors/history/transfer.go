@@ -38,6 +38,11 @@ func (t *Transfer) append(dst []byte) []byte {
 	return wire.AppendText(dst, t.Retention)
 }
 
+// PutTransfer notes that the device's data has not completely left this place yet.
+func (p *Place) PutTransfer(t Transfer, b *wire.Batch) {
+	b.Put(wire.ClassMeta, p.transferKey(), t.append(nil))
+}
+
 // Transfers returns the shard's unfinished moves of device history between tenants.
 func Transfers(s wire.Reader, shard ids.Shard) ([]Transfer, error) {
 	return scanTransfers(s, shard, []byte(transferPrefix))
@@ -134,7 +139,7 @@ func (r *Recorder) StartTransfer(t Transfer, sieve Sieve, b *wire.Batch) (done b
 			return false, fmt.Errorf("history: cannot transfer the data of device %s to its new tenant: %w", t.Device, err)
 		}
 		if !done {
-			b.Put(wire.ClassMeta, from.transferKey(), t.append(nil))
+			from.PutTransfer(t, b)
 			return false, nil
 		}
 	}

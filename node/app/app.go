@@ -95,6 +95,8 @@ type Options struct {
 
 	// Records says what each life cycle does with each kind of record. The zero value is the table of the product.
 	Records records.Table
+	// Stalled names services whose background work does not run, so that a test can see the records that it would clear away.
+	Stalled []string
 
 	// PasswordCost is that of the hash of a new password, for tests; zero is the default.
 	PasswordCost access.Cost
@@ -227,6 +229,7 @@ type App struct {
 
 	apiListener  net.Listener // see Options
 	holdsDevices bool         // likewise
+	stalled      []string     // likewise
 
 	announce func(user, password string)
 	governs  chan struct{} // this node leads the system group since just now
@@ -265,7 +268,7 @@ func New(c config.Config, o Options) (a *App, err error) {
 		records:  o.Records,
 		again:    reloading{read: o.Settings, inForce: c},
 		announce: o.Announce, governs: make(chan struct{}, 1), hasAdmin: make(chan struct{}),
-		starts: o.Context, refused: refusals.New(o.Logger), apiListener: o.APIListener, holdsDevices: o.HoldsDevices,
+		starts: o.Context, refused: refusals.New(o.Logger), apiListener: o.APIListener, holdsDevices: o.HoldsDevices, stalled: o.Stalled,
 		failed: make(chan error, 1), leading: make(chan error, ids.MaxShards), cancel: func() {},
 	}
 	a.logger = a.vitals.Watch(o.Logger)
@@ -388,7 +391,7 @@ func (a *App) openFleet(Options) error {
 	a.revisions = &profiles.Revisions{Group: a.access.System(), Env: a.env}
 	a.tenantRecords = services.NewTenantRecords(a.door)
 	all := a.listServices()
-	if err := a.checkRecords(all); err != nil {
+	if err := errors.Join(a.checkRecords(all), all.Stall(a.stalled)); err != nil {
 		return err
 	}
 	a.services = all.DrivenBy(a.records)

@@ -41,3 +41,12 @@ func (a *App) clearTenantName(ctx context.Context, id string) error {
 func (a *App) removeDecoding(ctx context.Context, tenant string) error {
 	return a.decoders.In(tenant).DropAll(ctx, a.allShards())
 }
+
+// removeChangeLog deletes a tenant's change log with its readers. It ends the subscriptions first, because they would create
+// their readers again.
+func (a *App) removeChangeLog(ctx context.Context, tenant string) error {
+	if err := a.subscriptions.RemoveTenant(ctx, tenant); err != nil {
+		return err
+	}
+	return a.changes.RemoveTenant(ctx, tenant)
+}

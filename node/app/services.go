@@ -99,7 +99,7 @@ func (a *App) listServices() serviceList {
 		a.newNotifications(hub),
 		{
 			Name: "log of changes", Methods: a.changes, Run: a.changes.Run,
-			RemoveTenant: a.changes.RemoveTenant, ForgetTenant: a.changes.ForgetTenant,
+			RemoveTenant: a.removeChangeLog, ForgetTenant: a.changes.ForgetTenant,
 		},
 		{Name: "logins", Methods: a.access, Run: a.access.Keep, Routes: admin.LoginRoutes(a.access)},
 		{Name: "preferences of users", Methods: a.preferences, Routes: admin.PreferenceRoutes(a.preferences)},

@@ -36,10 +36,7 @@ func (a *App) openSubscriptions() error {
 // and subscriptions must go before their read positions in that log.
 func (a *App) subscriptionsEntry() serviceEntry {
 	s := a.subscriptions
-	return serviceEntry{
-		Name: "subscriptions", Methods: s, Run: s.Run, Routes: admin.SubscriptionRoutes(s),
-		RemoveTenant: s.RemoveTenant, ForgetTenant: s.ForgetTenant,
-	}
+	return serviceEntry{Name: "subscriptions", Methods: s, Run: s.Run, Routes: admin.SubscriptionRoutes(s), ForgetTenant: s.ForgetTenant}
 }
 
 // connectorAlarms raises and updates alarms that concern a whole tenant rather than one device. Their

@@ -80,7 +80,10 @@ var deviceRows = []Row{
 	},
 	{
 		Name: "signposts of addresses", Class: wire.ClassAddress, Key: Other,
-		On:    ofHint.except(On{Restore: drop}), // other devices may have taken the addresses since the backup
+		On: ofHint.except(On{
+			Delete: expire.by("sessions"), Takeover: expire.by("sessions"), // that of the device's last address goes at once
+			Restore: drop, // other devices may have taken the addresses since the backup
+		}),
 		Quota: Uncounted, Label: labelRouting, Bound: bySignposts,
 	},
 	{
@@ -89,10 +92,7 @@ var deviceRows = []Row{
 	},
 	{
 		Name: "signposts of Connection IDs", Class: wire.ClassCID, Key: Other,
-		On: ofSessionSignpost.except(On{
-			Move:    custom.in(inShell),  // those of ended sessions go
-			Restore: custom.in(inBackup), // they are built again from the sessions that remain
-		}),
+		On:    ofSessionSignpost.except(On{Restore: custom.in(inBackup)}), // they are built again from the sessions that remain
 		Quota: Uncounted, Label: labelRouting, Bound: bySignposts,
 	},
 	{
@@ -154,7 +154,7 @@ var ofSession = ofDevice.except(On{
 	Delete: drop.by("sessions"), Release: drop.by("keys"), Takeover: drop.by("sessions"), Replace: drop.in(inEndpoint),
 })
 
-// ofSessionSignpost is for the routing entries of a DTLS session.
-var ofSessionSignpost = ofHint.except(On{Release: drop.in(inShell), Replace: drop.in(inShell)})
+// ofSessionSignpost is for the routing entries of a DTLS session. A move deletes those of the sessions that it ends.
+var ofSessionSignpost = ofHint.except(On{Release: drop.in(inShell), Move: custom.in(inShell), Replace: drop.in(inShell)})
 
 var bySignposts = Bound{AsIndex, "the addresses and sessions of devices; a weekly sweep removes other entries"}

@@ -47,7 +47,8 @@ var historyRows = []Row{
 	{
 		Name: "transfers of history", Class: wire.ClassMeta, Kind: "transfer ", Key: Other,
 		On: ofNobody.except(On{ // each of these finishes an interrupted move first
-			Delete: drop.by(historyHook), Release: drop.by(historyHook), Move: custom.by(historyHook), RemoveTenant: drop.by(historyHook),
+			Delete: drop.by(historyHook), Release: drop.by(historyHook), Move: custom.by(historyHook), Erase: drop.in(inErasure),
+			RemoveTenant: drop.by(historyHook),
 		}),
 		Quota: Uncounted, Label: Bookkeeping, Bound: Bound{PerObject, "one record per device whose move is unfinished"},
 	},

@@ -56,16 +56,15 @@ var tenantRows = []Row{
 		Quota: Uncounted, Label: Label{Text: "the audit log"}, Bound: Bound{ByAge, "400 days, and 100 000 entries per tenant"},
 	},
 	{
-		// Each kind of definition is declared by a system.Kind. The subscriptions of a removed tenant end before its other
-		// definitions, because they would create their readers again.
+		// Each kind of definition is declared by a system.Kind.
 		Name: "definitions", Class: wire.ClassDefinition, Key: TenantFirst, InSystem: true,
-		On:    ofLogin.except(On{Restore: custom.by("definitions"), RemoveTenant: drop.in(inLogin).by("subscriptions")}),
+		On:    ofLogin.except(On{Restore: custom.by("definitions")}),
 		Quota: Definitions, Label: Label{Text: "device types, rules, trusted certificates, revocations and other settings", ControlsAccess: true},
 		Bound: Bound{ByLimit, "the limit of each kind of definition per tenant; a removed tenant leaves one record"},
 	},
 	{
 		Name: "reminders", Class: wire.ClassMeta, Kind: "reminder ", Key: TenantFirst, InSystem: true,
-		On:    ofNobody.except(On{RemoveTenant: expire}),
+		On:    ofNobody, // only the management tenant has them
 		Quota: Uncounted, Label: Bookkeeping, Bound: Bound{ByAge, "deleted once they are handled"},
 	},
 }

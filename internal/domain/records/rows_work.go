@@ -58,9 +58,10 @@ var workRows = []Row{
 	bulkRow("participants of campaigns", wire.BulkParticipant, BulkJobs, takenOut),
 	bulkRow("participants by state", wire.BulkByState, BulkJobs, takenOut),
 	bulkRow("totals of campaigns", wire.BulkTally, Uncounted, takenOut),
-	// A device that leaves its tenant reports that to the campaigns that have selected it.
+	// A device that leaves its tenant reports that to the campaigns that have enrolled it, and the hook tells those that have
+	// only selected it. After a takeover, the latter find it missing when its wave begins.
 	bulkRow("reports to campaigns", wire.BulkReport, Uncounted, On{
-		Delete: custom.by("bulk operations"), Release: custom.by("bulk operations"), Takeover: custom.in(inEndpoint), Move: custom.by("bulk operations"),
+		Delete: custom.by("bulk operations"), Takeover: custom.in(inEndpoint), Move: custom.by("bulk operations"),
 	}),
 	{
 		Name: "progress of schedules", Class: wire.ClassBulk, Kind: string(wire.BulkSchedule), Key: TenantFirst,
@@ -125,10 +126,7 @@ var (
 	})
 
 	// takenOut is for the records of a campaign, which notes that a device no longer takes part.
-	takenOut = On{
-		Delete: custom.in(inCampaigns), Release: custom.in(inCampaigns), Takeover: custom.in(inCampaigns), Move: custom.in(inCampaigns),
-		Replace: custom.in(inCampaigns),
-	}
+	takenOut = On{Delete: custom.in(inCampaigns), Takeover: custom.in(inCampaigns), Move: custom.in(inCampaigns), Replace: custom.in(inCampaigns)}
 
 	byImports = Bound{ByLimit, "a tenant's limited queue of unfinished jobs, and its newest 50 finished jobs"}
 )

@@ -108,6 +108,18 @@ func (l List[R]) Routes() (all []R) {
 	return all
 }
 
+// Stall takes the background work away from the named services.
+func (l List[R]) Stall(names []string) error {
+	for _, name := range names {
+		i := slices.IndexFunc(l, func(s Service[R]) bool { return s.Name == name && s.Run != nil })
+		if i < 0 {
+			return fmt.Errorf("there is no service %q with background work", name)
+		}
+		l[i].Run = nil
+	}
+	return nil
+}
+
 // Hooks returns the hooks that the services provide.
 func (l List[R]) Hooks() (all []records.Hook) {
 	for i := range l {

@@ -16,6 +16,17 @@ func isRewritten(c change) error {
 	return errors.Join(losesNone(c), changesSome(c))
 }
 
+// allOf combines assertions.
+func allOf(assertions ...assertion) assertion {
+	return func(c change) error {
+		var faults []error
+		for _, assert := range assertions {
+			faults = append(faults, assert(c))
+		}
+		return errors.Join(faults...)
+	}
+}
+
 // mayChange is for the part of a split about which the expectation says nothing.
 func mayChange(change) error { return nil }
 
@@ -125,12 +136,14 @@ func having(text string) func(change, record) bool {
 	return func(_ change, r record) bool { return strings.Contains(r.text(), text) }
 }
 
-// ofDevice selects the records whose keys name the subject's device with a role.
-func ofDevice(role string) func(change, record) bool {
-	return func(c change, r record) bool { return strings.Contains(r.key, c.Subject.device(role).key()) }
+// ofDevice selects the records whose keys name the subject's device with one of the roles.
+func ofDevice(roles ...string) func(change, record) bool {
+	return func(c change, r record) bool {
+		return slices.ContainsFunc(roles, func(role string) bool { return strings.Contains(r.key, c.Subject.device(role).key()) })
+	}
 }
 
-// inRow applies an assertion to all records of another row, in which a transient record leaves its result.
+// inRow applies an assertion to all records of a row, including those of bystanders.
 func inRow(name string, assert assertion) assertion {
 	return func(c change) error { return assert(change{c.outcome, c.idle.ofRow(name), c.after.ofRow(name)}) }
 }

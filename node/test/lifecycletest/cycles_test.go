@@ -26,6 +26,8 @@ type lifeCycle struct {
 	perform func(*simulation)
 	// offline takes the place of perform in a life cycle that needs no running node.
 	offline func(t *testing.T, w *world, table records.Table, from state) state
+	// stalls names services that must not run either, because they would hide an omission or clear the records away too early.
+	stalls []string
 	// concerns returns the function that tells the life cycle's records from those of bystanders.
 	concerns func(*world) func(record) bool
 	// checkLeaks, if it is set, runs on the outcome.
@@ -33,15 +35,17 @@ type lifeCycle struct {
 }
 
 var lifeCycles = map[records.LifeCycle]lifeCycle{
-	records.Delete:       {perform: deleteSubject, concerns: subjectsObjects},
-	records.Release:      {perform: releaseSubject, concerns: subjectsDevices},
-	records.Takeover:     {prepare: releaseSubject, perform: takeOverSubject, concerns: subjectsDevices},
-	records.Move:         {perform: moveSubject, concerns: subjectsDevices, checkLeaks: checkMoveLeaks},
-	records.Replace:      {prepare: addSuccessors, perform: replaceSubject, concerns: subjectAndSuccessors},
-	records.Erase:        {perform: eraseSubject, concerns: subjectsPast, checkLeaks: checkErasureLeaks},
-	records.Recover:      {prepare: deleteSubject, perform: recoverSubject, concerns: subjectsObjects},
-	records.Restore:      {offline: restoreBackup, concerns: everything},
-	records.RemoveTenant: {prepare: emptyHomeTenant, perform: removeHomeTenant, concerns: homeTenantsRecords},
+	records.Delete:   {perform: deleteSubject, concerns: subjectsObjects},
+	records.Release:  {perform: releaseSubject, concerns: subjectsDevices},
+	records.Takeover: {prepare: releaseSubject, perform: takeOverSubject, concerns: subjectsDevices},
+	records.Move:     {perform: moveSubject, stalls: []string{alarmRulesService}, concerns: subjectsDevices, checkLeaks: checkMoveLeaks},
+	records.Replace:  {prepare: addSuccessors, perform: replaceSubject, concerns: subjectAndSuccessors},
+	records.Erase:    {perform: eraseSubject, concerns: subjectsPast, checkLeaks: checkErasureLeaks},
+	records.Recover:  {prepare: loseDevices, perform: recoverSubject, concerns: subjectsObjects, checkLeaks: checkRecoveryLeaks},
+	records.Restore:  {offline: restoreBackup, concerns: everything},
+	records.RemoveTenant: {
+		prepare: emptyHomeTenant, perform: removeHomeTenant, stalls: []string{campaignsService, schedulesService}, concerns: homeTenantsRecords,
+	},
 }
 
 func subjectsDevices(w *world) func(record) bool { return w.populated.mentionOf(w.Subject.Devices) }
@@ -121,6 +125,15 @@ func subjectsPast(w *world) func(record) bool {
 	}
 }
 
+// loseDevices deletes the subject's devices. It also lets the other tenant get, erase and delete a device of the neighbour.
+func loseDevices(s *simulation) {
+	deleteSubject(s)
+	d := s.Neighbour.device("wanderer")
+	s.within(homeTenant).post(d.resource("move"), `{"tenant":%q}`, otherTenant)
+	s.as(s.Stranger).post(d.resource(api.ErasureResource), `{"until":%q}`, timeAgo(time.Second))
+	s.as(s.Stranger).delete(d.object())
+}
+
 func recoverSubject(s *simulation) {
 	s.run("devices", "recover", s.backup, "--tenant", homeTenant, "--all", "--confirm", "recover-devices")
 }
@@ -133,7 +146,7 @@ func saveBackup(s *simulation) {
 func restoreBackup(t *testing.T, w *world, table records.Table, from state) state {
 	saved := must[*archive.Backup](t)(archive.Open(w.backup))
 	defer saved.Close()
-	to := state{filepath.Join(t.TempDir(), dataFolder), from.time.Add(time.Hour)}
+	to := state{filepath.Join(t.TempDir(), dataFolder), from.time.Add(time.Hour), from.stalled}
 	o := backup.RestoreOptions{Dir: to.data, Ring: must[*seal.Ring](t)(seal.Parse(sealKey)), Now: to.time, Records: table}
 	must[backup.Restored](t)(backup.Restore(t.Context(), saved, o))
 	return to

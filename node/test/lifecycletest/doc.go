@@ -5,6 +5,9 @@
 // runs on a copy of that data and on a simulated clock, and the test compares the decrypted records before and after it.
 // Finally, it repeats each life cycle once for each row with that row's action disabled, and requires a failure.
 //
+// The background work of some services is stalled, so that the life cycles also meet work that is in progress, and no
+// sweep hides what they have left behind. The sweeps run afterwards, when the test checks that records expire.
+//
 // Every text that a fixture chooses is a marker, such as "secret-subject-firmware". The markers show that a move and an
 // erasure leak nothing, neither in a record nor in a response of the API.
 //

@@ -1,11 +1,15 @@
 package lifecycletest
 
 import (
+	"encoding/binary"
+	"math"
 	"strings"
 
+	bootstrapclient "dormouse/actors/client"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/records"
+	"dormouse/internal/domain/traffic"
 )
 
 // subject makes the markers that the expectations look for.
@@ -46,16 +50,24 @@ var _ = []bool{
 
 	expect("configurations", records.Move, losesNone, loses("files.invalid"), loses(subject.private("path")), retains(subject.label("key"))),
 	expect("configurations", records.Restore, split(ofDevice("bootstrapped"), isRewritten, losesNone)),
-	expect("bootstraps", records.Restore, isKept),
+	expect("bootstraps", records.Restore, isRewritten, split(ofDevice("bootstrapped"), isKept, mayChange), each("having no session", lacksBootstrapSession)),
+	// A handshake that is in progress was verified against the old tenant's CAs, so credentials for certificates get a new serial number.
+	expect("credentials", records.Move, split(isCertified, allOf(isRewritten, keepsMarkers, loses(homeTenant)), isCopied)),
 	expect("credentials", records.Restore, split(ofDevice("rotated"), isRewritten, losesNone), retains(subject.label("key"))),
 	expect("claims of identities", records.Restore, isKept),
 	expectInEach("keys of deleted devices", []records.LifeCycle{records.Delete, records.Release}, isRewritten, addsSome),
 
-	// A session with a pre-shared key continues in the new tenant, and after a restore.
-	expectInEach("secrets of sessions", []records.LifeCycle{records.Move, records.Restore}, isKept),
+	// Each session continues after a restore, but only one with a pre-shared key continues in the new tenant.
+	expect("secrets of sessions", records.Move, split(isCertified, isDropped, isKept)),
+	expect("secrets of sessions", records.Restore, isKept),
 	expect("sessions for downloads", records.Move, isKept),
-	expectInEach("handshakes", []records.LifeCycle{records.Move, records.Restore}, isKept),
-	expectInEach("signposts of Connection IDs", []records.LifeCycle{records.Move, records.Restore}, split(leadsToSession, isKept, mayChange)),
+	expect("handshakes", records.Move, split(isCertified, allOf(isRewritten, each("naming no certificate", lacksProof)), isKept)),
+	expect("handshakes", records.Restore, isKept),
+	expect("signposts of Connection IDs", records.Move, split(leadsTo("certified"), isDropped, split(leadsTo("withcid"), isKept, mayChange))),
+	expect("signposts of Connection IDs", records.Restore, split(leadsTo("withcid"), isKept, mayChange)),
+	expect("signposts of DTLS addresses", records.Move, split(leadsTo("certifiedwithoutcid"), isDropped, split(leadsTo("withoutcid"), isKept, mayChange))),
+	// The fixtures' devices have had only one address each.
+	expectInEach("signposts of addresses", []records.LifeCycle{records.Delete, records.Takeover}, isDropped),
 	expect("keys of deleted devices", records.Recover, losesNone),
 	expect("timers", records.Restore, isKept),
 
@@ -65,7 +77,7 @@ var _ = []bool{
 	expect("diaries of devices", records.Replace, isRewritten),
 
 	expect("states of alarm rules", records.Replace, isDropped),
-	expect("states of alarm rules", records.Erase, isKept), // the fixture's reading is the one that an open alarm shows
+	expect("states of alarm rules", records.Erase, forgetsErasedReadings),
 	expect("kept profiles", records.Replace, split(ofDevice("keeper"), isDropped, addsSome)),
 	expect("kept profiles", records.Erase, isRewritten, retains(subject.label("profile"))),
 
@@ -95,7 +107,29 @@ var _ = []bool{
 	expect("managed objects", records.Recover, split(ofDevice("group"), keepsMarkers, isDropped)),
 }
 
-func leadsToSession(c change, r record) bool { return r.value == c.Subject.device("withcid").key() }
+var isCertified = ofDevice("certified", "certifiedwithoutcid")
+
+// forgetsErasedReadings is for the state of an alarm rule. It keeps only the reading that its open alarm shows.
+var forgetsErasedReadings = allOf(loses(storedNumber(normalTemperature)), retains(storedNumber(criticalTemperature)))
+
+func storedNumber(number float64) string {
+	return string(binary.BigEndian.AppendUint64(nil, math.Float64bits(number)))
+}
+
+func lacksBootstrapSession(r record) bool {
+	_, hasSession, err := bootstrapclient.WithoutSession([]byte(r.stored))
+	return err == nil && !hasSession
+}
+
+func lacksProof(r record) bool {
+	history, err := traffic.ParseHandshakeHistory([]byte(r.stored))
+	return err == nil && len(history.Proof()) == 0
+}
+
+// leadsTo selects the signposts of the subject's device with a role.
+func leadsTo(role string) func(change, record) bool {
+	return func(c change, r record) bool { return r.value == c.Subject.device(role).key() }
+}
 
 func isDirectoryEntry(_ change, r record) bool { return r.key[8] == 'e' }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"dormouse/actors/changelog"
+	"dormouse/actors/history"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/records"
@@ -27,6 +28,8 @@ var _ = []bool{
 	// An update holds its image until the sweep of the row "firmware images".
 	expect("bytes of files", records.Delete, split(having(subject.private("image")), isKept, isDropped)),
 	expect("bytes of files", records.RemoveTenant, split(having("-image"), mayChange, isDropped)),
+	expectExpiry("bytes of files", records.Delete),
+	expectExpiry("bytes of files", records.RemoveTenant),
 	// A recovery uploads the files again, and notes that the open alarms have been updated.
 	expect("bytes of files", records.Recover, retains(subject.data("file"))),
 	expect("files of events", records.Recover, retains(homeTenant)),
@@ -37,8 +40,15 @@ var _ = []bool{
 	// The old tenant keeps its cut-off, so that the erased data cannot return there either.
 	expect("cut-offs", records.Move, isKept, split(ofDevice("erased"), addsSome, addsSome)),
 	expect("cut-offs", records.Erase, isRewritten, addsSome),
-	expect("cut-offs", records.Recover, isCopied),
+	expect("cut-offs", records.Recover, isCopied, inRow("cut-offs", split(isCutoffOfWanderer, addsSome, mayChange))),
+	// The unfinished move ends first, and the fixtures' histories are so short that the new one needs no such record.
+	expect("transfers of history", records.Move, isDropped),
 	expect("changes", records.Erase, loses(subject.data("event"))),
+}
+
+// isCutoffOfWanderer selects the cut-off that a recovered device inherits from the tenant that has erased it.
+func isCutoffOfWanderer(c change, r record) bool {
+	return r.key == string(history.CutoffKey(homeTenant, c.Neighbour.device("wanderer").ID))
 }
 
 func hasSameMeasurements(c change) error {

@@ -25,5 +25,10 @@ var _ = []bool{
 	})),
 	expect("format level", records.Restore, isKept),
 	expect("time of the last backup", records.Restore, each("being a time", func(r record) bool { return len(r.value) > 1 })),
-	expect("time of the restore", records.Restore, addsSome),
+	expect("time of the restore", records.Restore, isRewritten),
+
+	// Nothing returns to these logs from the backup, but they note the recovery itself.
+	expect("audit entries", records.Recover, keepsOldOnes),
+	expect("changes", records.Recover, keepsOldOnes),
+	expect("journal for backups", records.Recover, keepsOldOnes),
 }

@@ -6,15 +6,15 @@ import (
 	"slices"
 	"strings"
 
+	"dormouse/actors/connector"
+	"dormouse/actors/dropped"
 	"dormouse/actors/operations"
+	"dormouse/codec/platform"
 	"dormouse/internal/domain/records"
 )
 
-// leaving lists the life cycles in which a device leaves its tenant, and ending those in which it leaves its campaigns.
-var (
-	leaving = []records.LifeCycle{records.Delete, records.Takeover, records.Move}
-	ending  = []records.LifeCycle{records.Delete, records.Takeover, records.Move, records.Replace}
-)
+// ending lists the life cycles in which a device leaves its campaigns.
+var ending = []records.LifeCycle{records.Delete, records.Takeover, records.Move, records.Replace}
 
 var _ = []bool{
 	// The unfinished operations fail, and a move also redacts all of them.
@@ -27,34 +27,39 @@ var _ = []bool{
 	expect("firmware jobs", records.Restore, changesSome),
 	expect("parts in campaigns", records.Restore, losesNone),
 	expect("bulk operations and campaigns", records.Restore, isRewritten),
-	// The fixtures' imports and calls have finished, and a restore changes only unfinished ones.
-	expect("jobs of connector devices", records.Restore, isKept),
-	expect("files and results of connector jobs", records.Restore, isKept),
-	expect("outcomes of waking", records.Restore, isKept),
+	// The old cluster may have carried out an unfinished import or call after the backup, so both end.
+	expect("jobs of connector devices", records.Restore, split(isWaitingJob, isDropped, allOf(keepsOldOnes, addsSome))),
+	expect("files and results of connector jobs", records.Restore, split(having("-pending"), isDropped, isKept)),
+	expect("requests to wake devices", records.Restore, loses(homeTenant), isDropped),
+	expect("outcomes of waking", records.Restore, losesNone, loses(string(platform.WakeRequested)), gains(string(platform.WakeUnknown))),
 	expect("parts in campaigns", records.Replace, split(isOfSuccessor, addsSome, isDropped)), // it claims the profile
 	expectInEach("bulk operations and campaigns", ending, losesNone),
 	expectInEach("participants of campaigns", ending, isRewritten),
 	expectInEach("participants by state", ending, changesSome),
 	expectInEach("totals of campaigns", ending, isRewritten),
-	// A release takes out only the devices that a campaign has not enrolled yet.
-	expect("bulk operations and campaigns", records.Release, losesNone),
-	expect("participants of campaigns", records.Release, isKept),
-	expect("participants by state", records.Release, isKept),
-	expect("totals of campaigns", records.Release, isKept),
-	expectInEach("reports to campaigns", leaving, allAreTakenOut),
-	expectInEach("notes of dropped work", leaving, inRow("events and cleared alarms", gains("dormouse_WorkDropped"))),
+	// The campaigns count and delete these reports at once.
+	expectInEach("reports to campaigns", []records.LifeCycle{records.Delete, records.Move}, isDropped, inParticipants(areTakenOut)),
+	expect("reports to campaigns", records.Takeover, isDropped, inParticipants(split(ofDevice("unenrolled", "follower"), isKept, areTakenOut))),
+	expect("notes of dropped work", records.Delete, keepsOldOnes, gains(string(dropped.Deleted))),
+	expect("notes of dropped work", records.Takeover, keepsOldOnes, gains(string(dropped.NameTaken))),
+	expect("notes of dropped work", records.Move, keepsOldOnes, gains(string(dropped.Moved))),
+}
+
+func isWaitingJob(_ change, r record) bool {
+	job, err := connector.ParseJob([]byte(r.stored))
+	return err == nil && job.State == connector.Waiting
 }
 
 func isOfSuccessor(c change, r record) bool {
 	return !slices.ContainsFunc(c.Subject.Devices, func(d device) bool { return strings.HasPrefix(r.key, d.key()) })
 }
 
-// allAreTakenOut checks that the campaigns have heard of each device.
-func allAreTakenOut(c change) error {
-	participants := c.after.ofRow("participants of campaigns").where(c.isConcerned)
-	isTakenOut := func(r record) bool { return strings.Contains(r.value, "deleted") || strings.Contains(r.value, "moved") }
-	return each("being taken out", isTakenOut)(change{outcome: c.outcome, to: participants})
+// inParticipants applies an assertion to the records that campaigns have of the life cycle's devices.
+func inParticipants(assert assertion) assertion {
+	return inRow("participants of campaigns", split(func(c change, r record) bool { return c.isConcerned(r) }, assert, mayChange))
 }
+
+var areTakenOut = each("being taken out", func(r record) bool { return strings.Contains(r.value, "deleted") || strings.Contains(r.value, "moved") })
 
 func isRead(c change, r record) bool {
 	return c.idle.ofRow("operations").where(func(o record) bool { return o.key == r.key[8:] }).count("read /3/0/0") > 0

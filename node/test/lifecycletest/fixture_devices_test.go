@@ -1,11 +1,14 @@
 package lifecycletest
 
 import (
+	"crypto/x509"
 	"fmt"
 	"net/http"
 	"net/netip"
 	"strings"
 
+	bootstrapclient "dormouse/actors/client"
+	"dormouse/actors/nodeenv"
 	"dormouse/bench/device/secure"
 	"dormouse/bench/device/secure/securetest"
 	"dormouse/codec/coap"
@@ -13,8 +16,13 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/internal/util/pemfile"
 	"dormouse/node/app/apptest"
 	"dormouse/node/service/credentials"
+	"dormouse/node/service/pki"
+	"dormouse/node/service/pki/pkitest"
+	"dormouse/persistence/seal"
 )
 
 var _ = addFixture(fixture{name: "configuration and inventory", party: func(v *visit) {
@@ -86,6 +94,44 @@ var _ = addFixture(fixture{name: "bootstrap", party: func(v *visit) {
 	v.await(platform.EventsPath+"?source="+d.ID.String(), "instances written")
 }})
 
+var _ = addFixture(fixture{
+	name: "bootstrap in progress",
+	party: func(v *visit) {
+		d := v.nameDevice("bootstrapping")
+		o := secure.Options{Identity: d.Endpoint + "bootstrap", Key: []byte(v.label("bootstrapkey")), NoCID: true}
+		v.post(platform.RegistrationsPath, `{"endpointId":%q,"securityMode":"PSK_GENERATED","lwm2mServerUri":"coaps://%v",`+
+			`"bootstrapSecurityMode":"PSK","bootstrapPskId":%q,"bootstrapPskKey":"%x"}`, d.Endpoint, v.node.CoAPS()[0], o.Identity, o.Key)
+		securetest.Tunnel(v.t, v.node.BootstrapCoAPS()[0], o)
+	},
+	// The session has timed out while the other fixtures have finished. Another device gets it, because no timer ends it
+	// there, and no entry of the Raft log overwrites it when the node starts.
+	plant: func(p *planting) {
+		const class = wire.ClassBootstrap
+		from, to := p.Stranger.device("bootstrapping"), p.Stranger.device("member")
+		stored := p.fresh.byAddress()[address{from.shard(), class, from.key()}].stored
+		sealed := must[[][]byte](p.t)(bootstrapclient.Sealed(class, []byte(stored)))[0]
+		ring := must[*seal.Ring](p.t)(seal.Parse(sealKey))
+		secret := must[[]byte](p.t)(ring.Open(nil, sealed, nodeenv.SealPlace(class, []byte(from.key()))))
+		resealed := ring.Seal(nil, secret, nodeenv.SealPlace(class, []byte(to.key())))
+		p.put(to.shard(), class, to.key(), strings.Replace(stored, string(sealed), string(resealed), 1))
+	},
+})
+
+var _ = addFixture(fixture{name: "certificates", party: func(v *visit) {
+	authority := pkitest.NewCA(v.private("authority"), nil)
+	v.post(pki.Path(v.Tenant), `{"certInPemFormat":%q,"status":%q}`, authority.PEM(), pki.Enabled)
+	server := v.operator().do(http.MethodGet, pki.ServerCertificatesPath+"/lwm2m/files/certificate.der", "")
+	trust := secure.Trust{Anchors: must[[]*x509.Certificate](v.t)(pemfile.Certificates(server)), Pinned: true}
+	for role, lacksCID := range map[string]bool{"certified": false, "certifiedwithoutcid": true} {
+		d := v.nameDevice(role)
+		v.post(platform.RegistrationsPath, `{"endpointId":%q,"securityMode":"X509"}`, d.Endpoint)
+		issued := authority.Issue(d.Endpoint)
+		o := secure.Options{KeyPair: &secure.KeyPair{Chain: [][]byte{issued.Raw}, Key: issued.Key}, Trust: trust, NoCID: lacksCID}
+		connected := v.dial(v.tunnel(o), nil)
+		v.exchange(connected, connected.Registration(d.Endpoint))
+	}
+}})
+
 var _ = addFixture(fixture{name: "diary", party: func(v *visit) {
 	d := v.addDevice("troubled", "")
 	connected := v.connect(d)
@@ -121,12 +167,18 @@ var _ = addFixture(fixture{name: "replacement", party: func(v *visit) {
 	v.put(broken.resource("replacement"), `{"device":%q}`, spare.Endpoint)
 }})
 
-var _ = addFixture(fixture{name: "import of devices", party: func(v *visit) {
-	d := v.nameDevice("imported")
-	file := "endpoint id,securityMode,PATH\n" + d.Endpoint + ",NO_SEC," + v.private("import") + "\n"
-	job := idOf(v.do(http.MethodPost, platform.RegistrationsPath+"/bulk", file, "Content-Type", "text/csv"))
-	v.await(platform.OperationsPath+"/"+job, `"status":"SUCCESSFUL"`)
-}})
+var _ = addFixture(fixture{
+	name:      "import of devices",
+	party:     func(v *visit) { v.await(v.importDevice(v.nameDevice("imported").Endpoint), `"status":"SUCCESSFUL"`) },
+	interrupt: func(v *visit) { v.importDevice(v.private("pending")) },
+})
+
+// importDevice submits a file with one device, and returns the path of the job's operation.
+func (v *visit) importDevice(endpoint string) string {
+	v.t.Helper()
+	file := "endpoint id,securityMode,PATH\n" + endpoint + ",NO_SEC," + v.private("import") + "\n"
+	return platform.OperationsPath + "/" + idOf(v.do(http.MethodPost, platform.RegistrationsPath+"/bulk", file, "Content-Type", "text/csv"))
+}
 
 // The new key waits for the device's next bootstrap.
 var _ = addFixture(fixture{name: "rotation of a key", party: func(v *visit) {

@@ -8,7 +8,6 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
-	"dormouse/node/app/apptest"
 	"dormouse/node/service/alarmrules"
 )
 
@@ -39,7 +38,7 @@ var _ = addFixture(fixture{
 
 // A shard notes deleted readings only once an archive has run.
 var _ = addFixture(fixture{name: "archive", tenant: func(v *visit) {
-	client{t: v.t, api: v.api.As("management/admin", apptest.AdminPassword)}.post(api.ArchiveRunsPath, "")
+	v.operator().post(api.ArchiveRunsPath, "")
 }})
 
 var _ = addFixture(fixture{name: "erasure and retraction", party: func(v *visit) {
@@ -51,13 +50,24 @@ var _ = addFixture(fixture{name: "erasure and retraction", party: func(v *visit)
 	v.delete(platform.MeasurementsPath + "?fromArchive=true&source=" + d.ID.String() + "&dateFrom=" + timeAgo(2*day) + "&dateTo=" + timeAgo(time.Hour))
 }})
 
+// The life cycle Recover needs a device that another tenant erases after the backup.
+var _ = addFixture(fixture{name: "erasure in another tenant", party: func(v *visit) { v.addDevice("wanderer", "") }})
+
+const normalTemperature, criticalTemperature = 7.25, 30.5
+
 var _ = addFixture(fixture{name: "alarm rule", party: func(v *visit) {
 	d := v.addDevice("fridge", "")
 	v.addGroup("kitchen", d)
 	v.post(alarmrules.Path, `{"name":%q,"filter":"group:%s","path":"/3303/*/5700","observe":false,"levels":[{"severity":"CRITICAL","above":15}]}`,
 		v.label("rule"), v.private("kitchen"))
-	v.send(v.connect(d).Client, `[{"n":"/3303/0/5700","v":30}]`)
-	v.await(platform.AlarmsPath+"?source="+d.ID.String(), `"status":"ACTIVE"`)
+	fridge := v.connect(d).Client
+	report := func(temperature float64, status string) {
+		v.send(fridge, `[{"n":"/3303/0/5700","v":%v}]`, temperature)
+		v.await(platform.AlarmsPath+"?status="+status+"&source="+d.ID.String(), `"status":"`+status+`"`)
+	}
+	report(criticalTemperature, "ACTIVE") // the rule is in force from now on
+	report(normalTemperature, "CLEARED")
+	report(criticalTemperature, "ACTIVE")
 }})
 
 var _ = addFixture(fixture{
@@ -77,5 +87,10 @@ var _ = addFixture(fixture{
 		v.send(v.connect(d).Client, `[{"n":"/3303/0/5701","vs":%q},{"n":"/3303/0/5601","v":1}]`, `{"n":7,"note":"`+v.data("payload")+`"}`)
 		v.await(platform.MeasurementsPath+"?source="+d.ID.String(), `"value":7`)
 		v.await(api.DecodersPath+"/"+v.founder().label("service")+"/dead", d.ID.String())
+		if v.Name == v.founder().Name { // the progress of this run belongs to the tenant, and outlasts its devices
+			script := api.DecodersPath + "/" + v.label("script")
+			v.post(script+"/redecode", "{}")
+			v.await(script, `"redecoding":false`)
+		}
 	},
 })

@@ -73,12 +73,31 @@ var _ = addFixture(fixture{name: "desired state and campaign", party: func(v *vi
 	v.connect(keeper)
 	v.await(keeper.resource("desired"), `"state":"same"`)
 
-	first, second := v.addDevice("late", ""), v.addDevice("later", "")
-	campaign := rollout.Path + "/" + v.post(rollout.Path, `{"name":%q,"targets":{"deviceIds":[%q,%q]},"operationPrototype":{"c8y_Command":{"text":%q}}}`,
-		v.private("campaign"), first.ID, second.ID, "write /11/0/6 "+v.secret("campaign"))
+	v.startCampaign("campaign", v.addDevice("enrolled", ""), v.addDevice("unenrolled", ""))
+}})
+
+// startCampaign enrols a sleeping device. The other device waits for a wave that nobody opens.
+func (v *visit) startCampaign(name string, enrolled, other device) {
+	v.t.Helper()
+	const plan = `{"name":%q,"targets":{"deviceIds":[%q,%q]},"operationPrototype":{"c8y_Command":{"text":%q}},` +
+		`"canary":{"devices":0},"waves":[{"filter":"id:%[2]s","gate":"manual"},{"percent":100}]}`
+	campaign := rollout.Path + "/" + v.post(rollout.Path, plan, v.private(name), enrolled.ID, other.ID, "write /11/0/6 "+v.secret("campaign"))
 	v.post(campaign+"/start", "")
 	v.await(campaign+"/devices", `"state":"asleep"`)
-}})
+}
+
+// The deletion leaves a report to the campaign, and a note of the operation that it has dropped.
+var _ = addFixture(fixture{
+	name: "deletion during a campaign",
+	party: func(v *visit) {
+		v.startCampaign("deserted", v.addDevice("deserter", ""), v.addDevice("follower", ""))
+	},
+	interrupt: func(v *visit) {
+		d := v.device("deserter")
+		v.delete(d.object())
+		v.post(platform.RegistrationsPath, `{"endpointId":%q,"securityMode":"NO_SEC"}`, d.Endpoint)
+	},
+})
 
 var _ = addFixture(fixture{name: "firmware updates", party: func(v *visit) {
 	file := must[string](v.t)(v.api.UploadFile([]byte(strings.Repeat(v.private("image"), 200))))
@@ -107,7 +126,13 @@ var _ = addFixture(fixture{
 	},
 	party: func(v *visit) {
 		d := v.addDevice("woken", `,"wakeNumber":"+49170111"`)
-		id := v.post(platform.OperationsPath, `{"deviceId":%q,"c8y_Command":{"text":"read /3/0/0"},"dormouse_Wake":true}`, d.ID)
-		v.await(platform.OperationsPath+"/"+id, `"state":"WOKEN"`)
+		v.await(v.wake(d), `"state":"WOKEN"`)
 	},
+	interrupt: func(v *visit) { v.wake(v.device("woken")) },
 })
+
+// wake queues a command that wakes a device, and returns the path of its operation.
+func (v *visit) wake(d device) string {
+	v.t.Helper()
+	return platform.OperationsPath + "/" + v.post(platform.OperationsPath, `{"deviceId":%q,"c8y_Command":{"text":"read /3/0/0"},"dormouse_Wake":true}`, d.ID)
+}

@@ -53,13 +53,15 @@ var expectations = map[cell]assertion{}
 // expect says what a life cycle makes of a row. It is required for the fate Custom. For any other fate, it replaces the
 // usual assertion, and needs a comment with the reason.
 func expect(row string, cycle records.LifeCycle, assertions ...assertion) bool {
-	expectations[cell{cycle, row}] = func(c change) error {
-		var faults []error
-		for _, assert := range assertions {
-			faults = append(faults, assert(c))
-		}
-		return errors.Join(faults...)
-	}
+	expectations[cell{cycle, row}] = allOf(assertions...)
+	return true
+}
+
+var expiries = map[cell]bool{}
+
+// expectExpiry says that a sweep must delete whatever a life cycle leaves of a row, as if its fate were Expire.
+func expectExpiry(row string, cycle records.LifeCycle) bool {
+	expiries[cell{cycle, row}] = true
 	return true
 }
 
@@ -69,7 +71,7 @@ func (o *outcome) judge() map[string]error {
 	start, idle, after := groupByRow(o.start), groupByRow(o.idle), groupByRow(o.after)
 	for _, row := range storedRows() {
 		c := change{outcome: o, from: idle[row.Name].where(o.isConcerned), to: after[row.Name].where(o.isConcerned)}
-		if o.cycle == records.Recover && row.On[o.cycle].Fate != records.Keep {
+		if o.cycle == records.Recover && row.On[o.cycle].Fate != records.Keep && row.On[o.cycle].Fate != records.Unrelated {
 			c.from = o.populated.ofRow(row.Name).where(o.isConcerned)
 		}
 		bystanders := idle[row.Name].where(func(r record) bool { return !o.isConcerned(r) })
@@ -111,9 +113,6 @@ func assertionOf(row *records.Row, cycle records.LifeCycle) assertion {
 		return func(change) error { return nil } // checkExpiry advances the clock first
 	}
 	return func(change) error {
-		if unreachable[row.Name] != "" {
-			return nil
-		}
 		return fmt.Errorf("the action is Custom, so say what becomes of the records: var _ = expect(%q, records.%v, …)", row.Name, cycle)
 	}
 }
@@ -137,11 +136,13 @@ func checkUntouched(idle, start, after snapshot) error {
 }
 
 func isKept(c change) error {
-	if c.cycle == records.Recover && len(c.to) > len(c.from) && !slices.Contains(logs, c.to[0].row.Name) {
+	if c.cycle == records.Recover && len(c.to) > len(c.from) {
 		return fmt.Errorf("records have returned, such as %v", c.to[0])
 	}
-	return checkUntouched(c.from, c.start, c.to)
+	return keepsOldOnes(c)
 }
+
+func keepsOldOnes(c change) error { return checkUntouched(c.from, c.start, c.to) }
 
 // isDropped checks that no record is left. After a takeover, the new tenant's device has records at the same addresses.
 func isDropped(c change) error {

@@ -180,18 +180,38 @@ func checkMoveLeaks(t *testing.T, o *outcome, before, after state) {
 
 // checkErasureLeaks checks that nothing but the audit log has the subject's data after an erasure.
 func checkErasureLeaks(t *testing.T, o *outcome, before, after state) {
-	p := o.Subject
+	requireSightings(t, o.readEverything(t, before, o.Subject), "before the erasure", subjectsData(o.Subject)...)
+	o.checkErased(t, after, o.after)
+}
+
+// checkRecoveryLeaks checks that a recovery brings back nothing that was erased after the backup.
+func checkRecoveryLeaks(t *testing.T, o *outcome, _, _ state) {
+	end := o.state.resuming(campaignsService).copy(t)
+	for _, step := range []func(*simulation){eraseSubject, deleteSubject, recoverSubject} {
+		end = o.simulate(t, records.Declared, end, step)
+	}
+	recovered := readSnapshot(t, end.data)
+	const row = "states of alarm rules" // they have numbers, which no marker can trace
+	err := forgetsErasedReadings(change{o, o.populated.ofRow(row).where(o.isConcerned), recovered.ofRow(row).where(o.isConcerned)})
+	if err != nil {
+		t.Errorf("The %s are wrong after an erasure and a recovery: %v", row, err)
+	}
+	o.checkErased(t, end, recovered)
+}
+
+// checkErased searches the responses of a node and its stored records for the subject's data.
+func (w *world) checkErased(t *testing.T, node state, stored snapshot) {
+	p := w.Subject
 	isErased := func(marker string) bool { return strings.HasPrefix(marker, p.data("")) }
-	requireSightings(t, o.readEverything(t, before, p), "before the erasure", subjectsData(p)...)
-	seen := o.readEverything(t, after, p)
-	requireSightings(t, seen, "after the erasure", p.label("name"), p.label("alarm"), o.Neighbour.data("event"))
+	seen := w.readEverything(t, node, p)
+	requireSightings(t, seen, "after the erasure", p.label("name"), p.label("alarm"), w.Neighbour.data("event"))
 	for marker, paths := range seen {
 		paths = slices.DeleteFunc(paths, func(path string) bool { return strings.HasPrefix(path, platform.AuditPath) })
 		if isErased(marker) && len(paths) > 0 {
 			t.Errorf("After the erasure, %d responses have %s, such as that to GET %s", len(paths), marker, paths[0])
 		}
 	}
-	for _, r := range o.after {
+	for _, r := range stored {
 		if r.row != nil && r.class != wire.ClassAudit && slices.ContainsFunc(markersIn(r.text()), isErased) {
 			t.Errorf("A record of the row %q still has erased data: %v", r.row.Name, r)
 		}

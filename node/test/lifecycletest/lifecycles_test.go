@@ -1,19 +1,16 @@
 package lifecycletest
 
 import (
-	"encoding/json"
 	"maps"
 	"os"
-	"os/exec"
 	"os/signal"
-	"path/filepath"
 	"slices"
 	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"dormouse/codec/ids"
+	"dormouse/codec/wire"
 	"dormouse/internal/domain/records"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/ops/clock"
@@ -26,17 +23,6 @@ const (
 
 	dataFolder, partiesFile = "data", "parties.json"
 )
-
-// world is the populated data, on a copy of which each life cycle runs.
-type world struct {
-	parties
-	key       ids.Key
-	state     state
-	populated snapshot
-
-	backup       string // the path of a backup that was made shortly before the state
-	beforeBackup snapshot
-}
 
 func TestLifeCycles(t *testing.T) {
 	suite.Integration(t)
@@ -55,31 +41,6 @@ func TestLifeCycles(t *testing.T) {
 	}
 }
 
-func newWorld(t *testing.T) *world {
-	dir := t.TempDir()
-	child := exec.Command(must[string](t)(os.Executable()), "-test.run=^TestLifeCycles$", "-test.parallel=64")
-	child.Env = append(os.Environ(), populateVariable+"="+dir)
-	output, err := child.CombinedOutput()
-	if err != nil {
-		t.Fatalf("The fixtures have failed: %v\n%s", err, output)
-	}
-	w := &world{state: state{filepath.Join(dir, dataFolder), time.Now()}, backup: filepath.Join(dir, "backup.tar")}
-	check(t, json.Unmarshal(must[[]byte](t)(os.ReadFile(filepath.Join(dir, partiesFile))), &w.parties))
-	w.plant(t)
-	w.state = w.simulate(t, records.Declared, w.state, func(s *simulation) {
-		for _, f := range fixtures {
-			if f.finish != nil {
-				f.finish(s)
-			}
-		}
-		synctest.Sleep(2 * time.Minute) // the requests to the devices time out
-	})
-	w.beforeBackup = readSnapshot(t, w.state.data)
-	w.state = w.simulate(t, records.Declared, w.state, saveBackup)
-	w.populated = readSnapshot(t, w.state.data)
-	return w
-}
-
 // storedRows returns the rows whose records are in the store.
 func storedRows() []*records.Row {
 	return slices.Collect(records.Declared.Where(func(r *records.Row) bool { return r.Class != records.Outside }))
@@ -92,17 +53,11 @@ func (w *world) checkFixtures(t *testing.T) {
 	}
 	for _, row := range storedRows() {
 		stored := w.populated.ofRow(row.Name)
-		if unreachable[row.Name] != "" {
-			if len(stored) > 0 {
-				t.Errorf("The row %q has records, so remove it from the map unreachable.", row.Name)
-			}
-			continue
-		}
 		if len(stored) == 0 {
 			t.Errorf("No fixture writes the row %q. Call addFixture in a new file node/test/lifecycletest/fixture_NAME_test.go.", row.Name)
 			continue
 		}
-		if row.On[records.Delete].Fate == records.Unrelated || slices.Contains(logs, row.Name) {
+		if row.On[records.Delete].Fate == records.Unrelated || row.Class == wire.ClassJournal { // it has only the beginnings of keys
 			continue
 		}
 		for _, p := range w.all() {
@@ -119,15 +74,11 @@ func (w *world) checkFixtures(t *testing.T) {
 }
 
 // namedRows returns the rows that the test mentions by name.
-func namedRows() []string {
-	names := slices.Concat(slices.Collect(maps.Keys(unreachable)), logs)
+func namedRows() (names []string) {
 	for c := range expectations {
 		names = append(names, c.row)
 	}
-	for c := range lingering {
-		names = append(names, c.row)
-	}
-	for c := range unobservable {
+	for c := range expiries {
 		names = append(names, c.row)
 	}
 	return names
@@ -138,7 +89,7 @@ func (w *world) testLifeCycle(t *testing.T, cycle records.LifeCycle) {
 	if !isKnown {
 		t.Fatalf("Add the life cycle %v to the map lifeCycles, and say there how a user brings it about.", cycle)
 	}
-	start := w.state
+	start := w.state.resuming(campaignsService).stalling(l.stalls...)
 	declared := outcome{world: w, cycle: cycle, start: w.populated, idle: w.populated, isConcerned: l.concerns(w)}
 	if l.prepare != nil {
 		start = w.simulate(t, records.Declared, start.copy(t), l.prepare)
@@ -169,6 +120,7 @@ func (w *world) testLifeCycle(t *testing.T, cycle records.LifeCycle) {
 		if l.checkLeaks != nil {
 			l.checkLeaks(t, o, start.copy(t), end.copy(t))
 		}
+		o.checkArchive(t, end.copy(t))
 		o.checkExpiry(t, end)
 	})
 	if !isCorrect {
@@ -186,9 +138,9 @@ func (w *world) testLifeCycle(t *testing.T, cycle records.LifeCycle) {
 				l.perform(s)
 			})
 			faults := o.judge()
-			if len(refusals)+len(faults) == 0 && unobservable[cell{cycle, rows[0]}] == "" {
+			if len(refusals)+len(faults) == 0 {
 				t.Errorf("The test passes although %v does nothing with the rows %q. Let a fixture write a record that the action "+
-					"must change, or strengthen the call of expect. If the action cannot be observed, say why in the map unobservable.", cycle, rows)
+					"must change, or strengthen the call of expect. If background work hides the omission, stall its service in the map lifeCycles.", cycle, rows)
 			}
 		})
 	}
@@ -227,10 +179,11 @@ func (o *outcome) checkExpiry(t *testing.T, end state) {
 	before := o.idle.byAddress()
 	isDue := func(r record) bool {
 		_, isOld := before[r.address]
-		return isOld && o.isConcerned(r) && (r.row.On[o.cycle].Fate == records.Expire || lingering[cell{o.cycle, r.row.Name}])
+		return isOld && o.isConcerned(r) && (r.row.On[o.cycle].Fate == records.Expire || expiries[cell{o.cycle, r.row.Name}])
 	}
 	left := o.after.where(func(r record) bool { return r.row != nil && isDue(r) })
 	end.time = end.time.Add(expiryAge)
+	end.stalled = nil
 	for _, duration := range expiryRuns {
 		if len(left) == 0 {
 			return

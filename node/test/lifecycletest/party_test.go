@@ -103,3 +103,5 @@ func (p *party) founder() *party {
 
 // key returns the device's ID as the keys of records have it.
 func (d device) key() string { return string(wire.ObjectKey(d.ID)) }
+
+func (d device) shard() ids.Shard { return ids.Shards(shards).OfObject(d.ID) }

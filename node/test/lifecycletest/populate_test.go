@@ -17,7 +17,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/codec/wire"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 )
@@ -29,10 +28,12 @@ type fixture struct {
 	tenant func(*visit)
 	// party runs once for each party, at the same time as other fixtures. It therefore adds devices of its own.
 	party func(*visit)
-	// plant stores records directly. It is only for those that neither a user nor a device can make a single node write.
-	plant func(w *world, put func(shard ids.Shard, class wire.Class, key, value string))
-	// finish runs once after all others, on the simulated clock. It is for records that take time to appear.
+	// finish runs once after those two, on the simulated clock. It is for records that take time to appear.
 	finish func(*simulation)
+	// interrupt runs next, once for each party, while the clearing services are stalled. It is for work that is in progress.
+	interrupt func(*visit)
+	// plant runs last, and stores records directly. It is only for those that no request can leave behind on a single node.
+	plant func(*planting)
 }
 
 var fixtures []fixture
@@ -49,7 +50,7 @@ type visit struct {
 	*party
 	node     *app.App
 	key      ids.Key
-	services string // the URL of serveFixtures
+	services string // the URL of serveFixtures, which has stopped when interrupt runs
 }
 
 const (
@@ -72,14 +73,12 @@ func populate(t *testing.T, dir string) {
 	data := filepath.Join(dir, dataFolder)
 	c := settings(data)
 	loopback := []string{"127.0.0.1:0"}
-	c.CoAP, c.CoAPS, c.BootstrapCoAP, c.PublicHost = loopback, loopback, loopback, "127.0.0.1"
+	c.CoAP, c.CoAPS, c.BootstrapCoAP, c.BootstrapCoAPS, c.PublicHost = loopback, loopback, loopback, loopback, "127.0.0.1"
 	c.DecoderTargets, c.OutboundTargets = "127.0.0.1", "127.0.0.1" // where serveFixtures listens
 	c.Downloads.HTTP = loopback[0]
 	options := app.Options{PasswordCost: apptest.PasswordCost, Store: smallStore}
 	check(t, must[*app.App](t)(app.New(c, options)).Stop())
-	created := openStore(t, data)
-	key := created.Key()
-	check(t, created.Close())
+	key := readKey(t, data)
 
 	services := httptest.NewServer(http.HandlerFunc(serveFixtures))
 	defer services.Close()
@@ -122,21 +121,9 @@ func populate(t *testing.T, dir string) {
 	check(t, os.WriteFile(filepath.Join(dir, partiesFile), must[[]byte](t)(json.Marshal(all)), 0o600))
 }
 
-// plant reads the key of the populated data, and adds the records that the fixtures store directly.
-func (w *world) plant(t *testing.T) {
-	s := openStore(t, w.state.data)
-	defer func() { check(t, s.Close()) }()
-	w.key = s.Key()
-	for _, f := range fixtures {
-		if f.plant == nil {
-			continue
-		}
-		f.plant(w, func(shard ids.Shard, class wire.Class, key, value string) {
-			var b wire.Batch
-			b.Put(class, []byte(key), []byte(value))
-			check(t, s.Commit([]wire.ShardBatch{{Shard: shard, Batch: &b}}, true))
-		})
-	}
+// operator returns the client of the administrator of all tenants.
+func (v *visit) operator() client {
+	return client{t: v.t, api: v.api.As("management/admin", apptest.AdminPassword)}
 }
 
 // addObject adds a managed object that is no device to those of the party, so that it is deleted and recovered too.

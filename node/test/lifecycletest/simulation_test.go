@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -48,14 +49,43 @@ func openStore(t *testing.T, data string) *store.Store {
 type state struct {
 	data string
 	time time.Time
+	// stalled names the services whose background work does not run when a node starts on this state.
+	stalled []string
+}
+
+// These constants name the services that the test stalls.
+const (
+	alarmRulesService = "alarm rules"
+	campaignsService  = "bulk operations"
+	historyService    = "measurements, events and alarms"
+	importsService    = "imports"
+	lossesService     = "reports of dropped work"
+	remindersService  = "alarms about inherited mappings"
+	schedulesService  = "schedules"
+	wakingService     = "waking devices"
+)
+
+func (s state) stalling(services ...string) state {
+	s.stalled = slices.Concat(s.stalled, services)
+	return s
+}
+
+func (s state) resuming(service string) state {
+	s.stalled = slices.DeleteFunc(slices.Clone(s.stalled), func(name string) bool { return name == service })
+	return s
 }
 
 // copy returns the same state in a new directory.
 func (s state) copy(t *testing.T) state {
-	data := t.TempDir()
-	check(t, os.Chmod(data, 0o700))
-	check(t, os.CopyFS(data, os.DirFS(s.data)))
-	return state{data, s.time}
+	s.data = copyFolder(t, s.data)
+	return s
+}
+
+func copyFolder(t *testing.T, from string) (to string) {
+	to = t.TempDir()
+	check(t, os.Chmod(to, 0o700))
+	check(t, os.CopyFS(to, os.DirFS(from)))
+	return to
 }
 
 // simulation is a node that runs on a simulated clock. Its client is the administrator of all tenants.
@@ -75,7 +105,7 @@ func (w *world) simulate(t *testing.T, table records.Table, from state, work fun
 		listener := netpipe.NewListener()
 		node := must[*app.App](t)(app.New(settings(from.data), app.Options{
 			APIListener: listener, PasswordCost: apptest.PasswordCost, Store: smallStore, RaftTick: time.Second, Linger: -1,
-			Records: table,
+			Records: table, Stalled: from.stalled,
 		}))
 		defer func() { check(t, node.Stop()) }()
 		check(t, node.Start())
@@ -89,7 +119,7 @@ func (w *world) simulate(t *testing.T, table records.Table, from state, work fun
 
 		work(&simulation{client{t: t, api: api}, w, node})
 		synctest.Sleep(settleTime)
-		to = state{from.data, time.Now()}
+		to = state{from.data, time.Now(), from.stalled}
 	})
 	return to
 }

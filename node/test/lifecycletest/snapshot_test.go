@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"testing"
 
+	"dormouse/actors/dropped"
 	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -29,7 +30,7 @@ type record struct {
 	value string
 	// stored is the value with its encrypted parts, for the parsers of the product.
 	stored string
-	// tenant is the tenant that the key names by its name or its number, if any.
+	// tenant is the tenant that the key names by its name or its number, or to which a note is addressed, if any.
 	tenant string
 }
 
@@ -72,6 +73,10 @@ func tenantOf(r record, byNumber map[string]string) string {
 	if r.class == wire.ClassTimeline && (r.key[0] == 'a' || r.key[0] == 'e') {
 		return byNumber[r.key[1:3]]
 	}
+	if r.row.Kind == dropped.Prefix {
+		note, _ := dropped.Parse([]byte(r.stored))
+		return note.Tenant
+	}
 	rest := r.key[len(r.row.Kind):]
 	switch r.row.Key {
 	case records.TenantNumber, records.Series:
@@ -109,7 +114,7 @@ func openPart(ring *seal.Ring, class wire.Class, key, before, rest []byte) (text
 		sizes = append(sizes, min(int(length), len(rest)))
 	}
 	device := key[:min(8, len(key))]
-	places := [][]byte{nodeenv.SealPlace(class, key), nodeenv.SealPlace(wire.ClassCredentials, device), nodeenv.SealPlace(wire.ClassContact, device)}
+	places := [][]byte{nodeenv.SealPlace(class, key), nodeenv.SealPlace(wire.ClassCredentials, device), nodeenv.SealPlace(wire.ClassContact, device), key}
 	for _, size := range sizes {
 		for _, place := range places {
 			text, err := ring.Open(nil, rest[:size], place)
