@@ -162,6 +162,8 @@ func (b bulkOperations) create(s *site, w http.ResponseWriter, r *http.Request) 
 	}
 	plan := api.Plan{Effects: slices.Concat(inherited, doubts, calls), Notices: warnings}
 	s.bindToSelection(r, &plan, wanted.Selection, onlyReads(wanted.Prototype))
+	operation, _ := platform.ParsePrototype(wanted.Prototype) // the service rejects an invalid prototype
+	plan.Add(api.Plan{Summary: describeHazards(operation.Text)})
 	return plannedWithWarnings(plan, func(api.Consent) (answer, error) {
 		made, err := b.of(r).Create(r.Context(), wanted, callerOf(r).Actor(), key)
 		made.Warnings = append(warnings, made.Warnings...)

@@ -17,6 +17,7 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/service/coverage"
+	"dormouse/node/view"
 )
 
 // campaignHandlers holds the HTTP handlers of the campaign routes. Unlike most routes, these do not have
@@ -389,6 +390,7 @@ func (h campaignHandlers) start(w http.ResponseWriter, r *http.Request) (answer,
 	if draft.State == rollout.Draft {
 		targets := platform.BulkSelection{Filter: draft.Plan.Targets.Filter, Group: ids.Object(draft.Plan.Targets.Group), IncludeUnknown: draft.Plan.IncludeUnknown}
 		h.site.bindToSelection(r, &plan, targets, onlyReads(draft.Plan.Prototype))
+		plan.Add(api.Plan{Summary: "The campaign sends " + view.DescribePlanChange(&draft.Plan) + ". " + describeHazards(draft.Plan.Commands())})
 	}
 	return plannedWithWarnings(plan, func(api.Consent) (answer, error) {
 		c, err := h.of(r).Start(r.Context(), callerOf(r), draft.ID)
@@ -457,7 +459,7 @@ func (h campaignHandlers) exclude(w http.ResponseWriter, r *http.Request, id int
 		if err != nil {
 			return answer{}, err
 		}
-		plan.Add(count.Plan())
+		plan.Add(count.Plan(listSome(h.site.nameDevices(r, count.Examples), count.Excluded)))
 	}
 	return plannedWithWarnings(plan, func(api.Consent) (answer, error) {
 		c, err := h.of(r).Exclude(r.Context(), callerOf(r), id, e)

@@ -153,6 +153,8 @@ func (h definitionHandlers[C, V]) plan(r *http.Request, draft *definitions.Draft
 	plan.Versions = map[string]string{h.kind.Noun + "/" + draft.Name: strconv.FormatUint(draft.Revision, 10)}
 	warnings = h.site.reviewSelector(r, h.kind.Name, draft.Name, draft.Selector)
 	switch {
+	case draft.IsResumed:
+		plan.Add(h.site.planResumption(r, &draft.Review))
 	case draft.Operation != nil:
 		result := h.site.reviewSelection(r, draft.Filter)
 		_, spared := h.site.findSpared(r, draft.Filter, draft.IncludeUnknown)

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"slices"
 
@@ -95,6 +96,7 @@ func (s *site) deleteOne(r *http.Request, m *platform.ManagedObject, c api.Casca
 		return answer{}, err
 	}
 	d.Implied = []string{api.DeleteDevices}
+	d.Versions = map[string]string{"created": fmt.Sprint(m.Created.UnixMilli())} // a device that is added again has its old ID
 	if m.Has("c8y_IsDeviceGroup") {
 		regrouping, err := s.planRegrouping(r, api.ConfigPlan{Groups: []api.GroupChange{{ID: m.ID, Removed: true, Cascades: c.Children}}})
 		if err != nil {

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 
@@ -20,12 +21,29 @@ func commandOf(d *definitions.Review) string {
 // planHazards returns an empty plan unless a definition sends hazardous commands. Otherwise the summary names the hazards, and a
 // notice counts the devices. As for a bulk operation, a program needs no consent.
 func (s *site) planHazards(r *http.Request, d *definitions.Review) api.Plan {
-	hazards := view.HazardWarnings(commandOf(d), view.UnknownHazard)
-	if len(hazards) == 0 {
+	hazards := describeHazards(commandOf(d))
+	if hazards == "" {
 		return api.Plan{}
 	}
 	selected := s.countRun(r, d)
-	return api.Plan{Summary: strings.Join(hazards, " "), Selected: selected, Notices: []string{describeSelected("a run", selected)}}
+	return api.Plan{Summary: hazards, Selected: selected, Notices: []string{describeSelected("a run", selected)}}
+}
+
+// planResumption says what a definition sends once it is resumed. It counts the devices of harmless commands only for a sender
+// whose plan may have changed.
+func (s *site) planResumption(r *http.Request, d *definitions.Review) api.Plan {
+	plan := api.Plan{Summary: fmt.Sprintf("After this, each run sends “%s” to all selected devices.", commandOf(d))}
+	hazards := s.planHazards(r, d)
+	if hazards.Summary == "" && consentOf(r).HasToken() {
+		plan.Summary += " " + describeSelected("a run", s.countRun(r, d))
+	}
+	plan.Add(hazards)
+	return plan
+}
+
+// describeHazards names the hazards of commands that go to many devices. It returns "" if there are none.
+func describeHazards(commands string) string {
+	return strings.Join(view.HazardWarnings(commands, view.UnknownHazard), " ")
 }
 
 // countRun is countSelected for the devices to which a definition would now send its commands.

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 )
 
@@ -87,7 +89,37 @@ func (m *route) run(w http.ResponseWriter, r *http.Request) (answer, error) {
 	} else {
 		request.Identity += string(body.Sum(nil))
 	}
+	plan := &a.pending.plan
+	if plan.Summary == "" && len(plan.Effects) == 0 && request.Consent.HasToken() && plan.Show(request).IsChanged {
+		plan.Summary = m.describeWithoutEffects(plan)
+	}
 	return a.pending.settle(w, r, request)
+}
+
+// describeWithoutEffects returns a summary for a changed plan that has no text of its own, so that nobody is asked to accept it blindly.
+func (m *route) describeWithoutEffects(plan *api.Plan) string {
+	action, _, _ := strings.Cut(m.summary, ";")
+	summary := "The request is to " + strings.ToLower(action[:1]) + action[1:] + "."
+	var names []string
+	for _, t := range plan.Targets[:min(len(plan.Targets), maxNamedTargets)] {
+		names = append(names, cmp.Or(t.Name, t.Kind+" "+t.ID))
+	}
+	if len(names) > 0 {
+		summary += " It now concerns " + listSome(names, int64(len(plan.Targets)+plan.MoreTargets)) + "."
+	}
+	return summary
+}
+
+// maxNamedTargets limits the names in the summary of a plan.
+const maxNamedTargets = 10
+
+// listSome returns a text such as "a, b and 3 more", for the first names of a longer list.
+func listSome(names []string, total int64) string {
+	more := total - int64(len(names))
+	if more > 0 {
+		names = append(slices.Clone(names), fmt.Sprint(more, " more"))
+	}
+	return human.And(names)
 }
 
 // settle shows, rejects or applies the change.

@@ -163,7 +163,11 @@ func (s *site) removeRegistration(_ http.ResponseWriter, r *http.Request, id ids
 	if _, err := s.in(r).Registration(r.Context(), id); err != nil {
 		return answer{}, err
 	}
-	return s.deleteOne(r, &platform.ManagedObject{ID: id}, api.Cascade{})
+	m, err := s.in(r).Object(r.Context(), id)
+	if err != nil && !errors.Is(err, api.ErrNotFound) {
+		return answer{}, err
+	}
+	return s.deleteOne(r, &platform.ManagedObject{ID: id, Created: m.Created}, api.Cascade{})
 }
 
 func (s *site) registrationSchema(_ http.ResponseWriter, r *http.Request) (answer, error) {

@@ -1,14 +1,17 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
+	"dormouse/node/api/access"
 )
 
 // isPlanSeen reports whether the sender of a request may be shown its plan, or has seen it. Only then is it worth a search to
@@ -61,4 +64,17 @@ func describeSelected(subject string, count *int64) string {
 		return "The selected devices could not be counted."
 	}
 	return "At present, " + subject + " selects " + human.Count(*count, "device") + "."
+}
+
+// nameDevices returns the sorted names of a few devices. It uses the ID of a device that the caller cannot read.
+func (s *site) nameDevices(r *http.Request, devices []ids.Object) (names []string) {
+	for _, id := range devices {
+		var m platform.ManagedObject
+		if callerOf(r).Permissions.Has(access.InventoryRead) {
+			m, _ = s.in(r).Object(r.Context(), id)
+		}
+		names = append(names, cmp.Or(m.Name, id.String()))
+	}
+	slices.Sort(names)
+	return names
 }

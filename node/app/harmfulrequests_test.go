@@ -200,5 +200,5 @@ func TestAScheduleShowsItsHazardAndRunsOnlyAsShown(t *testing.T) {
 	d.wantAnswer(http.StatusOK, "GET", runs, "", `"runs":[]`)
 	page.post(address, reset+"45+3+1+1+*")
 	d.wantAnswer(http.StatusOK, "GET", schedules.Address("night"), "", "45 3 1 1 *")
-	d.command(cli.Done, "schedules run night", "selects 3 devices.*Factory Reset")
+	d.command(cli.Done, "schedules run night", "Factory Reset.*selects 3 devices")
 }

@@ -231,7 +231,7 @@ func (a *nodeAPI) RoundTrip(request *http.Request) (*http.Response, error) {
 	}
 	response, err := a.sendConfirmed(request, send)
 	if err != nil {
-		return nil, apiError{0, err}
+		return nil, apiError{client.StatusCode(err), err}
 	}
 	for _, text := range api.HeaderWarnings(response.Header) {
 		a.warnings.Print(printable(text))

@@ -101,7 +101,10 @@ func (a *askCommand) run() error {
 		return err
 	}
 	a.fragments = a.fragments.WithWake(a.wake)
-	a.warnOfHazards(a.text, a.selected.isSet())
+	devices, err := a.announceDevices()
+	if err != nil {
+		return err
+	}
 	ctx, stop := untilSignal()
 	defer stop()
 	a.signalled = ctx
@@ -109,7 +112,7 @@ func (a *askCommand) run() error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	if a.selected.isSet() {
-		return a.askGroup(ctx)
+		return a.askGroup(ctx, devices)
 	}
 	t, err := a.findDevice(a.arguments[0])
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
 	"dormouse/internal/util/human"
+	"dormouse/node/view"
 )
 
 // maxConcurrentRequests is the maximum number of API requests that `dormouse ask` has in flight at
@@ -45,12 +46,22 @@ func (a *askCommand) selectedTargets() (devices []target, err error) {
 	return devices, err
 }
 
-// askGroup sends the commands to the selected devices concurrently, and prints the results in the order of the devices.
-func (a *askCommand) askGroup(ctx context.Context) error {
+// announceDevices warns of hazardous commands. It returns the devices of a selection, which it has counted for the user.
+func (a *askCommand) announceDevices() ([]target, error) {
+	if !a.selected.isSet() {
+		a.warnOfHazards(a.text, view.Destroys, "The command will be sent to the device")
+		return nil, nil
+	}
 	devices, err := a.selectedTargets()
 	if err != nil {
-		return err
+		return nil, err
 	}
+	a.warnOfHazards(a.text, view.Interrupts, "The command will be sent to "+human.Count(len(devices), "device"))
+	return devices, nil
+}
+
+// askGroup sends the commands to the selected devices concurrently, and prints the results in the order of the devices.
+func (a *askCommand) askGroup(ctx context.Context, devices []target) error {
 	operations := make([]deviceOperation, len(devices))
 	done := make([]chan struct{}, len(devices))
 	for i, t := range devices {

@@ -131,7 +131,6 @@ func (b *bulkCommand) runCommand() error {
 	if err != nil {
 		return err
 	}
-	b.warnOfHazards(text, true)
 	return b.start(platform.NewOperationJSON{Command: platform.Command{Text: text}})
 }
 
@@ -187,6 +186,12 @@ func (b *bulkCommand) retry(id int64) error {
 func (b *bulkCommand) create() error {
 	if b.wait == 0 {
 		b.warnUnused("without --wait", "json")
+	}
+	if b.body.FailedParent == 0 {
+		operation, _ := platform.ParsePrototype(b.body.Prototype) // the node rejects an invalid prototype
+		if err := b.announce(operation.Text, pendingForSelection, http.MethodPost, platform.BulkOperationsPath, b.body); err != nil {
+			return err
+		}
 	}
 	var made platform.BulkOperation
 	if err := b.ask(http.MethodPost, platform.BulkOperationsPath, b.body, &made); err != nil {

@@ -196,8 +196,7 @@ func (c *campaignsCommand) reportDraft(made receivedCampaign, err error) error {
 	}
 	switch {
 	case c.start:
-		c.warnOfHazards(made.Commands(), true)
-		if err := c.act("start"); err != nil {
+		if err := c.announceAndStart(made.Commands()); err != nil {
 			return fmt.Errorf("campaign %d was created as a draft, but could not be started: %w", made.ID, err)
 		}
 		return nil
@@ -212,8 +211,16 @@ func (c *campaignsCommand) startDraft() error {
 	if err != nil {
 		return err
 	}
-	if got.State == rollout.Draft {
-		c.warnOfHazards(got.Commands(), true)
+	if got.State != rollout.Draft {
+		return c.act("start")
+	}
+	return c.announceAndStart(got.Commands())
+}
+
+func (c *campaignsCommand) announceAndStart(commands string) error {
+	err := c.announce(commands, "The campaign will start", http.MethodPost, c.path("/start"), platform.CampaignAction{Reason: c.reason})
+	if err != nil {
+		return err
 	}
 	return c.act("start")
 }

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"dormouse/codec/platform"
+	"dormouse/node/client"
 )
 
 // sendConfirmed sends a request with the codes of --confirm. If the node rejects it for a further harmful effect, and the
@@ -28,8 +29,11 @@ func (a *nodeAPI) sendConfirmed(request *http.Request, send func(*http.Request) 
 			return response, err
 		}
 		plan := peekAtPlan(response)
-		if plan == nil || !a.askUser(plan) {
+		if plan == nil {
 			return response, nil
+		}
+		if !a.askUser(plan) {
+			return nil, declinedError{plan}
 		}
 		request = request.Clone(request.Context())
 		request.Header.Add(platform.ConfirmHeader, plan.Confirmation())
@@ -44,12 +48,42 @@ func (a *nodeAPI) sendConfirmed(request *http.Request, send func(*http.Request) 
 
 // requireConsent returns an error unless --confirm or the user at the terminal accepts an effect that the command itself causes.
 func (a *nodeAPI) requireConsent(effect platform.Effect) error {
-	plan := &platform.Plan{Effects: []platform.Effect{effect}}
-	codes := strings.Fields(strings.ReplaceAll(strings.Join(a.confirmed, ","), ",", " "))
-	if slices.Contains(codes, effect.Code) || a.askUser != nil && a.askUser(plan) {
+	if a.isConfirmed(effect) {
 		return nil
 	}
-	return errUnconfirmed(plan)
+	return a.askToAccept(&platform.Plan{Effects: []platform.Effect{effect}})
+}
+
+// isConfirmed reports whether --confirm accepts an effect.
+func (a *nodeAPI) isConfirmed(effect platform.Effect) bool {
+	return slices.Contains(strings.Fields(strings.ReplaceAll(strings.Join(a.confirmed, ","), ",", " ")), effect.Code)
+}
+
+// askToAccept returns an error unless there is a terminal, and its user accepts the plan.
+func (a *nodeAPI) askToAccept(plan *platform.Plan) error {
+	if a.askUser == nil {
+		return errUnconfirmed(plan)
+	}
+	if !a.askUser(plan) {
+		return declinedError{plan}
+	}
+	return nil
+}
+
+// declinedError says that the user has answered no. It does not repeat the plan, which is still on the screen.
+type declinedError struct{ plan *platform.Plan }
+
+func (e declinedError) Error() string {
+	if len(e.plan.Effects) == 0 {
+		return "You have declined the change."
+	}
+	return fmt.Sprintf("You have declined the change. To go ahead without the question, %v %s",
+		errNotConfirmed, printable(platform.ConfirmationOf(e.plan.Effects)))
+}
+
+// Unwrap lets callers treat the error like the node's rejection.
+func (declinedError) Unwrap() []error {
+	return []error{errNotConfirmed, &client.Error{Status: http.StatusConflict}}
 }
 
 // peekAtPlan returns the plan that a response asks to confirm, or nil. The body can still be read afterwards.

@@ -38,7 +38,7 @@ func TestEffectsAreConfirmedByFlagOrAtTheTerminal(t *testing.T) {
 		"one of two flags":     {[]string{"first"}, nil, advice + "second"},
 		"both flags":           {[]string{"first", "second"}, nil, "the body"},
 		"yes to both":          {nil, accepts("first second"), "the body"},
-		"no to the second":     {nil, accepts("first"), advice + "second"},
+		"no to the second":     {nil, accepts("first"), "You have declined the change. To go ahead without the question, repeat the command with --confirm second"},
 		"a flag and an answer": {[]string{"first"}, accepts("second"), "the body"},
 	} {
 		a := &nodeAPI{base: node.URL, token: "token", confirmed: c.flag, askUser: c.askUser}

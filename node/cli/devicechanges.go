@@ -170,7 +170,7 @@ func (c *deviceChange) valueOf(p devicechange.Parameter, text string) (any, erro
 		if err != nil {
 			return nil, err
 		}
-		at := time.Now()
+		at := time.Now().Truncate(time.Millisecond) // the precision of stored times
 		if text != "now" {
 			at, err = parseTimeFlag(flagOfParameter(p), text, zone)
 		}

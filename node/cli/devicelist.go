@@ -297,13 +297,11 @@ func (inv *invocation) removeDevice(fromArchive bool) error {
 	if d, err := inv.fetchObject(t.id); err == nil && d.EndDevice != nil && d.EndDevice.Prefix != "" {
 		more = " As long as its gateway still lists it, it will be created again as a new device."
 	}
-	query, archived := "", ""
+	query := ""
 	if fromArchive {
 		query = "?" + api.FromArchiveParameter + "=true"
-		archived = ", and with its readings in this tenant's part of the archive"
 		more += " The next run of dormouse archive removes its readings from the archive."
 	}
-	fmt.Fprintf(inv.Err, "Deleting %s with its measurements, events, alarms and operations%s.\n", shown(inv.arguments[0]), archived)
 	_, err = inv.api.do(http.MethodDelete, platform.RegistrationAddress(t.id.String())+query, nil)
 	if statusOf(err) == http.StatusNotFound {
 		_, err = inv.api.do(http.MethodDelete, platform.ObjectsPath+"/"+t.id.String()+query, nil)

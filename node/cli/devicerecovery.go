@@ -150,11 +150,11 @@ func (c *recoverCommand) confirm(preview *recovery.Report, check func() (*recove
 		if accepted != nil {
 			_ = c.say("The recovery would now do more than you have accepted, so nothing has been done.")
 		}
-		if c.api.askUser == nil || !c.api.askUser(plan) {
-			return nil, errUnconfirmed(plan)
+		err := c.api.askToAccept(plan)
+		if err != nil {
+			return nil, err
 		}
 		accepted = open
-		var err error
 		preview, err = check()
 		if err != nil {
 			return nil, err

@@ -107,7 +107,7 @@ func (c *eraseCommand) parseUntil() (zone *time.Location, err error) {
 		return nil, err
 	}
 	if c.until == "now" {
-		c.request.Until = time.Now().In(zone)
+		c.request.Until = time.Now().Truncate(time.Millisecond).In(zone)
 		return zone, nil
 	}
 	until, err := parseTimeFlag("until", c.until, zone)

@@ -1,10 +1,15 @@
 package cli
 
 import (
+	"context"
 	"fmt"
+	"net/http"
 	"slices"
+	"strings"
 	"time"
 
+	"dormouse/codec/platform"
+	"dormouse/node/client"
 	"dormouse/node/view"
 )
 
@@ -12,30 +17,59 @@ import (
 // so that the user can press Ctrl-C.
 const hazardDelay = 5 * time.Second
 
-// yesFlag declares the --yes flag, which skips the delay that [invocation.warnOfHazards] inserts before a
+// yesFlag declares the --yes flag, which skips the delay that [invocation.delayHazards] inserts before a
 // device command that destroys data.
 func (inv *invocation) yesFlag(f *flagSet) {
 	f.BoolVar(&inv.yes, "yes", false, "skip the 5-second delay that applies at a terminal before a factory reset or another command "+
 		"that destroys data")
 }
 
-// warnOfHazards prints warnings about dangerous device commands in text. At a terminal, it waits for
-// hazardDelay if a command destroys data, unless --yes was given. It does not prompt for confirmation,
-// because scripts also run at terminals and would hang.
-func (inv *invocation) warnOfHazards(text string, forMany bool) {
-	least := view.Destroys
-	whom := "the device"
-	if forMany {
-		least = view.Interrupts
-		whom = "all selected devices"
-	}
-	for _, warning := range view.HazardWarnings(text, least) {
-		_ = inv.say("dormouse: warning: %s", warning)
-	}
-	if _, typed := inv.terminal(); typed && !inv.yes && view.HazardWarnings(text, view.Destroys) != nil {
-		fmt.Fprintf(inv.Err, "The command will be sent to %s in %s. Press Ctrl-C to cancel.\n", whom, hazardDelay)
+// warnOfHazards prints a warning about each device command in text that is at least as dangerous as least. The argument pending
+// says what is about to happen; see [invocation.delayHazards].
+func (inv *invocation) warnOfHazards(text string, least view.Hazard, pending string) {
+	inv.printWarnings(view.HazardWarnings(text, least))
+	inv.delayHazards(text, pending)
+}
+
+// delayHazards waits for hazardDelay at a terminal if a command in text destroys data, unless --yes was given. It does not prompt
+// for confirmation, because scripts also run at terminals and would hang.
+func (inv *invocation) delayHazards(text, pending string) {
+	if inv.api.askUser != nil && !inv.yes && view.HazardWarnings(text, view.Destroys) != nil {
+		fmt.Fprintf(inv.Err, "%s in %s. Press Ctrl-C to cancel.\n", pending, hazardDelay)
 		time.Sleep(hazardDelay)
 	}
+}
+
+const pendingForSelection = "The command will be sent to all selected devices"
+
+// announce is warnOfHazards for a request that lets the commands in text reach a selection of devices. At a terminal, it shows the
+// request's plan with the number of devices, and binds the request to that plan.
+func (inv *invocation) announce(text, pending, method, path string, body any) error {
+	hazards := view.HazardWarnings(text, view.Interrupts)
+	var plan *platform.Plan
+	if hazards != nil && inv.api.askUser != nil {
+		var err error
+		plan, err = inv.api.client().Preview(context.Background(), method, path, body)
+		status := client.StatusCode(err)
+		lacksPreviews := status == http.StatusBadRequest || status == http.StatusNotAcceptable
+		if err != nil && !lacksPreviews {
+			return inv.api.explain(err)
+		}
+	}
+	if plan == nil {
+		inv.warnOfHazards(text, view.Interrupts, pending)
+		return nil
+	}
+	inv.printWarnings(slices.DeleteFunc(hazards, func(warning string) bool { return strings.Contains(plan.Summary, warning) }))
+	plan.Effects = slices.DeleteFunc(plan.Effects, inv.api.isConfirmed)
+	if len(plan.Effects) == 0 {
+		inv.printWarnings(plan.Paragraphs())
+		inv.delayHazards(text, pending)
+	} else if err := inv.api.askToAccept(plan); err != nil {
+		return err
+	}
+	inv.api.confirmed = append(inv.api.confirmed, plan.Token)
+	return nil
 }
 
 // printWarnings prints those warnings that the command has not printed yet.

@@ -247,10 +247,10 @@ func (k *keysCommand) retire() error {
 	if status.Harms() > 0 && !allowsLockout {
 		lockout := &platform.Plan{Effects: []platform.Effect{{Code: credentials.LockOutCode, Message: fmt.Sprintf("An older key is still needed by %s. "+
 			"The filter key:oldBootstrap selects only the devices that have finished.", human.Count(status.Harms(), "device"))}}}
-		allowsLockout = k.api.askUser != nil && k.api.askUser(lockout)
-		if !allowsLockout {
-			return fmt.Errorf("no key was ended. %w", errUnconfirmed(lockout))
+		if err := k.api.askToAccept(lockout); err != nil {
+			return fmt.Errorf("no key was ended. %w", err)
 		}
+		allowsLockout = true
 		now, err := c.Status(context.Background())
 		if err != nil || now.Harms() > status.Harms() {
 			return cmp.Or(err, errors.New("no key was ended, because more devices would now be locked out than the question said"))

@@ -7,6 +7,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
+	"dormouse/node/view"
 )
 
 func init() { register(declarePostOperations) }
@@ -17,7 +18,7 @@ func declarePostOperations(inv *invocation) command {
 		if err != nil {
 			return err
 		}
-		inv.warnOfHazards(text, true)
+		inv.warnOfHazards(text, view.Interrupts, "The commands will be saved for all devices")
 		return inv.setPostOperations(text)
 	}
 	return command{

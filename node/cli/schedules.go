@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -53,7 +52,7 @@ cancels the waiting commands of the previous run. See docs/schedules.md for deta
 			{Use: "run NAME", Short: "start a run now, and print the ID of its bulk operation", Run: s.runNow, Flags: s.yesFlag},
 			{Use: "pause NAME", Short: "start no further runs until the schedule is resumed",
 				Run: func() error { return s.send(http.MethodPut, s.path(), schedules.Change{Paused: new(true)}, "paused") }},
-			{Use: "resume NAME", Short: "resume a paused schedule; no run that was due earlier starts",
+			{Use: "resume NAME", Short: "resume a paused schedule; no run that was due earlier starts", Flags: s.yesFlag,
 				Run: func() error { return s.send(http.MethodPut, s.path(), schedules.Change{Paused: new(false)}, "resumed") }},
 			{Use: "remove NAME", Short: "remove a schedule, and cancel its waiting commands",
 				Run: func() error { return s.deleteAndSay(s.path(), "The schedule %s is removed.", shown(s.name())) }},
@@ -105,7 +104,6 @@ func (s *schedulesCommand) completeChange() error {
 		if err != nil {
 			return err
 		}
-		s.warnOfHazards(text, true)
 		c.Command = &text
 	}
 	return nil
@@ -135,6 +133,13 @@ func (s *schedulesCommand) save() error {
 
 // send makes a change, and prints a confirmation with the argument outcome.
 func (s *schedulesCommand) send(method, path string, c schedules.Change, outcome string) error {
+	commands, err := s.commandsToAnnounce(&c)
+	if err == nil {
+		err = s.announce(commands, "The schedule will be "+outcome, method, path, c)
+	}
+	if err != nil {
+		return err
+	}
 	var saved schedules.Schedule
 	if err := s.ask(method, path, c, &saved); err != nil {
 		return err
@@ -150,34 +155,40 @@ func (s *schedulesCommand) send(method, path string, c schedules.Change, outcome
 }
 
 func (s *schedulesCommand) runNow() error {
-	if err := s.announceRun(); err != nil {
+	commands, err := s.storedCommands()
+	if err == nil {
+		err = s.announce(commands, pendingForSelection, http.MethodPost, schedules.RunsAddress(s.name()), nil)
+	}
+	if err != nil {
 		return err
 	}
 	var run schedules.Run
 	if err := s.ask(http.MethodPost, schedules.RunsAddress(s.name()), nil, &run); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintln(s.Out, run.BulkOperation)
+	_, err = fmt.Fprintln(s.Out, run.BulkOperation)
 	return cmp.Or(err, s.say("Run %d has started. To see its progress, run: dormouse bulk show %d", run.Number, run.BulkOperation))
 }
 
-// announceRun warns if the schedule's commands are hazardous, and then binds the run to the schedule as it has been announced.
-func (s *schedulesCommand) announceRun() error {
-	plan, unplanned := s.api.client().Preview(context.Background(), http.MethodPost, schedules.RunsAddress(s.name()), nil)
+// commandsToAnnounce returns the commands that a change sets, resumes or sends to other devices. Otherwise it returns "".
+func (s *schedulesCommand) commandsToAnnounce(c *schedules.Change) (string, error) {
+	resumes := c.Paused != nil && !*c.Paused
+	switch {
+	case c.Command != nil:
+		return *c.Command, nil
+	case resumes || c.Filter != nil || c.Group != nil || c.IncludeUnknown != nil:
+		return s.storedCommands()
+	}
+	return "", nil
+}
+
+func (s *schedulesCommand) storedCommands() (string, error) {
 	var current schedules.Schedule
 	err := s.ask(http.MethodGet, s.path(), nil, &current)
-	if statusOf(err) == http.StatusForbidden { // starting a run does not need the permission to read schedules
-		return nil
+	if statusOf(err) == http.StatusForbidden { // changing or running a schedule does not need the permission to read it
+		return "", nil
 	}
-	if err != nil {
-		return err
-	}
-	if unplanned == nil && len(plan.Notices) > 0 { // a node of an earlier release has no previews
-		s.printWarnings(plan.Notices)
-		s.api.confirmed = append(s.api.confirmed, plan.Token)
-	}
-	s.warnOfHazards(current.Command, true)
-	return nil
+	return current.Command, err
 }
 
 // runTime formats a time with its offset, because the zone of a schedule need not be the user's.

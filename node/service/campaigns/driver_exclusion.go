@@ -44,8 +44,7 @@ func (c Campaigns) CountExclusion(ctx context.Context, id int64, filter string) 
 		for {
 			chunk, err := countExclusion.Call(ctx, c.s, a)
 			mu.Lock()
-			sum.Excluded += chunk.Excluded
-			sum.Remaining += chunk.Remaining
+			sum.Add(chunk.ExclusionCount)
 			mu.Unlock()
 			if err != nil || chunk.Last == 0 {
 				return err
@@ -73,8 +72,7 @@ func (s *driver) countExclusion(ctx context.Context, at owner.Here, a *countExcl
 			return err
 		}
 		matching, err := p.findExcluded(ctx, devices, &a.Bindings, a.Filter)
-		n.Excluded = int64(len(matching))
-		n.Remaining = int64(len(devices))
+		n.Add(rollout.ExclusionCount{Excluded: int64(len(matching)), Remaining: int64(len(devices)), Examples: matching})
 		return err
 	})
 	return n, err

@@ -41,6 +41,8 @@ type Review struct {
 	Selector *string
 	// Operation is the prototype of the operation that the selected devices will get. A doubtful filter then needs consent.
 	Operation json.RawMessage
+	// IsResumed is set if the change only lets a stored Operation be sent again. That is shown, but needs no new consent.
+	IsResumed bool
 
 	Filter         string // the search filter, with the current names of its groups
 	IncludeUnknown bool

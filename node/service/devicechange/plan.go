@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -70,6 +71,7 @@ func (c *Change) Plan(ctx context.Context, r *Request, choose func() (*api.Devic
 	if j.total == 0 {
 		return j, nil
 	}
+	j.Plan.Versions = map[string]string{"created": strconv.FormatInt(found.created, 10)}
 	for _, t := range j.targets[:min(len(j.targets), maxTargets)] {
 		j.Plan.Targets = append(j.Plan.Targets, api.DeviceTarget(t.id, t.endpoint))
 	}
@@ -111,6 +113,9 @@ func (t *tally) listNames() string {
 type findings struct {
 	changed tally
 	skipped map[string]*tally // by the reason
+
+	// created is the sum of the creation times of the changed devices. A device that is deleted and added again has its old ID.
+	created int64
 }
 
 // readTargets reads the selected devices, and keeps those that need the change.
@@ -138,6 +143,9 @@ func (j *Job) readTargets(ctx context.Context, selected *api.DeviceSet) (*findin
 		mu.Lock()
 		defer mu.Unlock()
 		found.add(d.Endpoint, reason)
+		if reason == "" {
+			found.created += d.Created.UnixMilli()
+		}
 		if goesAlong {
 			j.along[d.Gateway] = append(j.along[d.Gateway], d.ID)
 		} else if reason == "" {

@@ -20,6 +20,7 @@ type Device struct {
 	ID       ids.Object
 	Endpoint string
 	Gateway  ids.Object // 0 unless it is an end device
+	Created  time.Time
 
 	IsSuspended, IsReplaced, KeepsProfile bool
 }

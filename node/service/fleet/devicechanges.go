@@ -17,7 +17,7 @@ func (f *Fleet) ReadForChange(_ context.Context, id ids.Object) (devicechange.De
 		return devicechange.Device{}, err
 	}
 	return devicechange.Device{
-		ID: id, Endpoint: strings.Clone(r.Record.Name), Gateway: r.Contact.Gateway.Object(),
+		ID: id, Endpoint: strings.Clone(r.Record.Name), Gateway: r.Contact.Gateway.Object(), Created: r.Record.Created,
 		IsSuspended: r.Contact.Suspended, IsReplaced: r.Record.Replacement().IsReplaced(), KeepsProfile: r.Contact.Desired != desired.None,
 	}, nil
 }

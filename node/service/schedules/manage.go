@@ -21,18 +21,24 @@ import (
 )
 
 // edit applies a request to a schedule. The caller becomes its editor, unless the request only pauses or resumes it.
-func (s *Service) edit(ctx context.Context, by *access.Principal, d *definition, c *Change) (none definitions.Review, err error) {
+func (s *Service) edit(ctx context.Context, by *access.Principal, d *definition, c *Change) (review definitions.Review, err error) {
 	if d.IsNew() {
 		d.Record.ID = 1 + mathrand.Int64N(math.MaxInt64)
-	}
-	if d.IsNew() || !c.onlyPauses() {
 		return s.redefine(ctx, by, d, c)
 	}
-	if !*c.Paused { // resuming starts runs, so it needs the same permissions as RunNow
-		err = by.Must(d.Record.permissions())
+	resumes := c.Paused != nil && !*c.Paused && (d.Record.isPaused() || c.onlyPauses())
+	if c.onlyPauses() {
+		d.Record.apply(c, by.Actor(), s.now())
+	} else {
+		review, err = s.redefine(ctx, by, d, c)
 	}
-	d.Record.apply(c, by.Actor(), s.now())
-	return none, err
+	if err != nil || !resumes || review.Operation != nil {
+		return review, err
+	}
+	shown := d.Record.shown(s.Binder(ctx, d.Tenant))
+	review = shown.review()
+	review.IsResumed = true
+	return review, by.Must(d.Record.permissions()) // resuming starts runs, so it needs the same permissions as RunNow
 }
 
 // redefine applies a request to d, validates the result, and makes the caller the editor. It checks the command against the

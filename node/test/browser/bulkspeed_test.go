@@ -44,7 +44,7 @@ func TestBulkTimes(t *testing.T) {
 	phase("selected", func(b *platform.BulkOperation) bool { return !b.Details.Selecting })
 	phase("created", func(b *platform.BulkOperation) bool { return b.Status == platform.BulkCompleted })
 	r := reader(t, n)
-	for _, page := range []string{"bulk", "bulk/1", "bulk/1?status=FAILED", "bulk/1?status=EXECUTING", "bulk/change", "settings/defaults/lwm2mRequestTimeout?count"} {
+	for _, page := range []string{"bulk", "bulk/1", "bulk/1?status=FAILED", "bulk/1?status=EXECUTING", "bulk/change?q=*", "settings/defaults/lwm2mRequestTimeout?count"} {
 		_, median, _ := r.times(t, "/ui/"+page)
 		fmt.Printf("%8.1f ms  /ui/%s\n", median, page)
 	}

@@ -223,6 +223,7 @@ var confirmNextWave = confirmOnCampaign(func(v *web.Visit, c *rollout.Campaign) 
 
 // campaignStepPage is a form about one campaign, with a preview if it starts a draft.
 type campaignStepPage struct {
+	Plan            *web.ShownPlan // the effects that the form accepts, if there are any
 	Back            web.Link
 	Heading, Effect string
 	Form            *web.ChangeForm
@@ -251,10 +252,25 @@ func confirmCampaignStart(v *web.Visit) (web.View, error) {
 	}
 	inputs := append(web.ConfirmInputs(preview.Fit, planWarning(&c.Plan)),
 		web.HiddenInput("previewed", digestOfDraft(c)))
+	if web.StreamOf(v.Request) == nil {
+		p.Plan = planOfStart(v)
+	}
+	if p.Plan != nil {
+		inputs = append(inputs, p.Plan.Input())
+	}
 	preview.Plan = *withGroupNames(v, preview.Plan)
 	p.Preview = newCampaignPreview(&preview, v.Clock)
 	p.Form = web.NewChangeForm(v, "start", "Start", "main", inputs...)
 	return web.View{Template: "campaign-step", Title: p.Heading, Section: "campaigns", Data: p}, nil
+}
+
+// planOfStart returns the effects of starting a draft, so that the user is asked only once. It returns nil if there are none.
+func planOfStart(v *web.Visit) *web.ShownPlan {
+	plan, err := v.API().Preview(v.Context(), http.MethodPost, campaignPath(v)+"/start", nil)
+	if err != nil || len(plan.Effects) == 0 { // the request itself reports an error
+		return nil
+	}
+	return web.ShowPlan(v, &platform.Plan{Token: plan.Token, Effects: plan.Effects}) // the page has the rest
 }
 
 func previewDraft(v *web.Visit, c *rollout.Campaign) (preview rollout.Preview, err error) {

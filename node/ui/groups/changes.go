@@ -143,9 +143,15 @@ func confirmRemoval(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
+	deletion := requests[len(requests)-1]
+	plan := web.PreviewPlan(v, deletion.Method, deletion.Path)
+	kept := "Its devices are kept"
+	if plan != nil && len(plan.Paragraphs) == 0 {
+		kept = "Its devices and their data are kept"
+	}
 	return web.ConfirmationView(v, removesGroups, "groups", web.Confirmation{
-		Question: "Remove the group " + group.Path + "?", Button: "Remove group",
-		Effect: "Its devices and their data are kept, and its subgroups move to the top level. Users who are limited " +
+		Question: "Remove the group " + group.Path + "?", Button: "Remove group", Plan: plan,
+		Effect: kept + ", and its subgroups move to the top level. Users who are limited " +
 			"to this group or to a group above it lose access to them.",
 		Back:     web.Link{Name: group.Path, Address: web.GroupURL(group.ID)},
 		Command:  curlCommands(v, requests),

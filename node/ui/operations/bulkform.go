@@ -85,8 +85,28 @@ func showBulkForm(v *web.Visit) (web.View, error) {
 	}
 	if p.Count > 0 && len(p.Missing) == 0 && !p.NoPackages {
 		p.Form = web.NewChangeForm(v, "start", "Send to "+devices, "main", bulkInputs(v, mainInput, p.Count)...)
+		p.addEffects(v)
 	}
 	return web.View{Template: "bulk-new", Title: p.Sentence, Section: "devices", Data: p}, nil
+}
+
+// addEffects extends the question about hazardous commands to the effects of the request, so that the user is asked only once.
+func (p *bulkFormPage) addEffects(v *web.Visit) {
+	if web.HazardWarning(v, view.UnknownHazard) == "" {
+		return
+	}
+	c, err := bulkRequest(v)
+	if err != nil {
+		return
+	}
+	plan, err := c.Preview(v)
+	if err != nil || len(plan.Effects) == 0 { // the request itself reports an error
+		return
+	}
+	plan.Summary = "" // the form has the hazards and the number of devices
+	shown := web.ShowPlan(v, plan)
+	p.Warnings = shown.Paragraphs
+	p.Form.Inputs = append(p.Form.Inputs, shown.Input(), web.SubmissionTimeInput(v))
 }
 
 func bulkInputs(v *web.Visit, mainInput web.Input, count int64) []web.Input {
@@ -129,8 +149,8 @@ func bulkInputs(v *web.Visit, mainInput web.Input, count int64) []web.Input {
 	return append(list, confirm...)
 }
 
-// startBulk builds the request that creates a bulk operation from the form.
-func startBulk(v *web.Visit) (c web.APIChange, err error) {
+// bulkRequest builds the request that creates a bulk operation from the form.
+func bulkRequest(v *web.Visit) (c web.APIChange, err error) {
 	prototype := bulkPrototype(v)
 	bulk := new(platform.BulkRequestJSON)
 	c = web.APIChange{Method: http.MethodPost, Path: platform.BulkOperationsPath, Body: bulk, OnAnswer: createdBulkAddress}
@@ -171,6 +191,15 @@ func startBulk(v *web.Visit) (c web.APIChange, err error) {
 	prototype.ExpiresAt = expiresAt.Truncate(time.Second)
 	prototype.Wake = v.FormText("wake") != ""
 	bulk.Prototype = platform.Encode(prototype)
+	return c, nil
+}
+
+// startBulk returns the request of the form, once the user has confirmed its hazards and the number of its devices.
+func startBulk(v *web.Visit) (web.APIChange, error) {
+	c, err := bulkRequest(v)
+	if err != nil {
+		return c, err
+	}
 	if warning := web.HazardWarning(v, view.UnknownHazard); warning != "" && !web.WantsCommand(v) {
 		shown, err := web.ParseNumber(v, "count")
 		typed, _ := web.ParseNumber(v, "confirm")
@@ -180,7 +209,7 @@ func startBulk(v *web.Visit) (c web.APIChange, err error) {
 				words.Number(shown))
 		}
 	}
-	if err := web.CheckTypedCount(v, ""); err != nil || bulk.Filter == "" {
+	if err := web.CheckTypedCount(v, ""); err != nil || v.URL.Query().Has("device") {
 		return c, err
 	}
 	var now deviceview.Selection

@@ -6,8 +6,10 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/util/human"
 	"dormouse/node/client"
 	"dormouse/node/service/devicechange"
@@ -41,8 +43,21 @@ func chosenChange(v *web.Visit) *devicechange.Change {
 	return devicechange.All[max(at, 0)]
 }
 
+const noSelection = "To choose devices, tick them in the device list, or enter a filter there. The filter * selects all devices."
+
+// lacksSelection reports whether the URL has neither ticked devices, nor a filter with a condition, nor the filter for all devices.
+func lacksSelection(v *web.Visit) bool {
+	params := v.URL.Query()
+	filter, err := deviceview.ParseFilter(v)
+	asksForAll := slices.Contains(strings.Fields(params.Get("q")), platform.AllDevices)
+	return !params.Has("device") && err == nil && filter == platform.AllDevices && !asksForAll
+}
+
 // changeRequest returns the API request for the selection in the URL, and for the arguments in the form.
 func changeRequest(v *web.Visit, c *devicechange.Change) (path string, a devicechange.Arguments, err error) {
+	if lacksSelection(v) {
+		return "", nil, web.InvalidInput("Nothing was changed, because no device is selected.")
+	}
 	query := url.Values{"device": v.URL.Query()["device"]}
 	if query["device"] == nil {
 		filter, err := deviceview.ParseFilter(v)
@@ -68,6 +83,12 @@ func showSelectionChange(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	p := &bulkFormPage{Effect: c.Effect, Tabs: selectionTabs(v, c.Name)}
+	if lacksSelection(v) {
+		p.Sentence = c.Title
+		p.List = web.DevicesURL(v.URL.Query().Get("q"))
+		p.Warnings = []string{noSelection}
+		return web.View{Template: "bulk-new", Title: p.Sentence, Section: "devices", Data: p}, nil
+	}
 	if err := p.Read(v, deviceview.MaxNamed); err != nil {
 		return web.View{}, err
 	}

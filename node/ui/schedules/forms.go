@@ -96,9 +96,16 @@ func remove(v *web.Visit) (web.APIChange, error) {
 	return web.APIChange{Method: http.MethodDelete, Path: schedules.Address(v.PathValue("schedule")), Next: web.Root + "schedules"}, nil
 }
 
-func setPaused(paused bool) web.FormAction {
-	return func(v *web.Visit) (string, error) {
-		name := v.PathValue("schedule")
-		return pageOf(name), v.Do(http.MethodPut, schedules.Address(name), schedules.Change{Paused: &paused}, nil)
-	}
+func settingPaused(name string, isPaused bool) *web.APIChange {
+	return &web.APIChange{Method: http.MethodPut, Path: schedules.Address(name), Body: schedules.Change{Paused: &isPaused}, Next: pageOf(name)}
+}
+
+func pause(v *web.Visit) (web.APIChange, error) {
+	return *settingPaused(v.PathValue("schedule"), true), nil
+}
+
+// resume asks first, unless the form accepts the schedule as it is now.
+func resume(v *web.Visit) (web.APIChange, error) {
+	c := settingPaused(v.PathValue("schedule"), false)
+	return *c, c.RequireSummaryShown(v)
 }

@@ -10,6 +10,7 @@ import (
 	"dormouse/node/service/schedules"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
+	"dormouse/node/view"
 )
 
 const (
@@ -34,16 +35,16 @@ type scheduleView struct {
 }
 
 func newScheduleView(s *schedules.Schedule) scheduleView {
-	view := scheduleView{
+	shown := scheduleView{
 		Schedule: *s, Address: pageOf(s.Name), Look: cmp.Or(stateLooks[s.State], web.Look{Icon: "s-unknown", Kind: "late", Word: s.State}),
 	}
 	for _, t := range s.NextRuns {
-		view.Next = append(view.Next, t.Format(timeLayout))
+		shown.Next = append(shown.Next, t.Format(timeLayout))
 	}
 	if s.LastRun != nil {
-		view.Last = view.resultOf(*s.LastRun)
+		shown.Last = shown.resultOf(*s.LastRun)
 	}
-	return view
+	return shown
 }
 
 // resultOf summarizes a run. It omits the reason if the page already shows it as the reason for the schedule's state.
@@ -85,7 +86,7 @@ type schedulePage struct {
 	Save, Run, Remove *web.ChangeForm // nil if the user may not change schedules
 
 	RunPlan     *web.ShownPlan
-	ResumeToken string // binds the button Resume to the schedule as it is shown
+	ResumeToken string // binds the button Resume to the schedule as it is shown; empty if resuming must ask
 }
 
 func showSchedule(v *web.Visit) (web.View, error) {
@@ -112,10 +113,10 @@ func (p *schedulePage) offerRuns(v *web.Visit) {
 	if p.RunPlan != nil {
 		p.Run = web.NewChangeForm(v, "run", "Start a run", "main", p.RunPlan.Input())
 	}
-	if !p.Paused {
+	if !p.Paused || view.HazardWarnings(p.Command, view.UnknownHazard) != nil {
 		return
 	}
-	plan, err := v.API().Preview(v.Context(), http.MethodPut, schedules.Address(p.Name), schedules.Change{Paused: new(false)})
+	plan, err := settingPaused(p.Name, false).Preview(v)
 	if err == nil { // otherwise the request itself reports the reason
 		p.ResumeToken = plan.Token
 	}

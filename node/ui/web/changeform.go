@@ -159,8 +159,8 @@ func (c *APIChange) Send(v *Visit, idempotencyKey string) ([]byte, error) {
 	return io.ReadAll(response.Body)
 }
 
-// preview returns the plan of the request, and changes nothing. The plan's token fits the request that Send makes.
-func (c *APIChange) preview(v *Visit) (*platform.Plan, error) {
+// Preview returns the plan of the request, and changes nothing. The plan's token fits the request that Send makes.
+func (c *APIChange) Preview(v *Visit) (*platform.Plan, error) {
 	var body io.Reader
 	if c.Body != nil {
 		body = strings.NewReader(words.EncodeJSON(c.Body))

@@ -15,6 +15,8 @@ const (
 	confirmedField = "confirmed-effect"
 	// cancelledField is the button that returns to the form instead of accepting the effects.
 	cancelledField = "cancelled-effect"
+	// submittedField is the form field with the result of SubmissionTime.
+	submittedField = "submitted"
 	// cancelledKind is the kind of the error of cancellation.
 	cancelledKind = "ui/cancelled"
 )
@@ -49,7 +51,7 @@ func (c *APIChange) RequireSummaryShown(v *Visit) error {
 	if WantsCommand(v) {
 		return nil
 	}
-	plan, err := c.preview(v)
+	plan, err := c.Preview(v)
 	if err != nil || plan.Summary == "" || slices.Contains(v.PostForm[confirmedField], plan.Token) {
 		return err
 	}
@@ -59,13 +61,17 @@ func (c *APIChange) RequireSummaryShown(v *Visit) error {
 // SubmissionTime returns when the form was first submitted. A form must use it in place of the current time, because a
 // confirmation posts all fields again, and must lead to the very request whose plan it accepts.
 func SubmissionTime(v *Visit) time.Time {
-	const field = "submitted"
-	first, err := time.Parse(time.RFC3339Nano, v.PostForm.Get(field))
+	first, err := time.Parse(time.RFC3339Nano, v.PostForm.Get(submittedField))
 	if err != nil {
 		first = v.Clock.Now
-		v.PostForm.Set(field, first.Format(time.RFC3339Nano))
+		v.PostForm.Set(submittedField, first.Format(time.RFC3339Nano))
 	}
 	return first.In(v.Clock.Now.Location())
+}
+
+// SubmissionTimeInput returns the hidden field that keeps the SubmissionTime of a form which is shown again with its plan.
+func SubmissionTimeInput(v *Visit) Input {
+	return HiddenInput(submittedField, SubmissionTime(v).Format(time.RFC3339Nano))
 }
 
 // ShownPlan is the data of the template "plan", which shows a plan inside a form. Submitting that form accepts the plan.
@@ -112,10 +118,10 @@ func (s *Site) askAboutEffects(w http.ResponseWriter, v *Visit, p Page) bool {
 }
 
 // PreviewPlan returns the plan of a request without a body, for a page that asks before it sends that request. The result is
-// nil if the plan has nothing to show, or cannot be made. The request itself then reports the reason.
+// nil if the plan cannot be made. The request itself then reports the reason.
 func PreviewPlan(v *Visit, method, path string) *ShownPlan {
 	plan, err := v.API().Preview(v.Context(), method, path, nil)
-	if err != nil || len(plan.Paragraphs()) == 0 {
+	if err != nil {
 		return nil
 	}
 	return ShowPlan(v, plan)

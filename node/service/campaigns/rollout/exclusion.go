@@ -2,7 +2,9 @@ package rollout
 
 import (
 	"fmt"
+	"slices"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
@@ -16,11 +18,28 @@ type ExclusionCount struct {
 	Excluded     int64 `json:"excluded"`
 	Remaining    int64 `json:"remaining"` // the devices that the campaign has not finished, before the exclusion
 	IsIncomplete bool  `json:"-"`         // some devices could not be counted, or have not been selected yet
+
+	Examples []ids.Object `json:"examples,omitempty"` // the excluded devices with the lowest IDs
+}
+
+const maxExamples = 10
+
+// Add adds the count of further devices.
+func (n *ExclusionCount) Add(more ExclusionCount) {
+	n.Excluded += more.Excluded
+	n.Remaining += more.Remaining
+	n.Examples = append(n.Examples, more.Examples...)
+	slices.Sort(n.Examples)
+	n.Examples = n.Examples[:min(len(n.Examples), maxExamples)]
 }
 
 // Plan describes the exclusion. Sparing a part of the devices is the usual response to failures, and needs no consent. A filter
-// that takes out more than half of them, and more than one, is likely to be wider than was meant.
-func (n ExclusionCount) Plan() (plan api.Plan) {
+// that takes out more than half of them, and more than one, is likely to be wider than was meant. The argument names lists the devices.
+// The campaign finishes devices all the time, so the plan is bound only to their number.
+func (n *ExclusionCount) Plan(names string) (plan api.Plan) {
+	if !n.IsIncomplete {
+		plan.Selected = new(n.Excluded)
+	}
 	var warning string
 	switch {
 	case n.IsIncomplete:
@@ -32,7 +51,7 @@ func (n ExclusionCount) Plan() (plan api.Plan) {
 		plan.Selected = &n.Excluded
 	}
 	if n.Excluded > 0 {
-		plan.Summary = fmt.Sprintf("The exclusion takes %d of %s out of the campaign for good.", n.Excluded, human.Count(n.Remaining, "remaining device"))
+		plan.Summary = fmt.Sprintf("The exclusion takes %d of %s out of the campaign for good: %s.", n.Excluded, human.Count(n.Remaining, "remaining device"), names)
 	}
 	if warning != "" {
 		plan.Effects = []platform.Effect{{Code: ExcludeMost, Message: warning, Counts: map[string]int64{"devices": n.Excluded, "remaining": n.Remaining}}}
