@@ -43,7 +43,7 @@ func SubscriptionRoutes(service *subscriptions.Service) RouteSet {
 				status: http.StatusCreated, answer: subscriptionSchema},
 			{id: "getSubscription", method: "GET", path: one, serve: admin(h.get), scope: denied,
 				summary: "Show a subscription with its status", answer: subscriptionSchema},
-			{id: "updateSubscription", method: "PUT", path: one, serve: admin(h.update), scope: denied, quotaFree: true,
+			{id: "updateSubscription", method: "PUT", path: one, serve: admin(h.update), scope: denied, quotaFree: true, plans: true,
 				optionalBody: true,
 				summary:      "Change a subscription; omitted fields keep their values", body: subscriptionChangeSchema, example: `{"filter":"endpoint eq 'meter-*'"}`, answer: subscriptionSchema},
 			{id: "deleteSubscription", method: "DELETE", path: one, serve: admin(h.remove), scope: denied,
@@ -171,10 +171,17 @@ func (h subscriptionHandlers) update(w http.ResponseWriter, r *http.Request) (an
 	if err := readSubscriptionJSON(w, r, &c); err != nil {
 		return answer{}, err
 	}
+	plan, err := h.service.PlanUpdate(r.Context(), callerOf(r), subscriptionName(r), c)
+	if err != nil {
+		return answer{}, err
+	}
 	warnings := h.review(r, subscriptionName(r), &c)
-	s, err := h.service.Update(r.Context(), callerOf(r), subscriptionName(r), c)
-	s.Warnings = warnings
-	return jsonAnswer("", s, err)
+	plan.Notices = warnings
+	return plannedWithWarnings(plan, func(api.Consent) (answer, error) {
+		s, err := h.service.Update(r.Context(), callerOf(r), subscriptionName(r), c)
+		s.Warnings = warnings
+		return jsonAnswer("", s, err)
+	})
 }
 
 func (h subscriptionHandlers) remove(_ http.ResponseWriter, r *http.Request) (answer, error) {

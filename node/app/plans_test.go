@@ -274,6 +274,9 @@ var planCases = map[string]func(*planWorld) plannedRequest{
 	"deleteSubscription": func(w *planWorld) plannedRequest {
 		return w.subscribed("DELETE", "", "").showing(`"all"`, subscriptions.Path)
 	},
+	"updateSubscription": func(w *planWorld) plannedRequest {
+		return w.subscribed("PUT", "", `{"filter":"endpoint eq 'a'"}`).showing("endpoint eq", subscriptions.Path)
+	},
 	"rewindSubscription": func(w *planWorld) plannedRequest {
 		return w.subscribed("POST", "/rewind", `{"time":"`+stampOf(daysAgo(1))+`"}`).showing("rewoundTo", "/audit/auditRecords?pageSize=2000")
 	},

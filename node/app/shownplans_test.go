@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
@@ -166,4 +167,24 @@ func TestErasingUntilNowShowsNoNanoseconds(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	newPlanWorld(t).command(cli.Done, "devices erase --filter * --until now --dry-run", `before [-\d]+T[:\d]+(\.\d{1,3})?[-+Z]`)
+}
+
+func TestNarrowingASubscriptionAsksOnlyIfMessagesAreLost(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	w := newPlanWorld(t)
+	path := w.subscribed("PUT", "", "").path
+	w.addB()
+	w.postReading(w.a, readingTime.Add(time.Hour), 2)
+	for change, lost := range map[string]string{
+		`{"kinds":["alarms"]}`:         "2 undelivered messages",
+		`{"selection":"endpoint:a"}`:   "1 undelivered message.",
+		`{"filter":"endpoint eq 'b'"}`: "1 undelivered message.",
+	} {
+		w.wantAnswer(http.StatusConflict, "PUT", path, change, lost)
+	}
+	w.do("PUT", path, `{"kinds":["measurements","alarms"]}`)
+	w.do("PUT", path, `{"kinds":["measurements"],"selection":"group:Street"}`)
+	w.command(cli.Failed, "subscriptions change all --device a", "discards 1 undelivered message.*--confirm discard-messages")
+	w.cli("subscriptions change all --device a --confirm discard-messages")
 }

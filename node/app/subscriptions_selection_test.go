@@ -248,7 +248,7 @@ func TestASubscriptionStopsWithoutItsGroup(t *testing.T) {
 
 	f.call("PUT", subscriptions.Path+"/live", `{"selection":"group:Harbour"}`)
 	f.call("PUT", subscriptions.Path+"/backlog", `{"selection":"group:Harbour"}`)
-	f.call("PUT", subscriptions.Path+"/others", `{"selection":"-endpoint:crane"}`)
+	f.call("PUT", subscriptions.Path+"/others", `{"selection":"-endpoint:crane"}`, platform.ConfirmHeader, subscriptions.DiscardMessages)
 	for name, texts := range map[string]string{"live": "after", "backlog": "before after"} {
 		check(t, apptest.Eventually(func() error {
 			s := f.status(name)

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 
 	"dormouse/codec/platform"
 	"dormouse/node/api"
@@ -46,10 +45,8 @@ func (s *Service) CheckSave(ctx context.Context, by *access.Principal, name stri
 	}
 	r.SecretsDiffer = subtle.ConstantTimeCompare(s.encodeSecrets(&old), s.encodeSecrets(&d)) == 0
 	binder := s.use.In(ctx, d.tenant)
-	isOtherSelection := !slices.Contains([]string{"", old.Record.Selection, binder.Show(old.Record.selection()), old.Record.showSelection(binder)}, d.Record.Selection)
-	mayNarrow := isOtherSelection || old.Record.Kinds&^d.Record.Kinds != 0 || d.Record.Filter != "" && d.Record.Filter != old.Record.Filter
-	if exists && mayNarrow {
-		if n := s.countUnsent(ctx, &old, 0); n.Changes > 0 || n.Incomplete {
+	if exists && d.Record.mayNarrow(&old.Record, binder) {
+		if n := s.countUnsent(ctx, &old, unsentScope{}); n.Changes > 0 || n.Incomplete {
 			r.DataLoss = "its " + n.describeChanges() + " are discarded unless they match the new kinds and filter"
 		}
 	}
@@ -70,7 +67,7 @@ func (s *Service) CheckRemoval(ctx context.Context, by *access.Principal, name s
 	if err != nil {
 		return r, err
 	}
-	if n := s.countUnsent(ctx, &d, 0); n.Changes+n.DeadLetters > 0 || n.Incomplete {
+	if n := s.countUnsent(ctx, &d, unsentScope{}); n.Changes+n.DeadLetters > 0 || n.Incomplete {
 		r.DataLoss = fmt.Sprintf("its %s and dead letters (%d) are discarded", n.describeChanges(), n.DeadLetters)
 	}
 	return r, nil

@@ -186,7 +186,7 @@ func (s *Service) PlanRemoval(ctx context.Context, by *access.Principal, name st
 	if err != nil {
 		return nil, err
 	}
-	n := s.countUnsent(ctx, &d, 0)
+	n := s.countUnsent(ctx, &d, unsentScope{})
 	return &Removal{d.planDiscarding(n, "Removing the subscription "+name+" discards %s."), d, n}, nil
 }
 
@@ -219,7 +219,7 @@ func (s *Service) PlanRewind(ctx context.Context, by *access.Principal, name str
 	if to.After(time.Now().Add(clockSlack)) || to.Unix() < 0 {
 		return nil, api.RefuseField(api.ErrUnprocessable, "time", "must not be before 1970 or in the future.")
 	}
-	n := s.countUnsent(ctx, &d, max(changelog.NumberAt(to), 1))
+	n := s.countUnsent(ctx, &d, unsentScope{Before: max(changelog.NumberAt(to), 1)})
 	n.DeadLetters = 0 // they stay
 	message := "This time lies after the position of the subscription " + name + ", so it skips %s for good. The target gets a gap message instead."
 	return &Move{d.planDiscarding(n, message), d, to, n}, nil

@@ -75,14 +75,14 @@ func (d *definition) planDiscarding(n unsent, message string) api.Plan {
 var unsentMethod = owner.New("subscriptions.unsent", owner.Again, (*Service).countUnsentInShard)
 
 // countUnsent counts a subscription's unsent messages in all shards. It never fails, because a shard that does
-// not respond must not prevent the removal. If before is not 0, it counts only the changes in rows with lower numbers.
-func (s *Service) countUnsent(ctx context.Context, d *definition, before uint64) (sum unsent) {
+// not respond must not prevent the removal.
+func (s *Service) countUnsent(ctx context.Context, d *definition, scope unsentScope) (sum unsent) {
 	sum.firstRows = map[ids.Shard]uint64{}
 	ctx, cancel := context.WithTimeout(ctx, unsentTimeout)
 	defer cancel()
 	var mu sync.Mutex // guards sum
 	_ = s.eachShard(func(in owner.InShard) error {
-		n, err := unsentMethod.Call(ctx, s.In(d.tenant), unsentArgs{readerArgs{in, d.Record.ID}, d.Record.Filter, before})
+		n, err := unsentMethod.Call(ctx, s.In(d.tenant), unsentArgs{readerArgs{in, d.Record.ID}, d.Record.Filter, scope})
 		mu.Lock()
 		defer mu.Unlock()
 		isIncomplete := n.Incomplete || err != nil
@@ -100,7 +100,13 @@ func (s *Service) countUnsent(ctx context.Context, d *definition, before uint64)
 type unsentArgs struct {
 	readerArgs
 	Filter string `json:"filter,omitempty"`
-	Before uint64 `json:"before,string,omitempty"`
+	unsentScope
+}
+
+// unsentScope limits a count. The zero value counts all changes.
+type unsentScope struct {
+	Before uint64     `json:"before,string,omitempty"` // only the changes in rows with lower numbers
+	Unless *narrowing `json:"unless,omitempty"`        // only the changes that this leaves out
 }
 
 // countUnsentInShard runs at a shard's leader. It counts the subscription's dead letters, and the changes that
@@ -130,6 +136,9 @@ func (s *Service) countUnsentInShard(ctx context.Context, at owner.Here, a *unse
 		}
 		page.More = page.More && page.Next.Number < end
 		selected, err := s.o.Log.Select(ctx, s.tenant, &selector, filter, slices.DeleteFunc(page.Messages, isBeyond))
+		if err == nil && a.Unless != nil {
+			selected, err = s.leftOut(ctx, a.Unless, selected)
+		}
 		if err != nil {
 			return n, err
 		}
