@@ -188,3 +188,16 @@ func TestNarrowingASubscriptionAsksOnlyIfMessagesAreLost(t *testing.T) {
 	w.command(cli.Failed, "subscriptions change all --device a", "discards 1 undelivered message.*--confirm discard-messages")
 	w.cli("subscriptions change all --device a --confirm discard-messages")
 }
+
+func TestThePageDoesNotBlameSkippedMessagesOnTheLog(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	w := newPlanWorld(t)
+	path := w.subscribed("POST", "/rewind", "").path
+	w.addB()
+	w.do("POST", path, `{"time":"`+time.Now().Add(time.Second).Format(time.RFC3339Nano)+`"}`, platform.ConfirmHeader, "discard-messages")
+	page := newFormFiller(t, w.node, "admin", apptest.AdminPassword).open("/ui/out/all", "skipped by a user")
+	if strings.Contains(page, "dropped") {
+		t.Errorf("the page is %s", page)
+	}
+}

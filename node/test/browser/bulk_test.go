@@ -220,7 +220,9 @@ func TestGroupSuspendAndDeleteASelection(t *testing.T) {
 			t.Errorf("after %s the meter gets %v, or the valve is refused", verb, err)
 		}
 	}
+	w.resize(phone)
 	w.visit("/ui/bulk/change?kind=remove&q=meter")
+	w.until("the current tab in sight", `document.querySelector(".tabs > [aria-current]").getBoundingClientRect().right <= innerWidth`)
 	n.absentDevice(t, "meter-3")
 	n.searchable(t, "meter-3")
 	w.press("Delete 2 devices")
