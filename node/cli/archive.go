@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/retraction"
@@ -93,6 +95,9 @@ func (inv *invocation) archiveReadings(path, erasedTenant string, takesOver, sta
 		progress.warn("The previous run was more than 400 days ago, so the archive may keep readings that were replaced, or deleted " +
 			"from the archive, before that time. Erasures are not affected.")
 	}
+	for _, returned := range result.Returned {
+		progress.warn(describeReturned(returned))
+	}
 	if result.Withheld > 0 {
 		progress.warn(fmt.Sprintf("The run left out %s from before the take-over. The archive already has other values for the same "+
 			"series and time, or the readings were deleted from it on request. To archive the cluster's value of a series and time "+
@@ -126,6 +131,24 @@ func (inv *invocation) repeatLostErasures(lost []api.Erasure) error {
 			"as a user with the role platform-admin: %w", err)
 	}
 	return nil
+}
+
+func describeReturned(r parquetarchive.Returned) string {
+	if r.IsWhole {
+		return fmt.Sprintf("The restore has brought back the tenant %s with its readings, although it was removed and deleted from the "+
+			"archive. Delete its devices, and run dormouse tenants remove %[1]s --from-archive again.", shown(r.Tenant))
+	}
+	const most = 20
+	sources := "any source"
+	switch {
+	case slices.Contains(r.Sources, "0"):
+	case len(r.Sources) > most:
+		sources = fmt.Sprintf("the sources %s and %d more", strings.Join(r.Sources[:most], ", "), len(r.Sources)-most)
+	default:
+		sources = "these sources: " + human.And(r.Sources)
+	}
+	return fmt.Sprintf("The restore has undone deletions of the tenant %s that also applied to the archive, so the cluster has those "+
+		"readings again. Repeat the deletions. They may concern %s.", shown(r.Tenant), sources)
 }
 
 func describeTenantErasure(t parquetarchive.RemovedTenant) platform.Effect {

@@ -34,6 +34,7 @@ const (
 	TenantEnd             // the tenant has been removed, so later entries with its ID concern another tenant
 	Replaced              // the marks select the old and the new values of a series and time
 	Redated               // the marks are pairs of an old reading and its replacement, which has another time
+	Erased                // a removed tenant had erased the source up to To; from format level 9 on
 )
 
 // Entry is one record of a shard's log of retractions.
@@ -52,6 +53,8 @@ type Entry struct {
 	Fragment string `json:"fragment,omitempty"`
 	Series   string `json:"series,omitempty"`
 
+	Endpoint string `json:"endpoint,omitempty"` // the name of the source, for the kind Erased
+
 	Marks []Mark `json:"marks,omitempty"`
 }
 
@@ -68,6 +71,9 @@ func WholeTenant(tenant string, created int64) Entry {
 	e.At = created
 	return e
 }
+
+// Made returns when the entry was made, in Unix milliseconds. The field At can be much earlier.
+func (e *Entry) Made() int64 { return max(e.At, e.Sequence/1000) }
 
 // Matches reports whether the filter of a Range selects a reading. The argument name has the form "fragment.series".
 func (e *Entry) Matches(ms int64, measurementType, name string) bool {
@@ -95,6 +101,9 @@ func (e *Entry) Append(dst []byte) []byte {
 	for _, text := range [...]string{e.Type, e.Fragment, e.Series} {
 		dst = wire.AppendText(dst, text)
 	}
+	if e.Kind == Erased {
+		dst = wire.AppendText(dst, e.Endpoint)
+	}
 	previous := int64(0)
 	for _, m := range e.Marks {
 		dst = binary.AppendVarint(dst, m.Time-previous)
@@ -114,11 +123,14 @@ func Parse(key, value []byte) (Entry, error) {
 		Sequence: int64(binary.BigEndian.Uint64(key)), Kind: Kind(f.Byte()), Tenant: f.Text(), Source: ids.Object(f.Uint64()),
 		At: f.Varint(), From: f.Varint(), To: f.Varint(), Type: f.Text(), Fragment: f.Text(), Series: f.Text(),
 	}
+	if e.Kind == Erased {
+		e.Endpoint = f.Text()
+	}
 	for ms := int64(0); f.Len() > 0 && !f.CutOff(); {
 		ms += f.Varint()
 		e.Marks = append(e.Marks, Mark{ms, uint32(f.Uint16())<<16 | uint32(f.Uint16())})
 	}
-	if f.Err() != nil || e.Kind > Redated {
+	if f.Err() != nil || e.Kind > Erased {
 		return Entry{}, wire.ErrFields
 	}
 	return e, nil

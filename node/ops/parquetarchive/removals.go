@@ -129,6 +129,10 @@ func (s *state) adoptRetractions(entries []retraction.Entry) {
 		if p == nil || e.Kind == retraction.Start || e.Kind == retraction.TenantEnd {
 			continue
 		}
+		if e.Kind == retraction.Erased {
+			p.raiseCutoff(e.Source.String(), cutoff{Endpoint: e.Endpoint, Until: e.To, ErasedAt: e.At})
+			continue
+		}
 		put(&s.Batches, batch, append(s.Batches[batch], removal{p.Name, e}))
 		if e.Kind == retraction.Range {
 			p.Deletions = append(p.Deletions, deletion{Entry: e})

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"dormouse/internal/domain/retraction"
 	"dormouse/node/api/access"
@@ -29,7 +30,7 @@ type RemovedTenant struct {
 }
 
 // planTenantErasure returns the retraction that carries out r.Erase, if there is anything to erase.
-func (r *run) planTenantErasure() ([]retraction.Entry, error) {
+func (r *run) planTenantErasure(now int64) ([]retraction.Entry, error) {
 	if r.Erase.Partition == "" {
 		return nil, nil
 	}
@@ -43,7 +44,9 @@ func (r *run) planTenantErasure() ([]retraction.Entry, error) {
 		return nil, nil
 	}
 	err := r.Erase.Confirm(RemovedTenant{Partition: p.Name, Removed: p.Ended, Days: len(days), First: days[0], Last: days[len(days)-1]})
-	return []retraction.Entry{retraction.WholeTenant(access.Stored(p.Tenant.ID), p.Tenant.Created)}, err
+	e := retraction.WholeTenant(access.Stored(p.Tenant.ID), p.Tenant.Created)
+	e.Sequence = time.UnixMilli(now).UnixMicro()
+	return []retraction.Entry{e}, err
 }
 
 // removedPartitions returns the names of the partitions of removed tenants that have files.

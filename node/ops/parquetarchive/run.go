@@ -63,6 +63,8 @@ type Result struct {
 	Withheld int64
 	// MissingErasures are the archive's cut-offs that a tenant of the cluster lacks, as it does after a restore.
 	MissingErasures []api.Erasure
+	// Returned is set by the run that takes the archive over.
+	Returned []Returned
 	// MayHaveMissedRetractions says that the previous run was more than retraction.Lifetime ago.
 	MayHaveMissedRetractions bool
 }
@@ -218,7 +220,7 @@ func (r *run) plan(ctx context.Context) error {
 			return err
 		}
 	}
-	erasure, err := r.planTenantErasure()
+	erasure, err := r.planTenantErasure(cluster.Now)
 	if err != nil {
 		return err
 	}
@@ -226,6 +228,9 @@ func (r *run) plan(ctx context.Context) error {
 	r.adoptRetractions(append(entries, erasure...))
 	for _, p := range r.Partitions {
 		p.tidyDeletions(cluster.Now)
+	}
+	if r.HasTakenOver {
+		r.Returned = r.findReturned()
 	}
 	return err
 }

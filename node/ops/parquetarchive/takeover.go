@@ -34,7 +34,7 @@ func (p *partition) tidyDeletions(now int64) {
 		last[keyOf(&d.Entry)] = d.Sequence
 	}
 	p.Deletions = slices.DeleteFunc(p.Deletions, func(d deletion) bool {
-		return last[keyOf(&d.Entry)] != d.Sequence || !d.IsUndone && now-d.At > retraction.Lifetime.Milliseconds()
+		return last[keyOf(&d.Entry)] != d.Sequence || !d.IsUndone && now-d.Made() > retraction.Lifetime.Milliseconds()
 	})
 }
 
@@ -62,6 +62,31 @@ func (r *run) findUndoneDeletions(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// Returned names what was deleted from the archive and the cluster, and is in the cluster again after a restore.
+type Returned struct {
+	Tenant  string
+	IsWhole bool     // the tenant had been removed
+	Sources []string // otherwise, the sources that had lost readings; "0" stands for any
+}
+
+// findReturned lists the undone deletions of the living tenants, apart from those that the repetition of an erasure covers.
+func (s *state) findReturned() (all []Returned) {
+	for _, p := range s.Partitions {
+		one := Returned{Tenant: p.Tenant.ID}
+		for _, d := range p.Deletions {
+			if d.IsUndone && d.To > p.Cutoffs[d.Source.String()].Until {
+				one.IsWhole = one.IsWhole || d.Source == 0 && d.At == p.Tenant.Created
+				one.Sources = append(one.Sources, d.Source.String())
+			}
+		}
+		if p.Ended == 0 && len(one.Sources) > 0 {
+			one.Sources = slices.Compact(slices.Sorted(slices.Values(one.Sources)))
+			all = append(all, one)
+		}
+	}
+	return all
 }
 
 // gate decides which of the cluster's rows from before a take-over may enter a partition. The zero value admits all.
@@ -99,6 +124,6 @@ func (g gate) admit(before, kept, elsewhere, offered []row) []row {
 
 // isUndone reports whether an undone deletion keeps a row out.
 func (g gate) isUndone(r *row) bool {
-	selects := func(e *retraction.Entry) bool { return r.Time <= e.At && e.Matches(r.Time, r.Type, r.Series) }
+	selects := func(e *retraction.Entry) bool { return r.Time <= e.Made() && e.Matches(r.Time, r.Type, r.Series) }
 	return r.Time < g.takenOver && (slices.ContainsFunc(g.undone[r.Source], selects) || slices.ContainsFunc(g.undone["0"], selects))
 }

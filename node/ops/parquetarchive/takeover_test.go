@@ -93,3 +93,36 @@ func TestATakeOverAgainstAModel(t *testing.T) {
 		m.check(t, store, true)
 	}
 }
+
+func TestATakeOverKnowsWhatRemovedTenantsHadErasedOrDeleted(t *testing.T) {
+	c := newCluster("erasing", "deleted")
+	store := newStore()
+	c.Now += 2 * retraction.Lifetime.Milliseconds() // the tenants are older than any retraction, and than their readings
+	c.add("erasing", 1, c.tick(), 1)
+	c.add("deleted", 2, c.tick(), 2)
+	mustRun(t, c, store)
+	restored := c.backup()
+
+	until := c.tick()
+	c.retract(retraction.Entry{Kind: retraction.Range, Tenant: "erasing", Source: 1, To: until})
+	c.retract(retraction.Entry{Kind: retraction.Erased, Tenant: "erasing", Source: 1, To: until, Endpoint: "meter"})
+	whole := retraction.WholeTenant("deleted", c.Tenants[1].Created)
+	whole.Sequence = c.tick() * 1000
+	c.log = append(c.log, whole)
+	for _, id := range []string{"erasing", "deleted"} {
+		c.retract(retraction.Entry{Kind: retraction.TenantEnd, Tenant: id})
+	}
+	c.Tenants = nil
+	c.readings = nil
+	mustRun(t, c, store)
+
+	result := takeOver(t, restored, c, store)
+	lost := result.MissingErasures
+	if len(lost) != 1 || lost[0].Tenant != "erasing" || lost[0].Endpoint != "meter" || lost[0].Until.UnixMilli() != until {
+		t.Errorf("the missing erasures are %+v", lost)
+	}
+	if len(result.Returned) != 1 || result.Returned[0].Tenant != "deleted" || !result.Returned[0].IsWhole {
+		t.Errorf("%+v has returned", result.Returned)
+	}
+	wantValues(t, store, "")
+}

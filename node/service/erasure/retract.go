@@ -6,6 +6,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
+	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/retraction"
 	"dormouse/internal/util/timing"
@@ -24,10 +25,15 @@ func (s *Service) leaveToArchives(ctx context.Context, at owner.Here) error {
 	prefix := wire.DeletionPrefix(s.tenant)
 	err = history.WalkCutoffs(state, at.Shard(), prefix, wire.PrefixEnd(prefix), func(c *history.StoredCutoff) bool {
 		add := func(tenant string, existed, until time.Time) {
-			if !until.IsZero() {
-				entries = append(entries, retraction.Entry{
-					Kind: retraction.Range, Tenant: tenant, At: existed.UnixMilli(), Source: c.Device, To: until.UnixMilli(),
-				})
+			if until.IsZero() {
+				return
+			}
+			e := retraction.Entry{Kind: retraction.Range, Tenant: tenant, At: existed.UnixMilli(), Source: c.Device, To: until.UnixMilli()}
+			entries = append(entries, e)
+			if s.door.Env.FormatLevel() >= format.Ninth { // with the name, an archive can repeat the erasure after a restore
+				e.Kind = retraction.Erased
+				e.Endpoint = c.Endpoint
+				entries = append(entries, e)
 			}
 		}
 		received := c.Erased // an inherited erasure may be older than the tenant
