@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -127,7 +128,8 @@ func eraseValues(e *Endpoint, until time.Time, fx *Effects) {
 			return
 		}
 		erased[p] = true
-		if isSourceOfPosition(s, p, v.Value) {
+		eraseOverwrittenPosition(e, p, v.Value)
+		if isSourceOfPosition(storedFragments(s.Fragments).Get(positionFragment), p, v.Value) {
 			s.Fragments = string(storedFragments(s.Fragments).Without(positionFragment).Append(nil))
 			e.saveRegistration = true
 		}
@@ -135,16 +137,28 @@ func eraseValues(e *Endpoint, until time.Time, fx *Effects) {
 	e.dropValues(fx, func(p lwm2m.Path) bool { return erased[p] })
 }
 
-// isSourceOfPosition reports whether a last value is the latitude of the position in the device's inventory entry. Any
-// other position is newer, or was entered by a user.
-func isSourceOfPosition(s *Settings, p lwm2m.Path, reported lwm2m.Value) bool {
+// eraseOverwrittenPosition forgets the position that undoing a replacement would restore, if it stems from an erased value.
+func eraseOverwrittenPosition(e *Endpoint, p lwm2m.Path, erased lwm2m.Value) {
+	record := e.reg().Replacement()
+	if !isSourceOfPosition([]byte(record.Previous.Before[positionFragment]), p, erased) {
+		return
+	}
+	record.Previous.Before = maps.Clone(record.Previous.Before)
+	delete(record.Previous.Before, positionFragment)
+	e.reg().setReplacement(record)
+	e.saveRegistration = true
+}
+
+// isSourceOfPosition reports whether a last value is the latitude of a position, which is given as a fragment. Any other
+// position is newer, or was entered by a user.
+func isSourceOfPosition(fragment []byte, p lwm2m.Path, reported lwm2m.Value) bool {
 	const locationObject, latitudeResource = 6, 0
 	const tolerance = 1e-5 // in degrees; about a metre
 	if p.Object() != locationObject || p.Resource() != latitudeResource {
 		return false
 	}
 	var position struct{ Lat float64 }
-	malformed := json.Unmarshal(storedFragments(s.Fragments).Get(positionFragment), &position)
+	malformed := json.Unmarshal(fragment, &position)
 	latitude, err := reported.As(lwm2m.KindFloat)
 	return errors.Join(malformed, err) == nil && math.Abs(position.Lat-latitude.Float64()) < tolerance
 }

@@ -76,7 +76,7 @@ func ReadSavedDevice(backup wire.Reader, table records.Table, shard ids.Shard, i
 		d.registration.Observations = slices.DeleteFunc(d.registration.Observations, isObservationOfUpdate)
 	}
 	s.Registration = d.registration.Append(nil)
-	reported, err := positionReported(backup, shard, id, d.registration)
+	reported, err := PositionReported(backup, shard, id, d.registration)
 	if err != nil {
 		return s, err
 	}
@@ -136,14 +136,14 @@ func readOthers(backup wire.Reader, table records.Table, shard ids.Shard, id ids
 	return others, nil
 }
 
-// positionReported returns the earliest time of the last values from which the device's position stems, by which an
+// PositionReported returns the earliest time of the last values from which the device's position stems, by which an
 // erasure judges the position. It returns the zero time if there is no position, or if a user has entered it.
-func positionReported(backup wire.Reader, shard ids.Shard, id ids.Endpoint, r *Registration) (first time.Time, err error) {
+func PositionReported(state wire.Scanner, shard ids.Shard, id ids.Endpoint, r *Registration) (first time.Time, err error) {
 	if storedFragments(r.Settings.Fragments).Get(positionFragment) == nil {
 		return first, nil
 	}
-	err = EachIntactValue(backup, shard, id, func(p lwm2m.Path, v *LastValue) {
-		if isSourceOfPosition(&r.Settings, p, v.Value) && (first.IsZero() || v.isBefore(first)) {
+	err = EachIntactValue(state, shard, id, func(p lwm2m.Path, v *LastValue) {
+		if isSourceOfPosition(storedFragments(r.Settings.Fragments).Get(positionFragment), p, v.Value) && (first.IsZero() || v.isBefore(first)) {
 			first = v.earliestTime()
 		}
 	})

@@ -12,6 +12,7 @@ import (
 	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/attributes"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/groups"
@@ -169,6 +170,13 @@ func (v view) takeoverStep(p devicePair) (step replacement.Step, ownGroups int, 
 	stored, _ := platform.ParseFragments([]byte(old.Settings.Fragments)) // an empty string yields no fragments
 	if name, _ := stored.Text("name"); name == "" || name == old.Name || name == old.EndDevice().DeviceID {
 		stored = stored.Without("name") // such a name identifies the hardware, not its place
+	}
+	reported, err := endpoint.PositionReported(v.state, v.env.Shards.Of(p.old.ID), p.old.ID, old)
+	if err != nil {
+		return step, 0, err
+	}
+	if !reported.IsZero() { // it is the old device's data, and erasing that device would not reach a copy
+		stored = stored.Without(attributes.PositionFragment)
 	}
 	step = replacement.Step{
 		Action: replacement.Check, Other: p.linkTo(p.old), Details: replacement.DetailsOf(stored, nil),
