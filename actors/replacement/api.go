@@ -16,6 +16,9 @@ const (
 	DropConsumption  = "drop-consumption"  // the new device's earlier readings no longer count as consumption
 )
 
+// EndReplacement is the code of the effect that a move to another tenant has on the replacements of its devices.
+const EndReplacement = "end-replacement"
+
 // Request is the body of the request that replaces a device.
 type Request struct {
 	Device string    `json:"device"`      // the endpoint name or the ID of the new device

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"encoding/json"
 	"maps"
 	"net/http"
@@ -8,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
@@ -92,6 +94,18 @@ func (s *site) getSelf(_ http.ResponseWriter, r *http.Request) (answer, error) {
 func (s *site) getFormat(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	f, err := s.Cluster.Format(r.Context())
 	return jsonAnswer(mediaNodes, f, err)
+}
+
+// requireUpgradedNodes refuses a request while a node of release 0.7.0 could carry out a part of it.
+func (s *site) requireUpgradedNodes(ctx context.Context, to string) error {
+	if s.FormatLevel() >= format.Ninth {
+		return nil
+	}
+	f, err := s.Cluster.Format(ctx)
+	if err != nil {
+		return err
+	}
+	return f.RequireNodes(format.Ninth, to)
 }
 
 func (s *site) finalize(_ http.ResponseWriter, r *http.Request) (answer, error) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/coverage"
@@ -99,8 +100,9 @@ func (x deviceChangeRoute) plan(w http.ResponseWriter, r *http.Request) (answer,
 	by := callerOf(r)
 	request := &devicechange.Request{
 		Services: x.of(by.Tenant), Inventory: x.in(r), Router: &changeRouter{site: x.site, request: r},
-		By: by, Arguments: devicechange.Arguments{}, DeviceTimeout: x.Timeout,
+		By: by, Arguments: devicechange.Arguments{}, DeviceTimeout: x.Timeout, Named: selection.devices,
 	}
+	request.NotExcluded = func() (*api.DeviceSet, error) { return selectNotExcluded(r.Context(), request.Fleet, selection) }
 	if hasContent(r) {
 		if err := readStrictJSON(w, r, &request.Arguments); err != nil {
 			return answer{}, err
@@ -136,6 +138,24 @@ func selectAll(ctx context.Context, fleet devicechange.Fleet, d deviceSelection)
 		return nil, err
 	}
 	return api.NewDeviceSet(found.Among(named)), nil
+}
+
+// selectNotExcluded returns all devices that pass the negated terms of a selection's filter, or nil if there are no such terms.
+func selectNotExcluded(ctx context.Context, fleet devicechange.Fleet, d deviceSelection) (*api.DeviceSet, error) {
+	if d.filter == "" {
+		return nil, nil
+	}
+	parsed, err := groups.ParseSelection("Correct the filter first: ", d.filter)
+	if err != nil {
+		return nil, err
+	}
+	parsed.Words = slices.DeleteFunc(parsed.Words, func(w search.Word) bool { return !w.Not })
+	if len(parsed.Words) == 0 {
+		return nil, nil
+	}
+	parsed.Doubtful = nil // the whole filter has been checked
+	parsed.Current = true
+	return fleet.SelectAllDevices(ctx, parsed.ForAction(d.includesUnknown()))
 }
 
 // reviewFilter returns what a plan says about its filter. A doubtful filter needs consent only if devices would be changed.

@@ -12,6 +12,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/devicechange"
+	"dormouse/node/service/quota"
 )
 
 // changeRouter implements devicechange.Router for one request.
@@ -28,12 +29,22 @@ func (c *changeRouter) Record(record access.Record) { c.site.audit(c.request, re
 
 func (c *changeRouter) BaseURL() string { return baseOf(c.request) }
 
-func (c *changeRouter) CheckTenant(id string) error {
-	_, err := c.site.Access.Tenant(callerOf(c.request), id)
+func (c *changeRouter) RoomIn(tenant string) (devicechange.Room, error) {
+	room, err := c.site.roomIn(c.request, tenant)
 	if errors.Is(err, api.ErrNotFound) {
-		return api.RefuseField(api.ErrUnprocessable, "tenant", "there is no tenant %q.", id)
+		return room, api.RefuseField(api.ErrUnprocessable, "tenant", "there is no tenant %q.", tenant)
 	}
-	return err
+	return room, err
+}
+
+// roomIn returns a tenant's quota of devices, and its use.
+func (s *site) roomIn(r *http.Request, tenant string) (devicechange.Room, error) {
+	t, err := s.Access.Tenant(callerOf(r), tenant)
+	room := devicechange.Room{Tenant: tenant, Quota: t.Quotas.Devices}
+	if err == nil && room.Quota > 0 {
+		room.Used, err = quota.CountDevices(r.Context(), s.Backend(tenant))
+	}
+	return room, err
 }
 
 func (c *changeRouter) PlanRegrouping(changes api.ConfigPlan) (api.Plan, error) {

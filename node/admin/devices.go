@@ -68,9 +68,22 @@ func (s *site) releaseEndpoint(_ http.ResponseWriter, r *http.Request) (answer, 
 	if err != nil {
 		return answer{}, err
 	}
-	return s.planExpiry(r, loss, []ids.Object{device}, func(consent api.Consent) (answer, error) {
+	released, err := s.in(r).PlanDeletion(r.Context(), []ids.Object{device}, api.Cascade{}) // the device and its end devices
+	if err != nil {
+		return answer{}, err
+	}
+	a, err := s.planExpiry(r, loss, []ids.Object{device}, func(consent api.Consent) (answer, error) {
 		return answer{}, s.in(r).Release(r.Context(), name, consent...)
 	})
+	if err != nil {
+		return answer{}, err
+	}
+	var named api.Plan
+	for _, object := range released {
+		named.Targets = append(named.Targets, object.Target())
+	}
+	a.pending.plan.Add(named)
+	return a, nil
 }
 
 // moveDevice takes a name of one's own tenant, or an ID of any.
@@ -87,7 +100,14 @@ func (s *site) moveDevice(w http.ResponseWriter, r *http.Request, id ids.Object)
 	if err != nil {
 		return answer{}, err
 	}
-	return planned(plan, func(api.Consent) (answer, error) {
+	if len(plan.Targets) > 0 {
+		room, err := s.roomIn(r, to)
+		if err != nil && !errors.Is(err, api.ErrNotFound) { // the move itself reports a missing tenant
+			return answer{}, err
+		}
+		plan.Notices = append(plan.Notices, room.Notices(int64(len(plan.Targets)))...)
+	}
+	return planned(withImpliedAsNotices(plan), func(api.Consent) (answer, error) {
 		return itemOf(r, mediaMove, &platform.Move{Tenant: to}, appendPlain, move(r.Context(), id))
 	})
 }

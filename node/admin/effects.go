@@ -159,8 +159,8 @@ func linkPlan(parent ids.Object, relation platform.Relation, removes bool, child
 // planMove returns the plan for moving devices to another tenant, and the function that moves one of them with its end devices.
 func (s *site) planMove(r *http.Request, devices []ids.Object, to string) (api.Plan, func(context.Context, ids.Object) error, error) {
 	var plan coverage.MovePlan
-	var err error
-	if s.Coverage != nil {
+	err := s.requireUpgradedNodes(r.Context(), "move devices to another tenant") // an older node would hand over secrets
+	if err == nil && s.Coverage != nil {
 		plan, err = s.Coverage.PlanMove(r.Context(), devices, to)
 	}
 	move := func(ctx context.Context, id ids.Object) error {

@@ -43,6 +43,20 @@ func plannedWithWarnings(plan api.Plan, apply func(api.Consent) (answer, error))
 	return answer{pending: &pendingChange{plan: plan, apply: apply, hasWarningsInBody: true}}, nil
 }
 
+// withImpliedAsNotices returns a plan whose implied effects only warn, even if the sender accepts nothing implicitly.
+func withImpliedAsNotices(plan api.Plan) api.Plan {
+	all := plan.Effects
+	plan.Effects = nil
+	for _, e := range all {
+		if slices.Contains(plan.Implied, e.Code) {
+			plan.Notices = append(plan.Notices, e.Message)
+		} else {
+			plan.Effects = append(plan.Effects, e)
+		}
+	}
+	return plan
+}
+
 // consentOf returns what the sender of a request accepts in advance. A route with a plan gets its consent from the router.
 func consentOf(r *http.Request) api.Consent {
 	header := strings.Join(r.Header.Values(platform.ConfirmHeader), ",")
@@ -52,6 +66,9 @@ func consentOf(r *http.Request) api.Consent {
 func isPreview(r *http.Request) bool { return len(r.Header.Values(platform.PreviewHeader)) > 0 }
 
 var errNoPreview = api.Refuse(api.ErrBadRequest, "This request has no preview, so nothing was done. To carry it out, remove the header %s.", platform.PreviewHeader)
+
+var errPreviewValue = api.Refuse(api.ErrBadRequest, "The header %s must have the value true, so nothing was done. To carry the "+
+	"request out, remove the header.", platform.PreviewHeader)
 
 // run calls the handler of a route. If the route has a plan, it checks the sender's consent, and then applies the plan.
 func (m *route) run(w http.ResponseWriter, r *http.Request) (answer, error) {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 )
@@ -134,6 +135,9 @@ func (s *site) serve(res resource, w http.ResponseWriter, r *http.Request) {
 	case m == nil || m.serve.do == nil && m.serve.raw == nil:
 		w.Header().Set("Allow", res.allow())
 		s.refuse(w, r, res.area, api.Refuse(api.ErrMethod, "The method %s is not allowed for this URL. The allowed methods are %s.", r.Method, res.allow()))
+		return
+	case isPreview(r) && !strings.EqualFold(r.Header.Get(platform.PreviewHeader), "true"):
+		s.refuse(w, r, res.area, errPreviewValue)
 		return
 	case isPreview(r) && !m.plans:
 		s.refuse(w, r, res.area, errNoPreview)

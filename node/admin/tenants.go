@@ -249,6 +249,9 @@ func (s *site) deleteTenant(_ http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, q.err
 	}
 	plan, retracts, err := s.planTenantRemoval(&t, fromArchive)
+	if err == nil && retracts {
+		err = s.requireUpgradedNodes(r.Context(), "delete a tenant from archives")
+	}
 	if err != nil {
 		return answer{}, err
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 )
 
@@ -57,6 +58,15 @@ type Format struct {
 
 	Upgrading bool   `json:"upgrading,omitempty"` // a node supports a newer level, so the upgrade is not finished
 	RisesAt   string `json:"risesAt,omitempty"`   // when the cluster will finish the upgrade automatically (RFC 3339)
+}
+
+// RequireNodes returns a conflict unless every node runs a release that supports a format level, which need not be in force
+// yet. The argument to completes the phrase "The cluster cannot".
+func (f Format) RequireNodes(level format.Level, to string) error {
+	if max(f.Level, f.Next) >= int(level) {
+		return nil
+	}
+	return Refuse(ErrConflict, "The cluster cannot %s until every node is up and runs the new release. Finish the upgrade first.", to)
 }
 
 // Node describes the identity and state of one node of the cluster.

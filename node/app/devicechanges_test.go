@@ -114,8 +114,8 @@ func TestCommandsChangeASelection(t *testing.T) {
 	}
 
 	d.command(cli.Failed, "devices move nowhere --group North", `no tenant "nowhere"`)
-	d.command(cli.Failed, "devices move acme --group North", "2 other end devices.*--confirm move-devices")
-	d.command(cli.Done, "devices move acme --group North --confirm move-devices", "Moved 2 devices to the tenant acme")
+	d.command(cli.Failed, "devices move acme --group North", "Move 4 devices.*2 other end devices .*: g/e0 and g/e1.*--confirm move-devices")
+	d.command(cli.Done, "devices move acme --group North --confirm move-devices", "Moved 4 devices to the tenant acme")
 	acme.wantFound("*", "g", "g/e0", "g/e1", "n-acme", "n2")
 
 	d.command(cli.Failed, "devices remove --filter *", "--confirm delete-devices")
@@ -187,7 +187,7 @@ func TestAChangeTouchesOnlyThePlanThatWasShown(t *testing.T) {
 	d.post("/retention/retentions", `{"dataType":"EVENT","maximumAge":10}`)
 	d.post("/retention/retentions", `{"dataType":"EVENT","source":%q,"maximumAge":100}`, d.south)
 	d.post(platform.EventsPath, `{%s,"type":"old","text":"x"}`, sourceAndTime(d.awaitDevice("s1"), 20*24*time.Hour))
-	d.command(cli.Failed, "groups unassign South --filter s1", "--confirm expire-data")
+	d.command(cli.Failed, "groups unassign South --group South", `This concerns s1\..*--confirm expire-data`)
 	d.command(cli.Done, "groups unassign South --filter s1 --confirm expire-data", "Removed 1 device")
 }
 

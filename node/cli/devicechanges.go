@@ -121,12 +121,13 @@ func (c *deviceChange) run() error {
 	}
 	path := c.change.Path() + "?" + query.Encode()
 	if c.dryRun {
-		err = c.preview(path, a)
+		err = c.preview(path, a, devices)
 	} else {
 		err = c.apply(path, a)
 	}
 	if statusOf(err) == http.StatusNotFound && strings.Contains(err.Error(), devicechange.Path) {
-		return errors.New("nothing was changed, because the node runs an earlier release, which has neither selections nor dry runs for this command")
+		return errors.New("nothing was changed, because the node runs an earlier release, which has neither selections nor dry runs for this command; " +
+			"finish the upgrade first")
 	}
 	return err
 }
@@ -197,7 +198,7 @@ func (c *deviceChange) query() (url.Values, error) {
 	return query, err
 }
 
-func (c *deviceChange) preview(path string, a devicechange.Arguments) error {
+func (c *deviceChange) preview(path string, a devicechange.Arguments, devices []string) error {
 	plan, err := c.api.withoutTimeout().client().Preview(context.Background(), http.MethodPost, path, a)
 	if err != nil {
 		return c.api.explain(err)
@@ -205,10 +206,34 @@ func (c *deviceChange) preview(path string, a devicechange.Arguments) error {
 	for _, paragraph := range plan.Paragraphs() {
 		fmt.Fprintln(c.Out, printable(paragraph))
 	}
+	isPartOfSelection := func(flag string) bool { return flag != "dry-run" && c.flags.Changed(flag) }
+	if len(devices) == 1 && !slices.ContainsFunc(c.ownFlags, isPartOfSelection) {
+		plan, err = c.planOfNamed(devices[0], a, plan)
+	}
+	if err != nil {
+		return c.api.explain(err)
+	}
 	if len(plan.Effects) == 0 {
 		return c.say("Nothing was changed, because this is a dry run.")
 	}
 	return c.say("Nothing was changed, because this is a dry run. In a script, the change needs --confirm %s.", printable(platform.ConfirmationOf(plan.Effects)))
+}
+
+// planOfNamed returns the plan of the request that the command sends for a device that its argument names. A move and a deletion
+// always need consent for a selection, but not for such a device.
+func (c *deviceChange) planOfNamed(name string, a devicechange.Arguments, ofSelection *platform.Plan) (*platform.Plan, error) {
+	if c.change != devicechange.Move && c.change != devicechange.Remove {
+		return ofSelection, nil
+	}
+	device, err := c.findDevice(name)
+	if err != nil {
+		return nil, err
+	}
+	id := device.id.String()
+	if c.change == devicechange.Move {
+		return c.api.client().Preview(context.Background(), http.MethodPost, platform.DeviceAddress(id, "move"), a)
+	}
+	return c.api.client().Preview(context.Background(), http.MethodDelete, platform.ObjectsPath+"/"+id, nil)
 }
 
 func (c *deviceChange) apply(path string, a devicechange.Arguments) error {

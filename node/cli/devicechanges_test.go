@@ -32,3 +32,27 @@ func TestAnIncompleteChangeOfASelectionFails(t *testing.T) {
 		}
 	}
 }
+
+func TestCommandsRefuseWhatAnEarlierReleaseWouldGetWrong(t *testing.T) {
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.Method {
+		case http.MethodGet:
+			fmt.Fprint(w, `{"level":8}`)
+		case http.MethodPost:
+			w.WriteHeader(http.StatusUnprocessableEntity)
+			fmt.Fprint(w, `{"error":"x/y","message":"Unknown field \"includeReplaced\". The valid fields are until, zone, deleted."}`)
+		default:
+			t.Errorf("the node got %s %s", r.Method, r.URL)
+		}
+	}))
+	defer node.Close()
+	for _, line := range []string{"tenants remove acme --from-archive", "devices erase meter --deleted --until now --include-replaced"} {
+		var told strings.Builder
+		system := System{In: strings.NewReader(""), Out: &told, Err: &told, Getenv: func(string) string { return "" }}
+		words := strings.Fields(line + " --api " + node.URL)
+		status := Run(words[0], words[1:], system)
+		if status != Failed || !strings.Contains(told.String(), "inish the upgrade") {
+			t.Errorf("%s: status %d, %s", line, status, &told)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -21,6 +22,9 @@ func init() { register(declareErasures) }
 
 // erasurePoll is the pause between two requests that ask whether a long erasure has finished.
 const erasurePoll = time.Second
+
+// unknownChoice matches the refusal of a node that cannot erase replaced devices.
+var unknownChoice = regexp.MustCompile(`Unknown field "(include|spare)Replaced"`)
 
 // eraseCommand holds the flags of `dormouse devices erase`.
 type eraseCommand struct {
@@ -70,6 +74,10 @@ func (c *eraseCommand) erase() error {
 	}
 	var result api.ErasureResult
 	err = c.ask(http.MethodPost, address, c.request, &result)
+	if err != nil && unknownChoice.MatchString(err.Error()) {
+		return errors.New("nothing was erased, because the node runs an earlier release, which can neither include nor spare " +
+			"replaced devices; finish the upgrade first")
+	}
 	if err == nil && result.Unfinished {
 		err = c.awaitErasures(address, result.Replaced)
 	}

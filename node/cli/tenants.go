@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/cmdtree"
 	"dormouse/node/api"
@@ -176,6 +177,16 @@ func (p *people) removeTenant(fromArchive bool) error {
 	address := platform.TenantAddress(p.arguments[0])
 	done := "The tenant %s was removed."
 	if fromArchive {
+		var f api.Format
+		err := p.ask(http.MethodGet, "/cluster/format", nil, &f)
+		if err != nil {
+			return err
+		}
+		err = f.RequireNodes(format.Ninth, "delete a tenant from archives") // an older node would ignore the parameter
+		if err != nil {
+			_, sentence := api.Judge(err)
+			return errors.New(sentence)
+		}
 		address += "?" + api.FromArchiveParameter + "=true"
 		done += " The next run of dormouse archive deletes its readings from the archive."
 	}

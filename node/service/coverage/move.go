@@ -91,7 +91,8 @@ func (s *Service) planMoveFrom(ctx context.Context, from, to string, devices []i
 	loss, lossErr := s.Retention.ReviewMove(ctx, from, to, slices.Clone(devices))
 	erased, erasures, erasedErr := s.Erasures.ReviewMove(ctx, from, to, devices)
 	undecoded, countErr := s.Fleet(from).CountUndecoded(devices)
-	err = cmp.Or(err, lossErr, erasedErr, countErr)
+	ended, endedErr := s.planEndOfReplacements(from, to, devices)
+	err = cmp.Or(err, lossErr, erasedErr, countErr, endedErr)
 	if err != nil {
 		return plan, nil, err
 	}
@@ -104,7 +105,8 @@ func (s *Service) planMoveFrom(ctx context.Context, from, to string, devices []i
 	if len(devices) > 1 {
 		whose = "the devices"
 	}
-	plan.Effects = slices.Concat(api.Expiring(loss), api.Discarding(undecoded, whose), erased)
+	plan.Effects = slices.Concat(api.Expiring(loss), api.Discarding(undecoded, whose), erased, ended.Effects)
+	plan.Implied = ended.Implied
 	plan.Notices = s.Watch(&access.Principal{Tenant: from, Permissions: access.InventoryRead}).PreviewRemoval(ctx, devices)
 	return plan, erasures, nil
 }

@@ -33,6 +33,7 @@ type Fleet interface {
 	MembersOf(group ids.Object) ([]ids.Object, error)
 	CountUndecoded(devices []ids.Object) (int, error)
 	EndDeviceIDs(gateway ids.Object) ([]ids.Object, error)
+	Exchanges(id ids.Object) ([]Exchange, error)
 	TenantOfDevice(id ids.Object) (string, error)
 }
 

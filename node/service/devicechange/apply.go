@@ -30,6 +30,7 @@ type outcome struct {
 func (j *Job) Apply(ctx context.Context, consent api.Consent, send func(Event)) (*Report, error) {
 	send(Event{Plan: j.paragraphs()})
 	report := &Report{Remaining: j.total}
+	total := j.total + int64(len(j.refused))
 	var changed atomic.Int64
 	failures := make(chan outcome)
 	ended := make(chan error)
@@ -39,7 +40,7 @@ func (j *Job) Apply(ctx context.Context, consent api.Consent, send func(Event)) 
 	defer ticker.Stop()
 	count := func() {
 		report.Changed = changed.Load()
-		report.Remaining = j.total - report.Changed - report.Failed
+		report.Remaining = total - report.Changed - report.Failed
 	}
 	for {
 		select {
@@ -67,6 +68,9 @@ func (j *Job) paragraphs() []string {
 }
 
 func (j *Job) changeAll(ctx context.Context, consent api.Consent, changed *atomic.Int64, failures chan<- outcome) error {
+	for _, failure := range j.refused {
+		failures <- outcome{failure, 1}
+	}
 	if j.total > 0 && j.steps.begin != nil {
 		if err := j.steps.begin(ctx); err != nil {
 			return err
@@ -101,7 +105,7 @@ func (j *Job) changeAll(ctx context.Context, consent api.Consent, changed *atomi
 
 func (j *Job) finish(report *Report, err error) (*Report, error) {
 	report.Summary = fill(j.change.Outcome, report.Changed, j.request.Arguments)
-	if j.total == 0 {
+	if j.total == 0 && len(j.refused) == 0 {
 		report.Summary = j.Plan.Summary
 	}
 	if j.steps.afterword != nil {

@@ -45,8 +45,9 @@ type erasing struct {
 	*Request
 	wanted api.ErasureRequest
 
-	mu       sync.Mutex // guards counts and replaced while the devices are read
+	mu       sync.Mutex // guards counts, notices and replaced while the devices are read
 	counts   api.ErasureCounts
+	notices  []string
 	replaced map[string]string // the endpoint names of the replaced devices that are included, by their IDs
 
 	unfinished atomic.Int64
@@ -71,11 +72,15 @@ func (e *erasing) examine(ctx context.Context, d Device) (reasonToSkip string, e
 	if err != nil {
 		return "", err
 	}
+	if len(plan.Effects) == 0 && plan.Result.Unfinished {
+		return "the server is still erasing the history", nil
+	}
 	if len(plan.Effects) == 0 {
 		return "the history is already erased", nil
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	e.notices = append(e.notices, plan.Notices...)
 	e.counts = e.counts.Plus(plan.Result.Erased)
 	for _, t := range plan.Targets {
 		if t.ID != d.ID.String() {
@@ -90,6 +95,7 @@ func (e *erasing) describe(devices int64) api.Plan {
 		"can never be stored again, and the next run of each archive removes it there.",
 		human.Count(devices, "device"), e.Arguments.text(untilParameter), e.counts)
 	plan := alwaysAsk(api.EffectEraseData, devices, message)
+	plan.Notices = limitNotices(slices.Compact(slices.Sorted(slices.Values(e.notices))))
 	if len(e.replaced) > 0 {
 		plan.Effects = append(plan.Effects, platform.Effect{
 			Code: api.EffectEraseData, Devices: slices.Collect(maps.Values(e.replaced)),

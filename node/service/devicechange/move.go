@@ -2,6 +2,7 @@ package devicechange
 
 import (
 	"context"
+	"fmt"
 
 	"dormouse/codec/ids"
 	"dormouse/internal/util/human"
@@ -22,25 +23,39 @@ var Move = &Change{
 	prepare: prepareMoving,
 }
 
+// Room is a tenant's quota of devices, which is 0 for no limit, and the number of its devices.
+type Room struct {
+	Tenant      string
+	Quota, Used int64
+}
+
+// Notices warns if the arrival of devices exceeds the quota. A quota does not prevent a move.
+func (r Room) Notices(arriving int64) []string {
+	if r.Quota == 0 || r.Used+arriving <= r.Quota {
+		return nil
+	}
+	return []string{fmt.Sprintf("After this move, the tenant %s has %s, which exceeds its quota of %d. It cannot add devices until you "+
+		"raise the quota.", r.Tenant, human.Count(r.Used+arriving, "device"), r.Quota)}
+}
+
 func prepareMoving(_ context.Context, r *Request) (*steps, error) {
 	to, err := access.ParseTenantID(r.Arguments.text(tenantParameter))
 	if err != nil || to == r.By.Tenant {
 		return nil, api.RefuseField(api.ErrUnprocessable, tenantParameter.Name, "specify the ID of another tenant than %s.", r.By.Tenant)
 	}
-	if err := r.CheckTenant(to); err != nil {
+	room, err := r.RoomIn(to)
+	if err != nil {
 		return nil, err
 	}
-	s := &steps{takesEndDevices: true, skip: skipEndDevices}
+	s := &steps{takesEndDevices: true, countsAllEndDevices: true, skip: skipEndDevices}
 	s.overall = func(devices int64) api.Plan {
-		return alwaysAsk(MoveDevices, devices, "This gives "+human.Count(devices, "device")+" to the tenant "+to+
+		plan := alwaysAsk(MoveDevices, devices, "This gives "+human.Count(devices, "device")+" to the tenant "+to+
 			", with all measurements, events and alarms. Queued operations fail, and memberships in groups end.")
+		plan.Notices = room.Notices(devices)
+		return plan
 	}
 	s.plan = func(devices []ids.Object) (api.Plan, Apply, error) {
 		plan, move, err := r.PlanMove(devices, to)
-		unselected := len(plan.Targets) - len(devices)
-		if unselected > 0 {
-			plan.Notices = append(plan.Notices, "The selected gateways also take "+human.Count(unselected, "other end device")+" with them.")
-		}
 		return plan, func(ctx context.Context, id ids.Object, consent api.Consent) error {
 			// A move takes a device from any tenant, but this one may have been given away since the plan was made.
 			_, err := r.Fleet.ReadForChange(ctx, id)
@@ -55,7 +70,7 @@ func prepareMoving(_ context.Context, r *Request) (*steps, error) {
 
 func skipEndDevices(d Device) (string, error) {
 	if d.Gateway != 0 {
-		return "an end device moves only with its gateway", nil
+		return movesWithGateway, nil
 	}
 	return "", nil
 }

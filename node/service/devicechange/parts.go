@@ -37,13 +37,18 @@ func combine(parts []api.Plan) (whole api.Plan) {
 			whole.Notices = append(whole.Notices, fmt.Sprintf("In part %d of %d of the devices: %s", i+1, len(parts), notice))
 		}
 	}
-	if len(whole.Notices) > maxNotices {
-		whole.Notices = append(whole.Notices[:maxNotices], "Further warnings have been omitted.")
-	}
+	whole.Notices = limitNotices(whole.Notices)
 	for _, code := range slices.Sorted(maps.Keys(byCode)) {
 		whole.Effects = append(whole.Effects, sumOfAlike(byCode[code])...)
 	}
 	return whole
+}
+
+func limitNotices(notices []string) []string {
+	if len(notices) > maxNotices {
+		return append(notices[:maxNotices], "Further warnings have been omitted.")
+	}
+	return notices
 }
 
 // sumOfAlike adds up effects with the same code, and keeps apart those whose messages differ in more than numbers and plurals.

@@ -4,13 +4,11 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"dormouse/codec/ids"
 	"dormouse/internal/util/human"
@@ -36,9 +34,10 @@ type Job struct {
 	steps   *steps
 
 	targets []target                    // sorted by ID, and thus by shard and key
-	along   map[ids.Object][]ids.Object // the selected end devices that are changed with each gateway
+	along   map[ids.Object][]ids.Object // the end devices that are counted with each gateway
 	total   int64                       // the number of the targets and of those end devices
 	applies []Apply                     // one for each partSize targets
+	refused []Failure                   // the named devices to which the change cannot apply
 }
 
 type target struct {
@@ -109,65 +108,6 @@ func (t *tally) listNames() string {
 	return fmt.Sprintf("%s and %d more", strings.Join(t.names, ", "), more)
 }
 
-// findings divides the selected devices by what the change does with them.
-type findings struct {
-	changed tally
-	skipped map[string]*tally // by the reason
-
-	// created is the sum of the creation times of the changed devices. A device that is deleted and added again has its old ID.
-	created int64
-}
-
-// readTargets reads the selected devices, and keeps those that need the change.
-func (j *Job) readTargets(ctx context.Context, selected *api.DeviceSet) (*findings, error) {
-	j.targets = make([]target, len(selected.IDs))
-	for i, id := range selected.IDs {
-		j.targets[i].id = id
-	}
-	found := &findings{skipped: map[string]*tally{}}
-	var mu sync.Mutex // guards found and j.along
-	err := j.forEachTarget(ctx, func(i int) error {
-		t := &j.targets[i]
-		d, err := j.request.Fleet.ReadForChange(ctx, t.id)
-		if errors.Is(err, api.ErrNotFound) { // it has gone since the search
-			return nil
-		}
-		goesAlong := j.steps.takesEndDevices && d.Gateway != 0 && selected.Has(d.Gateway)
-		reason := ""
-		if err == nil && !goesAlong && j.steps.skip != nil {
-			reason, err = j.steps.skip(d)
-		}
-		if err != nil {
-			return err
-		}
-		mu.Lock()
-		defer mu.Unlock()
-		found.add(d.Endpoint, reason)
-		if reason == "" {
-			found.created += d.Created.UnixMilli()
-		}
-		if goesAlong {
-			j.along[d.Gateway] = append(j.along[d.Gateway], d.ID)
-		} else if reason == "" {
-			t.endpoint = d.Endpoint
-		}
-		return nil
-	})
-	j.targets = slices.DeleteFunc(j.targets, func(t target) bool { return t.endpoint == "" })
-	return found, err
-}
-
-func (f *findings) add(endpoint, reasonToSkip string) {
-	if reasonToSkip == "" {
-		f.changed.add(endpoint)
-		return
-	}
-	if f.skipped[reasonToSkip] == nil {
-		f.skipped[reasonToSkip] = new(tally)
-	}
-	f.skipped[reasonToSkip].add(endpoint)
-}
-
 // forEachTarget calls visit with the indexes of the targets concurrently, in the order of their shards and keys.
 func (j *Job) forEachTarget(ctx context.Context, visit func(int) error) error {
 	indexes := make([]int32, len(j.targets)) // owner.ChangeAll copies its items, so they should be small
@@ -186,6 +126,10 @@ func (j *Job) summarize(found *findings) string {
 	summary := "There is nothing to do."
 	if j.total > 0 {
 		summary = fmt.Sprintf("%s: %s.", j.change.Describe(j.total, j.request.Arguments), found.changed.listNames())
+	}
+	if found.unselected.count > 0 {
+		summary += fmt.Sprintf(" That includes %s which the selected gateways take with them: %s.",
+			human.Count(found.unselected.count, "other end device"), found.unselected.listNames())
 	}
 	for _, reason := range slices.Sorted(maps.Keys(found.skipped)) {
 		t := found.skipped[reason]

@@ -22,6 +22,8 @@ type Device struct {
 	Gateway  ids.Object // 0 unless it is an end device
 	Created  time.Time
 
+	EndDevices []ids.Object // of a gateway
+
 	IsSuspended, IsReplaced, KeepsProfile bool
 }
 
@@ -64,6 +66,10 @@ type Request struct {
 
 	By        *access.Principal
 	Arguments Arguments
+	// Named has the devices that the request names one by one.
+	Named []ids.Object
+	// NotExcluded returns all devices that pass the exclusions of the request's filter, or nil if it has none. It may be nil itself.
+	NotExcluded func() (*api.DeviceSet, error)
 	// DeviceTimeout limits the change of each device.
 	DeviceTimeout time.Duration
 }
@@ -74,8 +80,8 @@ type Router interface {
 	PlanDeletion(devices []ids.Object) (api.Plan, Apply, error)
 	PlanMove(devices []ids.Object, tenant string) (api.Plan, Apply, error)
 	PlanRegrouping(api.ConfigPlan) (api.Plan, error)
-	// CheckTenant returns an error unless the tenant exists.
-	CheckTenant(id string) error
+	// RoomIn returns an error unless the tenant exists.
+	RoomIn(tenant string) (Room, error)
 
 	// Record adds the audit entry for a change that has been made.
 	Record(access.Record)
@@ -94,6 +100,8 @@ type steps struct {
 	skip func(Device) (reason string, err error)
 	// takesEndDevices says that changing a gateway changes its end devices too.
 	takesEndDevices bool
+	// countsAllEndDevices says that the plan and the report also count the end devices that are not selected.
+	countsAllEndDevices bool
 	// plan returns what the change does to some of the devices, and the function that changes each of them.
 	plan func(devices []ids.Object) (api.Plan, Apply, error)
 	// overall returns what the plan says once for all devices, whose number is its argument.

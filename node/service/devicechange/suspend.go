@@ -32,7 +32,7 @@ var Resume = &Change{
 func skipSuspending(d Device) (string, error) {
 	switch {
 	case d.Gateway != 0:
-		return "an end device is suspended only with its gateway", nil
+		return suspendedWithGateway, nil
 	case d.IsSuspended:
 		return "the suspension is already in force", nil
 	}
@@ -44,7 +44,7 @@ func skipResuming(d Device) (string, error) {
 	case !d.IsSuspended:
 		return "there is no suspension to end", nil
 	case d.IsReplaced:
-		return "a replaced device stays suspended", nil
+		return staysSuspended, nil
 	}
 	return "", nil
 }

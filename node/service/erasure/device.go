@@ -3,6 +3,7 @@ package erasure
 import (
 	"cmp"
 	"fmt"
+	"time"
 	"unicode/utf8"
 
 	"dormouse/actors/endpoint"
@@ -17,6 +18,7 @@ type device struct {
 	id          ids.Object
 	replacement replacement.Record
 	name        string
+	created     time.Time
 	notes       string // sentences about related data that stays, each with a leading blank
 }
 
@@ -40,11 +42,25 @@ func (s *Service) readDevice(id ids.Object) (*device, error) {
 	if registration.Tenant != s.tenant {
 		return nil, nil
 	}
-	d := &device{id: id, replacement: registration.Replacement(), name: registration.Name, notes: " Open alarms and unfinished operations stay."}
+	d := &device{id: id, replacement: registration.Replacement(), name: registration.Name, created: registration.Created,
+		notes: " Open alarms and unfinished operations stay."}
 	if contact.AsGateway != 0 {
 		d.notes += " Its end devices keep their data, unless you erase them too."
 	}
 	return d, nil
+}
+
+// isInOtherTenant reports whether another tenant has the device with an ID.
+func (s *Service) isInOtherTenant(id ids.Object) (bool, error) {
+	record, found, err := s.state.Get(s.door.Env.Shards.OfObject(id), wire.ClassRegistration, wire.EndpointKey(id.Endpoint()), nil)
+	if err != nil || !found {
+		return false, err
+	}
+	registration, err := endpoint.ParseRegistration(record)
+	if err != nil {
+		return false, fmt.Errorf("erasure: cannot decode the registration of device %s: %w", id, err)
+	}
+	return registration.Tenant != s.tenant, nil
 }
 
 // possibleIDs returns the IDs that a device with an endpoint name can have. The name of an end device consists of its

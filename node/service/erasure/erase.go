@@ -61,7 +61,9 @@ type step struct {
 	args        deviceArgs
 	erased      api.ErasureCounts
 	description string // empty if the step needs no consent, because it only repeats an erasure
-	// later is the state of an earlier erasure with a later cut-off. If it is set, there is nothing to do.
+	// isOnlyForArchives says that the device has moved to another tenant, and has left nothing here.
+	isOnlyForArchives bool
+	// later is the state of an earlier erasure that covers this one. If it is set, there is nothing to do.
 	later *api.DeviceErasure
 }
 
@@ -94,6 +96,10 @@ func (s *Service) PlanErasureOfName(ctx context.Context, name string, request ap
 	if !isEndpointName(name) {
 		return nil, api.Refuse(api.ErrUnprocessable, "%.40q is not a valid endpoint name.", name)
 	}
+	if request.IncludeReplaced {
+		return nil, api.RefuseField(api.ErrUnprocessable, "includeReplaced", "the tenant has no device %.40q, so the devices that it has "+
+			"replaced are no longer known. Erase it without that option, and erase each of those devices by its own name.", name)
+	}
 	p := &Plan{Result: api.ErasureResult{NoDevice: true}}
 	for _, device := range s.possibleIDs(name) {
 		one, err := s.planStep(ctx, deviceArgs{Device: device, Endpoint: name}, request, describeWithoutDevice)
@@ -109,7 +115,9 @@ func (s *Service) PlanErasureOfName(ctx context.Context, name string, request ap
 func (p *Plan) addNamed(one *step) {
 	p.named = one.args.Device
 	if one.later != nil {
+		isUnfinished := p.Result.Unfinished
 		p.Result.DeviceErasure = *one.later
+		p.Result.Unfinished = isUnfinished
 	}
 	p.add(one)
 }
@@ -117,10 +125,13 @@ func (p *Plan) addNamed(one *step) {
 // add adds a step. All steps share one effect.
 func (p *Plan) add(one *step) {
 	if one.later != nil {
+		p.Result.Unfinished = p.Result.Unfinished || one.later.Unfinished
 		return
 	}
 	p.steps = append(p.steps, *one)
-	p.Targets = append(p.Targets, api.DeviceTarget(one.args.Device, one.args.Endpoint))
+	if !one.isOnlyForArchives {
+		p.Targets = append(p.Targets, api.DeviceTarget(one.args.Device, one.args.Endpoint))
+	}
 	p.Result.Erased = p.Result.Erased.Plus(one.erased)
 	var messages []string
 	for _, each := range slices.Backward(p.steps) {
@@ -167,6 +178,9 @@ func (s *Service) planStep(ctx context.Context, args deviceArgs, request api.Era
 				"To erase the older data that remains here or in a former tenant, specify that time or a later one.",
 				args.Endpoint, showTime(before.Until, zone))
 		}
+		return step{args: args, later: new(presentState(&before))}, nil
+	}
+	if before.IsUnfinished && args.Until.Equal(before.Until) && !hasFormerData { // the same erasure is still running
 		return step{args: args, later: new(presentState(&before))}, nil
 	}
 	if hasData || hasFormerData || args.Until.After(before.Until) {
@@ -265,7 +279,8 @@ func describeWithoutDevice(name, until string, n api.ErasureCounts) string {
 		stored = "but this erases for good what is still stored for it: " + n.String()
 	}
 	return fmt.Sprintf("This sets the cut-off %s. The tenant has no device with the endpoint name %q, %s. Check the spelling. "+
-		"The next run of each archive removes the name's older data from this tenant's part for good, and such data is discarded if it arrives later.", until, name, stored)
+		"The next run of each archive removes the name's older data from this tenant's part for good, and such data is discarded if it arrives later. "+
+		"Any devices that it has replaced keep their data.", until, name, stored)
 }
 
 // effectOf returns the effect that the user must confirm.

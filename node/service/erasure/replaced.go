@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
@@ -13,22 +14,35 @@ import (
 
 // planReplaced adds the erasure of the devices that d has replaced to a plan, if the request includes them.
 func (s *Service) planReplaced(ctx context.Context, p *Plan, d *device, request api.ErasureRequest) error {
-	line, err := s.replacedBy(d)
-	if err != nil || len(line) == 0 {
+	line, namesakes, err := s.replacedBy(d)
+	if err != nil {
 		return err
 	}
-	var names, withData []string
+	for _, other := range namesakes {
+		if !request.SpareReplaced {
+			p.Notices = append(p.Notices, other.describeAsNamesake())
+		}
+	}
+	if len(line) == 0 {
+		return nil
+	}
+	var names, erased, withData []string
 	for _, old := range line {
 		names = append(names, old.Endpoint)
 		if request.SpareReplaced {
 			continue
 		}
-		one, err := s.planStep(ctx, deviceArgs{Device: old.ID, Endpoint: old.Endpoint}, request, describeReplaced)
+		one, err := s.planPredecessor(ctx, old, request)
 		switch {
 		case err != nil:
 			return err
+		case request.IncludeReplaced && one.isOnlyForArchives:
+			p.add(&one)
+			p.Notices = append(p.Notices, fmt.Sprintf("The replaced device %q has left this tenant, and keeps its data where it is now. "+
+				"Only this tenant's part of archives loses its older readings.", old.Endpoint))
 		case request.IncludeReplaced:
 			p.add(&one)
+			erased = append(erased, old.Endpoint)
 		case one.erased != api.ErasureCounts{}:
 			withData = append(withData, old.Endpoint)
 		}
@@ -39,7 +53,7 @@ func (s *Service) planReplaced(ctx context.Context, p *Plan, d *device, request 
 			"stay readable. Decide whether to erase that data too (--include-replaced, or includeReplaced in the API) or to keep it "+
 			"(--spare-replaced, or spareReplaced).", d.name, strings.Join(withData, " and "))
 	case request.IncludeReplaced:
-		p.Result.Replaced = names
+		p.Result.Replaced = erased
 	case request.SpareReplaced:
 		p.Summary = fmt.Sprintf("%q has replaced %s, whose data stays.", d.name, strings.Join(names, " and "))
 	default:
@@ -49,9 +63,30 @@ func (s *Service) planReplaced(ctx context.Context, p *Plan, d *device, request 
 	return nil
 }
 
+// planPredecessor plans the erasure of a replaced device, which the tenant may no longer have.
+func (s *Service) planPredecessor(ctx context.Context, old search.Predecessor, request api.ErasureRequest) (step, error) {
+	one, err := s.planStep(ctx, deviceArgs{Device: old.ID, Endpoint: old.Endpoint}, request, describeReplaced)
+	if err != nil || one.erased != (api.ErasureCounts{}) {
+		return one, err
+	}
+	one.isOnlyForArchives, err = s.isInOtherTenant(old.ID)
+	if one.isOnlyForArchives && one.description != "" {
+		one.description = fmt.Sprintf("This erases for good the older readings of %q in this tenant's part of archives.", old.Endpoint)
+	}
+	return one, err
+}
+
+// describeAsNamesake returns the warning about a device that has taken the name of a replaced one.
+func (d *device) describeAsNamesake() string {
+	return fmt.Sprintf("The name %q of a replaced device now belongs to another device, which this erasure spares. An archive keeps the "+
+		"readings of the replaced device under that name. To remove them, erase %[1]q up to %s, when it was added again.",
+		d.name, d.created.UTC().Format(time.RFC3339))
+}
+
 // replacedBy returns the devices that have served in the place of d, the most recent first. It includes those that the
-// tenant no longer has, as far as their names are known, because an archive may still have their readings.
-func (s *Service) replacedBy(d *device) (line search.Predecessors, err error) {
+// tenant no longer has, as far as their names are known, because an archive may still have their readings. The namesakes
+// are unrelated devices that have since taken one of those names.
+func (s *Service) replacedBy(d *device) (line search.Predecessors, namesakes []*device, err error) {
 	successor := d.id
 	candidates := d.predecessors()
 	for len(candidates) > 0 && len(line) < search.MaxPredecessors {
@@ -60,18 +95,20 @@ func (s *Service) replacedBy(d *device) (line search.Predecessors, err error) {
 		old, err := s.readDevice(next.ID)
 		switch {
 		case err != nil:
-			return nil, err
+			return nil, nil, err
 		case old != nil && old.replacement.Next.Device == successor:
 			line = append(line, search.Predecessor{ID: old.id, Endpoint: old.name})
 			if len(candidates) == 0 {
 				candidates = old.predecessors()
 			}
-		case old == nil && next.Endpoint != "": // if old is not nil, an unrelated device has taken the name
+		case old != nil:
+			namesakes = append(namesakes, old)
+		case next.Endpoint != "":
 			line = append(line, next)
 		}
 		successor = next.ID
 	}
-	return line, nil
+	return line, namesakes, nil
 }
 
 // predecessors returns the device's line. For a replacement by an earlier release, only the ID of the first is known.

@@ -3,6 +3,7 @@ package fleet
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
@@ -39,6 +40,34 @@ func (f *Fleet) DescribeDevice(id ids.Object, withoutInherited bool) (coverage.D
 		groups = slices.DeleteFunc(groups, func(group ids.Object) bool { return slices.Contains(t.Groups, group) })
 	}
 	return describe(&device, fragments, groups, &t), nil
+}
+
+// Exchanges returns the replacements in which a device takes part. Other managed objects have none.
+func (f *Fleet) Exchanges(id ids.Object) (all []coverage.Exchange, err error) {
+	v := f.request()
+	device, found, err := v.records(id.Endpoint())
+	if err != nil || !found {
+		return nil, err
+	}
+	nameOf := func(r *records) string {
+		if r == nil {
+			return ""
+		}
+		return strings.Clone(r.Record.Name)
+	}
+	record := device.Record.Replacement()
+	for isNew, link := range map[bool]replacement.Link{true: record.Previous.Link, false: record.Next.Link} {
+		p, err := v.pairOf(&device, isNew)
+		if err != nil {
+			return nil, err
+		}
+		if p.at != 0 {
+			all = append(all, coverage.Exchange{
+				Endpoint: nameOf(&device), Other: link.Device, Old: nameOf(p.old), Successor: nameOf(p.successor), At: link.Time(),
+			})
+		}
+	}
+	return all, nil
 }
 
 // describe returns a device as it is with the given fragments, groups and takeover.

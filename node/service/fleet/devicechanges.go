@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"dormouse/actors/desired"
+	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/service/devicechange"
@@ -16,10 +17,14 @@ func (f *Fleet) ReadForChange(_ context.Context, id ids.Object) (devicechange.De
 	if err != nil {
 		return devicechange.Device{}, err
 	}
+	var endDevices []ids.Object
+	if r.Contact.AsGateway != endpoint.NoGateway {
+		endDevices, err = f.EndDeviceIDs(id)
+	}
 	return devicechange.Device{
-		ID: id, Endpoint: strings.Clone(r.Record.Name), Gateway: r.Contact.Gateway.Object(), Created: r.Record.Created,
+		ID: id, Endpoint: strings.Clone(r.Record.Name), Gateway: r.Contact.Gateway.Object(), Created: r.Record.Created, EndDevices: endDevices,
 		IsSuspended: r.Contact.Suspended, IsReplaced: r.Record.Replacement().IsReplaced(), KeepsProfile: r.Contact.Desired != desired.None,
-	}, nil
+	}, err
 }
 
 // DirectGroups returns the groups to which a device itself is assigned.

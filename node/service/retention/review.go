@@ -39,7 +39,8 @@ func (s *Service) Review(ctx context.Context, tenant string, plan api.ConfigPlan
 	if !slices.Equal(c.before.rules, c.after.rules) {
 		effects = newWarnings(c.before, c.after)
 	}
-	groups, err := s.planGroups(tenant, plan, &c, &x)
+	ofMember := map[string]exposure{}
+	groups, err := s.planGroups(tenant, plan, &c, &x, ofMember)
 	if err != nil {
 		return nil, err
 	}
@@ -50,12 +51,43 @@ func (s *Service) Review(ctx context.Context, tenant string, plan api.ConfigPlan
 	if err != nil || loss.DataLoss == "" {
 		return append(effects, warnAboutRemovals(causes)...), err
 	}
+	if len(causes) == 0 {
+		groups, err = s.keepLosers(ctx, tenant, c, groups, ofMember)
+	}
+	if err != nil {
+		return nil, err
+	}
 	for _, cause := range slices.Concat(causes, groups) {
 		loss.Kind = cause.Kind
 		loss.Name = cause.Name
 		effects = append(effects, loss)
 	}
 	return effects, nil
+}
+
+// maxExaminedMembers limits the members whose losses are counted one by one.
+const maxExaminedMembers = 200
+
+// keepLosers removes the members that lose no stored data from the causes of a loss. If there are too many, it keeps them all.
+func (s *Service) keepLosers(ctx context.Context, tenant string, c change, causes []api.ConfigItem, ofMember map[string]exposure) ([]api.ConfigItem, error) {
+	if len(causes) < 2 || len(ofMember) > maxExaminedMembers {
+		return causes, nil
+	}
+	var losers []api.ConfigItem
+	for _, cause := range causes {
+		own, isMember := ofMember[cause.Name]
+		loss, err := s.findLoss(ctx, tenant, c, own)
+		if err != nil {
+			return nil, err
+		}
+		if !isMember || loss.DataLoss != "" {
+			losers = append(losers, cause)
+		}
+	}
+	if len(losers) == 0 { // the loss must keep a cause, even if it was estimated from a sample
+		return causes, nil
+	}
+	return losers, nil
 }
 
 // warnAboutRemovals names the rules that pruning removes before they have begun to keep data, such as the copy for a replacement.
@@ -118,8 +150,8 @@ func (s *Service) planRules(tenant string, items []api.ConfigItem) (c change, ca
 }
 
 // planGroups adds a plan's changes of groups to c, and the data that they may affect to x. It returns the groups and members whose
-// change may shorten a period.
-func (s *Service) planGroups(tenant string, plan api.ConfigPlan, c *change, x *exposure) (causes []api.ConfigItem, err error) {
+// change may shorten a period, and adds the exposure of each such member to ofMember, by its ID.
+func (s *Service) planGroups(tenant string, plan api.ConfigPlan, c *change, x *exposure, ofMember map[string]exposure) (causes []api.ConfigItem, err error) {
 	if !c.before.hasGroupRules() && !c.after.hasGroupRules() {
 		return nil, nil
 	}
@@ -163,6 +195,7 @@ func (s *Service) planGroups(tenant string, plan api.ConfigPlan, c *change, x *e
 		}
 		if len(members) == 0 {
 			own.sources = []ids.Object{id}
+			ofMember[id.String()] = own
 		}
 		x.add(own)
 		causes = append(causes, api.ConfigItem{Kind: api.ConfigGroups, Name: id.String()})
