@@ -65,7 +65,11 @@ func (s *Store) Commit(batches []wire.ShardBatch, sync bool) error {
 }
 
 func (s *Store) writeSynced(batches []wire.ShardBatch) error {
-	err := s.releaseBefore(batches)
+	onlyAppends, err := s.releaseForAppend(batches)
+	if err == nil && !onlyAppends {
+		defer s.pauseMemos()()
+		err = s.releaseAll() // the sync must make them durable
+	}
 	if err != nil {
 		return err
 	}

@@ -37,10 +37,11 @@ type deferred struct {
 	timer *time.Timer // runs while batch has writes
 
 	keys keyFilter // of batch; it has its own lock, so that reads of other keys never wait for Pebble
+	memo memo
 }
 
 // newDeferred returns an element for each shard. The system group has none, because all nodes read it constantly.
-func newDeferred(shards ids.Shards, memTableBytes int64) []deferred {
+func newDeferred(shards ids.Shards, memTableBytes int64, shared *memos) []deferred {
 	all := make([]deferred, shards)
 	share := min(int(min(memTableBytes/4, maxDeferredBytes))/len(all), maxDeferredOfShard)
 	for i := range all {
@@ -52,6 +53,7 @@ func newDeferred(shards ids.Shards, memTableBytes int64) []deferred {
 		d.maxBytes = share * step / steps
 		d.maxTime = maxDeferredTime * time.Duration(step) / steps
 		d.keys.capacity = d.maxBytes
+		d.memo.all = shared
 	}
 	return all
 }
@@ -72,6 +74,10 @@ func (s *Store) writeLater(sb wire.ShardBatch) error {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	return d.memo.follow(sb.Batch, func() error { return s.deferLocked(d, sb) })
+}
+
+func (s *Store) deferLocked(d *deferred, sb wire.ShardBatch) error {
 	// On a full disk nothing waits, because a reader that releases writes could have to wait for room.
 	if len(d.batch.Bytes())+len(sb.Batch.Bytes()) >= d.maxBytes || s.space.refuses() {
 		return s.releaseLocked(d, sb.Batch)
@@ -135,14 +141,14 @@ func (s *Store) releaseRange(shard ids.Shard, r keyRange) error {
 	return s.release(d)
 }
 
-// releaseBefore releases the waiting writes that a synced write of the batches must make durable. Those are all of them,
-// unless the batches only append to Raft logs. New log entries depend on no waiting write, and follow each few of them.
-func (s *Store) releaseBefore(batches []wire.ShardBatch) error {
+// releaseForAppend reports whether the batches of a synced write only append to Raft logs. New log entries depend on no
+// waiting write, and follow each few of them, so it releases only the writes to the same keys.
+func (s *Store) releaseForAppend(batches []wire.ShardBatch) (onlyAppends bool, err error) {
+	onlyAppends = true
 	for _, sb := range batches {
 		if sb.Batch == nil {
 			continue
 		}
-		onlyAppends := true
 		err := sb.Batch.Each(func(w wire.Write) error {
 			onlyAppends = onlyAppends && w.Class == wire.ClassLog && w.Kind == wire.Put
 			if !onlyAppends {
@@ -150,14 +156,11 @@ func (s *Store) releaseBefore(batches []wire.ShardBatch) error {
 			}
 			return s.releaseRange(sb.Shard, rangeOfKey(w.Class, w.Key))
 		})
-		if err != nil {
-			return err
-		}
-		if !onlyAppends {
-			return s.releaseAll()
+		if err != nil || !onlyAppends {
+			return false, err
 		}
 	}
-	return nil
+	return true, nil
 }
 
 // current returns a view in which the range has all writes that have returned.

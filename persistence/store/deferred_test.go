@@ -312,7 +312,7 @@ func TestDeferredWritesAreLimitedInBytes(t *testing.T) {
 	for _, count := range []ids.Shards{1, 32, ids.MaxShards} {
 		sum := 0
 		limits := map[int]bool{}
-		all := newDeferred(count, 1<<30)
+		all := newDeferred(count, 1<<30, nil)
 		for i := range all {
 			sum += all[i].maxBytes
 			limits[all[i].maxBytes] = true

@@ -10,7 +10,8 @@
 // Class and shard come first, so that all records of one kind in one shard are
 // one range. The layout has its page in docs/formats/store.md.
 //
-// Writes without a sync wait in memory for a short time, where all reads find them (deferred.go).
+// Writes without a sync wait in memory for a short time, where all reads find them (deferred.go). While many devices
+// are being changed, reads are remembered (memo.go).
 //
 // Between Pebble and the disk stands a guard (guard.go): Pebble ends the
 // process when a write to its log or manifest fails, in places with a panic

@@ -114,6 +114,7 @@ func (s *Store) CutOut(ctx context.Context, d Damage) error {
 		return err
 	}
 	defer s.gate.leave()
+	defer s.pauseMemos()()
 	err = s.changeHoles(func(set *holeSet) {
 		set.list = slices.DeleteFunc(set.list, func(h hole) bool { // those of an earlier attempt
 			return d.span.contains(h.from) && bytes.Compare(h.to, d.span.to) <= 0

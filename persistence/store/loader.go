@@ -119,6 +119,7 @@ func (l *Loader) ingestTable() error {
 		return err
 	}
 	defer l.store.gate.leave()
+	defer l.store.pauseMemos()()
 	err := l.table.Close()
 	l.table = nil
 	if err == nil {

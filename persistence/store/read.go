@@ -21,6 +21,14 @@ func (s *Store) Get(shard ids.Shard, class wire.Class, key, dst []byte) (value [
 		return dst, false, err
 	}
 	defer s.gate.leave()
+	m := s.memoOf(shard, class)
+	if m != nil {
+		return s.getWithMemo(m, shard, class, key, dst)
+	}
+	return s.getStored(shard, class, key, dst)
+}
+
+func (s *Store) getStored(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error) {
 	v, err := s.current(shard, rangeOfKey(class, key))
 	if err != nil {
 		return dst, false, err
@@ -85,13 +93,21 @@ func (v view) iterate(span keySpan) (*pebble.Iterator, error) {
 // Scan calls f for the records of a class in a shard whose key is at or above
 // from and below to, ascending, or descending with reverse, until f answers
 // false. An empty from or to is the first or the end of the class. Key (without
-// class and shard) and value are valid during the call of f only. f sees one
+// class and shard) and value are valid during the call of f only, and must not be modified. f sees one
 // moment of the store, and may call the store.
 func (s *Store) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
 	if err := s.gate.enter(); err != nil {
 		return err
 	}
 	defer s.gate.leave()
+	m := s.memoOf(shard, class)
+	if m != nil {
+		return s.scanWithMemo(m, shard, class, from, to, reverse, f)
+	}
+	return s.scanStored(shard, class, from, to, reverse, f)
+}
+
+func (s *Store) scanStored(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
 	v, err := s.current(shard, rangeOfScan(class, from, to))
 	if err != nil {
 		return err

@@ -32,6 +32,7 @@ type Store struct {
 	ahead    readAhead
 	stamps   *stamps
 	deferred []deferred // by shard
+	memos    memos
 	ranges   rangeDeletions
 	shards   ids.Shards
 	key      ids.Key
@@ -165,7 +166,7 @@ func (s *Store) openDB(o Options) error {
 		return errors.Join(err, db.Close())
 	}
 	s.db, s.shards, s.key = db, r.shards, r.key
-	s.deferred = newDeferred(s.shards, o.MemTableBytes)
+	s.deferred = newDeferred(s.shards, o.MemTableBytes, &s.memos)
 	return nil
 }
 

@@ -36,7 +36,8 @@
 //
 // A request that changes many items passes them to [ChangeAll], together with the function that changes one item. The
 // items thus share commits, while each of them gets the same checks and the same change log entries as a single change.
-// The function usually calls a Method, so no node needs to know a method for many items.
+// The function usually calls a Method, so no node needs to know a method for many items. A node that runs many
+// methods in a short time lets its store remember what they read.
 //
 // # Background work
 //

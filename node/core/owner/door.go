@@ -67,6 +67,7 @@ type Door struct {
 	servers [16]Server // request handlers, indexed by request kind (except KindMethod)
 
 	changing atomic.Int64 // the number of running calls of ChangeAll
+	bursts   burstDetector
 
 	mu      sync.Mutex // guards runners
 	runners []*Runner

@@ -46,6 +46,9 @@ func ChangeAll[T any](ctx context.Context, d *Door, items []T, shardOf func(T) i
 				}
 				share := max(1, size/int(d.changing.Load()))
 				batch := rest[:min(len(rest), share)]
+				if len(batch) >= burstCalls {
+					d.expectRepeatedReads()
+				}
 				began := time.Now()
 				err := workers.changeTogether(batch)
 				if err != nil {
