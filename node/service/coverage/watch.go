@@ -31,6 +31,9 @@ type Watch struct {
 	pending []edit
 	lost    map[string]int64 // by the subject of the warning
 	hasGaps bool
+
+	mayHaveItems bool
+	questions    int // the number of calls of hasItems
 }
 
 type edit struct {
@@ -45,7 +48,7 @@ func (s *Service) Watch(by *access.Principal) *Watch {
 
 // Edit calls change, and notes what that has done to the device. A nil Watch only calls change.
 func (w *Watch) Edit(ctx context.Context, id ids.Object, change func() error) error {
-	if w == nil {
+	if w == nil || !w.hasItems(ctx) {
 		return change()
 	}
 	fleet := w.service.Fleet(w.by.Tenant)
@@ -70,9 +73,21 @@ func (w *Watch) Edit(ctx context.Context, id ids.Object, change func() error) er
 	return result
 }
 
+// hasItems reports whether the tenant may have stored items that can lose devices. Without any, no device needs to be read.
+func (w *Watch) hasItems(ctx context.Context) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.mayHaveItems && w.questions%maxPendingEdits == 0 {
+		stored, err := w.service.storedItems(ctx, w.by, isWatched)
+		w.mayHaveItems = err != nil || len(stored) > 0
+	}
+	w.questions++
+	return w.mayHaveItems
+}
+
 // Remove is Edit for a change that deletes a device, together with its end devices.
 func (w *Watch) Remove(ctx context.Context, id ids.Object, change func() error) error {
-	if w == nil {
+	if w == nil || !w.hasItems(ctx) {
 		return change()
 	}
 	endDevices, _ := w.service.Fleet(w.by.Tenant).EndDeviceIDs(id) // after an error, the change will fail as well
