@@ -1,6 +1,8 @@
 package endpoint
 
 import (
+	"bytes"
+
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/records"
 )
@@ -55,15 +57,42 @@ func (e *Endpoint) dropRecords(c records.LifeCycle, b *wire.Batch) error {
 			}
 			continue
 		}
-		// A deleted range slows down every later read of the store, so that very many deletions would take ever longer.
-		// Most devices have nothing in such a range.
-		some, err := e.hasAny(row.Class, key)
+		if err := e.dropPrefix(row.Class, key, b); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// fewKeys is the largest number of records that dropPrefix deletes one by one. A deleted range slows down every later read
+// of the store, so that very many deletions would take ever longer.
+const fewKeys = 32
+
+// dropPrefix deletes the endpoint's records whose keys begin with prefix, including those that b has written.
+func (e *Endpoint) dropPrefix(class wire.Class, prefix []byte, b *wire.Batch) error {
+	end := wire.PrefixEnd(prefix)
+	var keys [][]byte
+	if !e.wrote {
+		err := e.shard.state().Scan(e.shard.ID, class, prefix, end, false, func(key, _ []byte) bool {
+			keys = append(keys, bytes.Clone(key))
+			return len(keys) <= fewKeys
+		})
 		if err != nil {
 			return err
 		}
-		if some {
-			b.DeleteRange(row.Class, key, wire.PrefixEnd(key))
+	}
+	_ = b.Each(func(w wire.Write) error { // a Batch is well formed
+		if w.Class == class && w.Kind == wire.Put && bytes.HasPrefix(w.Key, prefix) {
+			keys = append(keys, bytes.Clone(w.Key))
 		}
+		return nil
+	})
+	if e.wrote || len(keys) > fewKeys {
+		b.DeleteRange(class, prefix, end)
+		return nil
+	}
+	for _, key := range keys {
+		b.Delete(class, key)
 	}
 	return nil
 }

@@ -29,6 +29,7 @@ type Move struct {
 }
 
 func (ev *Move) handle(e *Endpoint, now time.Time, fx *Effects) {
+	e.wrote = false // the event is exclusive, so all earlier writes are committed
 	replyError(ev.Reply, e.move(now, ev, fx), fx)
 }
 func (ev *Move) refuse(err error) { ev.Reply(err) }
@@ -73,7 +74,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	if err != nil {
 		return err
 	}
-	recorder, err := e.writeAlso(now, m.to, ev.Also, &m.batch)
+	recorder, err := e.writeAlso(now, m.to, history.Mark{}, ev.Also, &m.batch)
 	if err == nil {
 		err = e.dropRecords(records.Move, &m.batch) // the hooks can still read these records, and can write new ones
 	}
@@ -209,9 +210,9 @@ func (e *Endpoint) moveConfiguration(now time.Time, said *Provision, fx *Effects
 // writeAlso returns a new recorder that writes the device's history in the given tenant. It first runs the optional
 // callback, which can use the recorder to add writes to b.
 func (e *Endpoint) writeAlso(
-	now time.Time, tenant string, also func(time.Time, *history.Recorder, *wire.Batch) error, b *wire.Batch,
+	now time.Time, tenant string, mark history.Mark, also func(time.Time, *history.Recorder, *wire.Batch) error, b *wire.Batch,
 ) (*history.Recorder, error) {
-	r, err := e.shard.Data().Recorder(tenant, e.id.Object(), history.Mark{}, b)
+	r, err := e.shard.Data().Recorder(tenant, e.id.Object(), mark, b)
 	if err == nil && also != nil {
 		r.LogAs(e.subject(now).In(tenant))
 		err = also(now, r, b)

@@ -29,8 +29,11 @@ type Remove struct {
 	Also func(now time.Time, r *history.Recorder, b *wire.Batch) error
 }
 
-func (ev *Remove) handle(e *Endpoint, now time.Time, fx *Effects) { e.remove(now, ev, fx) }
-func (ev *Remove) refuse(err error)                               { ev.Reply(nil, err) }
+func (ev *Remove) handle(e *Endpoint, now time.Time, fx *Effects) {
+	e.wrote = false // the event is exclusive, so all earlier writes are committed
+	e.remove(now, ev, fx)
+}
+func (ev *Remove) refuse(err error) { ev.Reply(nil, err) }
 
 func (e *Endpoint) remove(now time.Time, ev *Remove, fx *Effects) {
 	before, err := e.identities()
@@ -42,7 +45,8 @@ func (e *Endpoint) remove(now time.Time, ev *Remove, fx *Effects) {
 	}
 	var also wire.Batch
 	if err == nil && ev.Also != nil {
-		_, err = e.writeAlso(now, e.reg().Tenant, ev.Also, &also)
+		mark := history.Mark{Last: now.UnixMilli()} // this spares the recorder the search for the newest measurement
+		_, err = e.writeAlso(now, e.reg().Tenant, mark, ev.Also, &also)
 		if err == nil {
 			e.at.Missing, e.reg().Settings.Log = false, provision.LogNone // its end adds no alarm or event
 			e.at.Desired = min(e.at.Desired, desired.Drifted)
@@ -177,7 +181,12 @@ func (e *Endpoint) deleteOperations(fx *Effects) error {
 		return err
 	}
 	if len(list) > 0 || e.wrote {
-		operations.DeleteAll(&fx.Batch, e.reg().Tenant, e.id, list)
+		operations.DeleteAll(&fx.Batch, e.reg().Tenant, list)
+		for _, class := range []wire.Class{wire.ClassActive, wire.ClassByDevice} {
+			if err := e.dropPrefix(class, wire.EndpointKey(e.id), &fx.Batch); err != nil {
+				return err
+			}
+		}
 	}
 	e.queue, e.queued, e.at.Active = nil, true, 0 // the end of the session puts none back
 	return nil

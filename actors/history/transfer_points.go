@@ -57,7 +57,11 @@ func (s *step) takePoints(bucket series.Bucket) (points []series.Point, whole bo
 			for i := range some {
 				s.movedValues += max(1, len(some[i].Values))
 			}
-			points = append(points, some...)
+			if points == nil {
+				points = some
+			} else {
+				points = append(points, some...)
+			}
 			size += len(value)
 			return err == nil
 		})
@@ -93,24 +97,31 @@ func (s *step) parsePoints(class wire.Class, key, value []byte) ([]series.Point,
 // filter rejects.
 func (s *step) putPoints(points []series.Point, shapes *ShapeTable) error {
 	kept := points[:0]
-	for _, p := range points {
+	var previous, redacted *series.Shape // consecutive measurements usually have the same shape
+	var number uint32                    // of redacted in the new tenant
+	for i := range points {
+		p := &points[i]
 		shape, err := shapes.Of(&p.Row)
 		if err != nil {
 			return err
 		}
-		if shape == nil || !s.sieve.Measurement(&p, shape) {
+		if shape == nil || !s.sieve.Measurement(p, shape) {
 			continue
 		}
-		shape = redactPoint(&p, shape)
-		// Convert the shape number to the new tenant's numbering.
-		if p.Shape, err = s.shapeNumber(shape, s.batch); err != nil {
-			return err
+		if shape != previous || len(p.Other) > 0 {
+			previous = shape
+			redacted = redactPoint(p, shape)
+			number, err = s.shapeNumber(redacted, s.batch)
+			if err != nil {
+				return err
+			}
 		}
+		p.Shape = number
 		p.Inline = nil
 		if p.Shape == 0 {
-			p.Inline = shape.Append(nil)
+			p.Inline = redacted.Append(nil)
 		}
-		kept = append(kept, p)
+		kept = append(kept, *p)
 	}
 	if len(kept) == 0 {
 		return nil

@@ -56,18 +56,13 @@ func Delete(b *wire.Batch, tenant string, e ids.Endpoint, id ids.Operation) {
 	disown(b, tenant, id)
 }
 
-// DeleteAll writes the deletion of all operations of device e to b. The argument all must list every
-// one of them. DeleteAll uses two range deletions, which slow down later reads of the store, so do not
-// call it for a device without operations.
-func DeleteAll(b *wire.Batch, tenant string, e ids.Endpoint, all []ids.Operation) {
+// DeleteAll writes the deletion of all operations of a device to b. The caller must also delete the device's records of
+// wire.ClassActive and wire.ClassByDevice.
+func DeleteAll(b *wire.Batch, tenant string, all []ids.Operation) {
 	for _, id := range all {
 		b.Delete(wire.ClassOperation, wire.OperationKey(id))
 		disown(b, tenant, id)
 	}
-	from := wire.EndpointKey(e)
-	to := wire.PrefixEnd(from)
-	b.DeleteRange(wire.ClassActive, from, to)
-	b.DeleteRange(wire.ClassByDevice, from, to)
 }
 
 // ClearQueue writes to b that device e has no queued operations. The operations themselves remain.

@@ -32,7 +32,7 @@ func TestWritesKeepTheIndexes(t *testing.T) {
 		"move from management":  {func(b *wire.Batch) { Move(b, "", "b", 7) }, []string{"+w" + ofB}},
 		"move to management":    {func(b *wire.Batch) { Move(b, "a", "", 7) }, []string{"-w" + ofA}},
 		"delete":                {func(b *wire.Batch) { Delete(b, "a", 3, 7) }, []string{"-q" + index, "-o" + record, "-d" + index, "-w" + ofA}},
-		"delete all":            {func(b *wire.Batch) { DeleteAll(b, "a", 3, []ids.Operation{7}) }, []string{"-o" + record, "-w" + ofA, "~q" + device, "~d" + device}},
+		"delete all":            {func(b *wire.Batch) { DeleteAll(b, "a", []ids.Operation{7}) }, []string{"-o" + record, "-w" + ofA}},
 	} {
 		var b wire.Batch
 		c.write(&b)
