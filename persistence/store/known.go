@@ -2,6 +2,7 @@ package store
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"dormouse/codec/wire"
@@ -36,11 +37,24 @@ type knownSpan struct {
 func (s *knownSpan) size() int { return spanOverhead + len(s.key) + len(s.until) + len(s.value) }
 
 // knownSpans is what is known about one class of records in one shard. The spans are sorted, and do not overlap.
-type knownSpans []*knownSpan
+type knownSpans []rankedSpan
+
+// rankedSpan has the first bytes of a span's key beside the pointer, so that a search rarely has to follow one.
+type rankedSpan struct {
+	*knownSpan
+	rank uint64
+}
+
+func ranked(s *knownSpan) rankedSpan { return rankedSpan{s, firstBytes(s.key)} }
 
 // locate returns the index of the span that contains a key, or else that of the next span.
 func (k knownSpans) locate(key []byte) (at int, isKnown bool) {
-	at, isKnown = slices.BinarySearchFunc(k, key, func(s *knownSpan, key []byte) int { return bytes.Compare(s.key, key) })
+	at, isKnown = slices.BinarySearchFunc(k, firstBytes(key), func(s rankedSpan, rank uint64) int {
+		if s.rank != rank {
+			return cmp.Compare(s.rank, rank)
+		}
+		return bytes.Compare(s.key, key)
+	})
 	if !isKnown && at > 0 && isBelow(key, k[at-1].until) {
 		return at - 1, true
 	}
@@ -62,7 +76,7 @@ func (k knownSpans) records(from, to []byte) (list []knownSpan, isKnown bool) {
 	for ; isKnown && len(list) <= maxKnownOfScan; at++ {
 		s := k[at]
 		if s.hasRecord && bytes.Compare(s.key, from) >= 0 && isBelow(s.key, to) {
-			list = append(list, *s)
+			list = append(list, *s.knownSpan)
 		}
 		if len(s.until) == 0 || !isBelow(s.until, to) {
 			return list, true
@@ -92,15 +106,17 @@ func (k *knownSpans) replace(from, to []byte, spans ...*knownSpan) (growth int) 
 	for ; end < len(all) && isBelow(all[end].key, to); end++ {
 		growth -= all[end].size()
 	}
-	with := make([]*knownSpan, 0, len(spans)+2)
+	with := make([]rankedSpan, 0, 4)
 	if first < end && bytes.Compare(all[first].key, from) < 0 {
-		before := *all[first]
+		before := *all[first].knownSpan
 		before.until = from
-		with = append(with, &before)
+		with = append(with, ranked(&before))
 	}
-	with = append(with, spans...)
+	for _, s := range spans {
+		with = append(with, ranked(s))
+	}
 	if first < end && len(to) > 0 && isBelow(to, all[end-1].until) {
-		with = append(with, &knownSpan{key: to, until: all[end-1].until})
+		with = append(with, ranked(&knownSpan{key: to, until: all[end-1].until}))
 	}
 	for _, s := range with {
 		growth += s.size()
