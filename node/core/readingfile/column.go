@@ -2,6 +2,7 @@ package readingfile
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/encoding"
@@ -14,7 +15,7 @@ var levelEncoding = &rle.Encoding{BitWidth: 1}
 // cellBytes is an upper bound for the memory that one decoded value needs, apart from its text.
 const cellBytes = 24
 
-// decoder decodes the first count values of a page. Its result does not refer to data.
+// decoder decodes the first count values of a page. Its result does not refer to data, and is valid until its next call.
 type decoder[T any] func(e encoding.Encoding, data []byte, count int) ([]T, error)
 
 // column reads the cells of one column. A nil column stands for one that the file lacks, and all its cells are null.
@@ -33,6 +34,8 @@ type column[T any] struct {
 	values  []T
 	indexes []int32 // into the dictionary; a page has either values or indexes
 
+	levelMemory                []byte
+	indexMemory                []int32
 	dictionaryBytes, pageBytes int
 }
 
@@ -117,17 +120,21 @@ func (c *column[T]) readPage() (err error) {
 	}
 	if p.isDictionary {
 		c.dictionary, err = c.decodeValues(&p, p.count)
+		c.dictionary = slices.Clone(c.dictionary) // the chunk may continue with pages of values
 		return err
 	}
+	c.indexMemory = reuse(c.indexMemory, p.count)
 	present := p.count
 	if c.isOptional {
-		c.levels, err = decodeLevels(&p)
+		c.levelMemory, err = decodeLevels(reuse(c.levelMemory, p.count), &p)
+		c.levels = c.levelMemory
 		present -= bytes.Count(c.levels, []byte{0})
 	}
 	switch {
 	case err != nil || present == 0:
 	case p.encoding == olderDictionary || p.encoding == format.RLEDictionary:
-		c.indexes, err = decodeIndexes(&p, present, len(c.dictionary))
+		c.indexMemory, err = decodeIndexes(c.indexMemory, &p, present, len(c.dictionary))
+		c.indexes = c.indexMemory
 	default:
 		c.values, err = c.decodeValues(&p, present)
 	}
@@ -147,24 +154,33 @@ func (c *column[T]) decodeValues(p *page, count int) ([]T, error) {
 	return values, nil
 }
 
-func decodeLevels(p *page) ([]byte, error) {
+// reuse empties the memory of the previous page for one with count cells. It returns nil if that memory is much too large,
+// because the limit on memory counts only the current page.
+func reuse[T any](memory []T, count int) []T {
+	if cap(memory) > 2*count {
+		return nil
+	}
+	return memory[:0]
+}
+
+func decodeLevels(memory []byte, p *page) ([]byte, error) {
 	err := checkRuns(p.levels, 1, p.count)
 	if err != nil {
 		return nil, err
 	}
-	levels, err := levelEncoding.DecodeLevels(nil, p.levels)
+	levels, err := levelEncoding.DecodeLevels(memory, p.levels)
 	if err != nil || len(levels) < p.count {
 		return nil, errDamaged
 	}
 	return levels[:p.count], nil
 }
 
-func decodeIndexes(p *page, count, dictionarySize int) ([]int32, error) {
+func decodeIndexes(memory []int32, p *page, count, dictionarySize int) ([]int32, error) {
 	err := p.checkCount()
 	if err != nil {
 		return nil, err
 	}
-	indexes, err := parquet.RLEDictionary.DecodeInt32(make([]int32, 0, count), p.values)
+	indexes, err := parquet.RLEDictionary.DecodeInt32(slices.Grow(memory, count), p.values)
 	if err != nil || len(indexes) < count {
 		return nil, errDamaged
 	}

@@ -76,7 +76,7 @@ func read(file []byte) (rows []Row, err error) {
 }
 
 func TestRowsSurviveTheRoundTrip(t *testing.T) {
-	for _, count := range []int{0, 1, batchRows, groupRows + 1} {
+	for _, count := range []int{0, 1, pageRows + 1, groupRows + 1} {
 		want := sampleRows(t, count)
 		got, err := read(write(t, want))
 		if err != nil || !slices.Equal(got, want) {

@@ -3,6 +3,8 @@ package readingfile
 import (
 	"errors"
 	"fmt"
+	"io"
+	"math"
 )
 
 // These limits bound the memory and the time that a file can cost its reader.
@@ -17,7 +19,7 @@ const (
 	maxHeldBytes = 128 << 20
 
 	// A file may have freeRows rows and expand to freeBytes, plus an allowance for each of its bytes. The allowances
-	// are above what Writer achieves for rows that are all the same.
+	// are above what Writer achieves for rows that are all the same (see writtenRowsPerByte).
 	freeRows     = 1 << 20
 	rowsPerByte  = 64
 	freeBytes    = 64 << 20
@@ -50,4 +52,16 @@ func catchDamage(err *error) {
 	if cause != nil {
 		*err = errDamaged
 	}
+}
+
+// Trusted marks a file that Writer has written from stored readings. NewReader lets it expand without a limit, because
+// long texts can be compressed far beyond what is accepted from a stranger. The limits on memory still apply.
+type Trusted struct{ io.ReaderAt }
+
+// allowanceOf returns the number of bytes to which a file of the given size may expand.
+func allowanceOf(file io.ReaderAt, size int64) int64 {
+	if _, isTrusted := file.(Trusted); isTrusted {
+		return math.MaxInt64
+	}
+	return freeBytes + bytesPerByte*size
 }

@@ -58,7 +58,7 @@ func TestLongTextsFillNeitherTheFooterNorTheRowGroups(t *testing.T) {
 func TestAFileWithLongTextsInItsPageHeadersCanBeRead(t *testing.T) {
 	var file bytes.Buffer
 	unit := strings.Repeat("u", 1<<20)
-	err := parquet.Write(&file, []storedRow{{Unit: unit}})
+	err := parquet.Write(&file, []libraryRow{{Unit: unit}})
 	if err != nil {
 		t.Fatal(err)
 	}

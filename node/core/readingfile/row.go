@@ -3,10 +3,15 @@
 // Both directions stream, so their memory does not depend on the number of rows. [Reader] reads the rows that [Writer] has
 // written, and [Table] reads the cells of any program's file for an import. The library parquet-go allocates whatever a
 // file's headers ask for, so both walk the pages themselves, and let the library decode only what they have checked against
-// limits.
+// limits. The writers assemble the pages themselves too, because the library's writer looks up each text of each row in a
+// dictionary, which takes longer than reading the row from the store.
 package readingfile
 
-import "dormouse/codec/series"
+import (
+	"math"
+
+	"dormouse/codec/series"
+)
 
 // These are the names of the columns, which are the same in CSV and in Parquet.
 const (
@@ -45,10 +50,18 @@ type Row struct {
 	DeviceTime int64  // Unix milliseconds, or 0 if there is none; consumption prefers it to Time
 }
 
+// numberOf is series.Double, but faster for whole numbers.
+func numberOf(v float64) (series.Number, error) {
+	if math.Abs(v) < 1e12 && v == float64(int64(v)) {
+		return series.Int(int64(v)), nil
+	}
+	return series.Double(v)
+}
+
 // splitNumber returns the double that is nearest to n, and also the text of n if the double does not identify n.
 func splitNumber(n series.Number) (nearest float64, exact string) {
 	nearest = n.Float64()
-	restored, err := series.Double(nearest)
+	restored, err := numberOf(nearest)
 	if err != nil || restored != n {
 		exact = n.String()
 	}

@@ -21,42 +21,46 @@ func IsSummary(hasColumn func(name string) bool) bool {
 	return hasColumn(ColumnSeries) && hasColumn("count") && hasColumn("mean") && !hasColumn(ColumnValue)
 }
 
-// storedSummary is a summary with the types that it has in the file. The last three columns are like ColumnExactValue.
-type storedSummary struct {
-	Time       int64   `parquet:"time,timestamp(millisecond:utc),plain"`
-	Source     string  `parquet:"source,dict"`
-	DeviceName string  `parquet:"device_name,dict"`
-	Series     string  `parquet:"fragment.series,dict"`
-	Count      int64   `parquet:"count"`
-	Min        float64 `parquet:"min"`
-	Max        float64 `parquet:"max"`
-	Mean       float64 `parquet:"mean"`
-	Last       float64 `parquet:"last"`
-	Unit       string  `parquet:"unit,dict"`
-	Endpoint   string  `parquet:"endpoint,dict"`
-	ExactMin   string  `parquet:"exact_min,optional,plain"`
-	ExactMax   string  `parquet:"exact_max,optional,plain"`
-	ExactLast  string  `parquet:"exact_last,optional,plain"`
+// summaryColumns describes a file of summaries. The last three columns are like ColumnExactValue.
+var summaryColumns = []storedColumn{
+	timeColumn(ColumnTime, 0),
+	textColumn(ColumnSource, deviceTexts, 0),
+	textColumn(ColumnDeviceName, deviceTexts, 1),
+	textColumn(ColumnSeries, seriesTexts, 0),
+	integerColumn("count", 1),
+	doubleColumn("min", 0),
+	doubleColumn("max", 1),
+	doubleColumn("mean", 3),
+	doubleColumn("last", 2),
+	textColumn(ColumnUnit, seriesTexts, 1),
+	textColumn(ColumnEndpoint, deviceTexts, 2),
+	exactColumn("exact_min", 0),
+	exactColumn("exact_max", 1),
+	exactColumn("exact_last", 2),
 }
 
 // SummaryWriter writes summaries to a Parquet file, in the order in which it gets them.
-type SummaryWriter struct{ file *fileWriter[storedSummary] }
+type SummaryWriter struct {
+	file  *fileWriter
+	names Splitter
+}
 
 // NewSummaryWriter returns a SummaryWriter that writes to w.
 func NewSummaryWriter(w io.Writer) *SummaryWriter {
-	return &SummaryWriter{newFileWriter[storedSummary](w)}
+	return &SummaryWriter{file: newFileWriter(w, summaryColumns)}
 }
 
 // Write adds a summary.
 func (w *SummaryWriter) Write(s *api.Summary) error {
-	stored := storedSummary{
-		Time: s.Start, Source: s.Source.String(), DeviceName: s.SourceName, Series: SeriesName(s.Series),
-		Count: int64(s.Count), Mean: s.Mean, Unit: s.Series.Unit, Endpoint: s.Endpoint,
-	}
-	stored.Min, stored.ExactMin = splitNumber(s.Min)
-	stored.Max, stored.ExactMax = splitNumber(s.Max)
-	stored.Last, stored.ExactLast = splitNumber(s.Last)
-	return w.file.add(stored, rowTexts{stored.Source, stored.DeviceName, stored.Series, stored.Unit, stored.Endpoint})
+	g := w.file.filling
+	g.addIntegers(s.Start, int64(s.Count))
+	g.addNumber(0, s.Min)
+	g.addNumber(1, s.Max)
+	g.addNumber(2, s.Last)
+	g.doubles[3] = append(g.doubles[3], s.Mean)
+	g.texts[deviceTexts].add(w.names.textOf(s.Source), s.SourceName, s.Endpoint)
+	g.texts[seriesTexts].add(w.names.nameOf(0, &s.Series), s.Series.Unit, "")
+	return w.file.endRow()
 }
 
 // Close completes the file. It does not close the underlying writer.

@@ -1,6 +1,7 @@
 package readingfile
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
@@ -54,9 +55,22 @@ func integerDecoder[T any](element *format.SchemaElement, f func(int64) T) decod
 }
 
 func int64Decoder[T any](f func(int64) T) decoder[T] {
-	return func(e encoding.Encoding, data []byte, count int) ([]T, error) {
-		values, err := e.DecodeInt64(nil, data)
-		return convert(values, count, f), err
+	return reusingDecoder(encoding.Encoding.DecodeInt64, f)
+}
+
+// reusingDecoder returns a decoder that converts the results of decode with f, and keeps its memory for the next page.
+func reusingDecoder[S, T any](decode func(encoding.Encoding, []S, []byte) ([]S, error), f func(S) T) decoder[T] {
+	var stored []S
+	var cells []T
+	return func(e encoding.Encoding, data []byte, count int) (_ []T, err error) {
+		stored, err = decode(e, reuse(stored, count), data)
+		count = min(count, len(stored))
+		cells = slices.Grow(reuse(cells, count), count)[:count]
+		for i := range cells {
+			cells[i] = f(stored[i])
+		}
+		stored = reuse(stored, count) // a page may have more values than it states
+		return cells, err
 	}
 }
 
@@ -84,13 +98,10 @@ func numberDecoder(element *format.SchemaElement) decoder[numberCell] {
 	if element.Type.V != format.Double {
 		return integerDecoder(element, func(v int64) numberCell { return numberCell{series.Int(v), true} })
 	}
-	return func(e encoding.Encoding, data []byte, count int) ([]numberCell, error) {
-		values, err := e.DecodeDouble(nil, data)
-		return convert(values, count, func(v float64) numberCell {
-			n, err := series.Double(v)
-			return numberCell{n, err == nil}
-		}), err
-	}
+	return reusingDecoder(encoding.Encoding.DecodeDouble, func(v float64) numberCell {
+		n, err := numberOf(v)
+		return numberCell{n, err == nil}
+	})
 }
 
 // timeType returns the unit of a column of timestamps, or 0 for any other column.
