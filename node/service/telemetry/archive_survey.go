@@ -1,7 +1,6 @@
 package telemetry
 
 import (
-	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -10,13 +9,16 @@ import (
 	"maps"
 	"runtime"
 	"slices"
+	"sync"
 
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/retraction"
+	"dormouse/internal/util/parallel"
 	"dormouse/node/api"
+	"dormouse/node/core/listing"
 	"dormouse/node/core/owner"
 )
 
@@ -44,19 +46,17 @@ var (
 	digestDays         = owner.New("digestDays", owner.Again, onSnapshot((*Service).digestDays))
 )
 
-// eachShardPaced calls step for one shard after another, and gives way to devices as an export does.
+// eachShardPaced calls step concurrently for all shards, and gives way to devices as an export does.
 func (s *Service) eachShardPaced(ctx context.Context, step func(context.Context, ids.Shard) error) error {
-	return s.Options.Door.Pacer.Run(ctx, owner.ExportWork, func(ctx context.Context) error {
-		for shard := range ids.Shard(s.Env.Shards) {
+	shards := listing.ShardRange(0, ids.Shard(s.Env.Shards))
+	return parallel.UntilError(ctx, parallel.Width(), shards, func(ctx context.Context, shard ids.Shard) error {
+		return s.Options.Door.Pacer.Run(ctx, owner.ExportWork, func(ctx context.Context) error {
 			err := step(ctx, shard)
-			if err == nil {
-				err = s.giveWay(ctx)
-			}
 			if err != nil {
 				return err
 			}
-		}
-		return nil
+			return s.giveWay(ctx)
+		})
 	})
 }
 
@@ -68,13 +68,16 @@ func (s *Service) giveWay(ctx context.Context) error {
 
 // Periods returns a fingerprint of each time bucket in which the tenant has measurements.
 func (s *Service) Periods(ctx context.Context) (api.ArchivePeriods, error) {
+	var mu sync.Mutex
 	sums := map[series.Bucket]uint64{}
 	err := s.eachShardPaced(ctx, func(ctx context.Context, shard ids.Shard) error {
 		for a := (periodArgs{InShard: owner.In(shard)}); ; {
 			part, err := fingerprintPeriods.Call(ctx, s, a)
+			mu.Lock()
 			for _, p := range part.Periods {
 				sums[p.Period] += p.Fingerprint
 			}
+			mu.Unlock()
 			if err != nil || part.Next == 0 {
 				return err
 			}
@@ -94,9 +97,12 @@ func (s *Service) Periods(ctx context.Context) (api.ArchivePeriods, error) {
 // Days returns the digests of the days that overlap a time bucket.
 func (s *Service) Days(ctx context.Context, period series.Bucket) (api.ArchiveDays, error) {
 	all := api.ArchiveDays{Days: []api.ArchiveDay{}}
+	var mu sync.Mutex
 	sums := map[retraction.Day]uint64{}
 	err := s.eachShardPaced(ctx, func(ctx context.Context, shard ids.Shard) error {
 		part, err := digestDays.Call(ctx, s, periodArgs{owner.In(shard), period})
+		mu.Lock()
+		defer mu.Unlock()
 		all.Fingerprint += part.Fingerprint
 		for _, d := range part.Days {
 			sums[d.Day] += d.Digest
@@ -191,64 +197,65 @@ func (s *Service) digestDays(ctx context.Context, _ owner.Here, a *periodArgs) (
 		return part, err
 	}
 	first, last := retraction.DaysOf(a.Period)
-	days := &findArgs{In: a.In, From: first.Start(), To: min(last.End(), series.MaxTime+1)}
-	d := digester{finder: s.newFinder(ctx, days, tenant), first: first, sums: make([]uint64, last-first+1)}
-	cursor, done := wire.Cursor(s.local(), a.In)
-	defer done()
-	d.all.State = cursor
-	part.Fingerprint, _, err = fingerprintBucket(&d.all, &d.kept, a.Period)
-	for from := d.window.From; err == nil && from < days.To; from = series.BucketOf(from).End() {
-		bucket := series.BucketOf(from)
-		var failed error
-		err = d.all.PointsIn(bucket, &history.Window{From: from, To: min(days.To, bucket.End())}, nil, func(device ids.Object, p *series.Point) bool {
-			failed = d.add(device, p)
-			return failed == nil
-		})
-		err = cmp.Or(err, failed)
+	r, err := s.newShardReader(ctx, &findArgs{In: a.In, From: first.Start(), To: min(last.End(), series.MaxTime+1)})
+	if err != nil {
+		return part, err
+	}
+	defer r.close()
+	part.Fingerprint, _, err = fingerprintBucket(&history.Everyone{State: s.local(), Shard: a.In, Tenant: tenant}, &r.kept, a.Period)
+	if err != nil {
+		return part, err
+	}
+	d := digester{first: first, sums: make([]uint64, last-first+1), prints: map[*series.Shape][]retraction.SeriesPrint{}}
+	for device := range r.devices(0) {
+		for some, err := range r.between(device, r.from, r.to) {
+			if err != nil {
+				return part, err
+			}
+			d.add(some)
+		}
 	}
 	for i, sum := range d.sums {
 		if sum != 0 {
 			part.Days = append(part.Days, api.ArchiveDay{Day: first + retraction.Day(i), Digest: sum})
 		}
 	}
-	return part, err
+	return part, nil
 }
 
 // digester sums the digests of readings for consecutive days.
 type digester struct {
-	*finder
 	first retraction.Day
 	sums  []uint64
 
-	prints map[*kind][]retraction.SeriesPrint
+	prints map[*series.Shape][]retraction.SeriesPrint
 }
 
-func (d *digester) add(device ids.Object, p *series.Point) error {
-	d.seen++
-	if d.seen%measurementsPerStep == 0 {
-		runtime.Gosched()
-		if d.ctx.Err() != nil {
-			return d.ctx.Err()
+func (d *digester) add(some *readings) {
+	var shape *series.Shape
+	var prints []retraction.SeriesPrint
+	for i := range some.Entries {
+		e := &some.Entries[i]
+		if some.Shapes[e.Layout] != shape {
+			shape = some.Shapes[e.Layout]
+			prints = d.printsOf(shape)
+		}
+		sum := &d.sums[retraction.DayOf(e.Time)-d.first]
+		for column, value := range some.Values[e.First:][:len(prints)] {
+			*sum += prints[column].Digest(some.Device, e.Time, value)
 		}
 	}
-	if p.Time < d.window.From || p.Time >= d.args.To {
-		return nil
+}
+
+func (d *digester) printsOf(shape *series.Shape) []retraction.SeriesPrint {
+	prints, isKnown := d.prints[shape]
+	if isKnown {
+		return prints
 	}
-	k, err := d.kind(device, p)
-	if err != nil || !k.fits || p.Time < d.kept.measurementCutoff(device, k.shape, p.Other) {
-		return err
+	if len(d.prints) > history.MaxShapes {
+		clear(d.prints)
 	}
-	if d.prints == nil || len(d.prints) > history.MaxShapes {
-		d.prints = map[*kind][]retraction.SeriesPrint{}
-	}
-	prints, isKnown := d.prints[k]
-	if !isKnown {
-		prints = retraction.PrintsOf(k.shape)
-		d.prints[k] = prints
-	}
-	sum := &d.sums[retraction.DayOf(p.Time)-d.first]
-	for i := range min(len(prints), len(p.Values)) {
-		*sum += prints[i].Digest(device, p.Time, p.Values[i])
-	}
-	return nil
+	prints = retraction.PrintsOf(shape)
+	d.prints[shape] = prints
+	return prints
 }
