@@ -2,7 +2,6 @@ package parquetarchive
 
 import (
 	"context"
-	"io"
 	"slices"
 
 	"dormouse/internal/domain/retraction"
@@ -53,7 +52,7 @@ func (s *state) correctionsOf(holder, p *partition, d day) marks {
 
 // correctRelatives puts the new values from a tenant's download into the files of other tenants that have the old ones. It
 // must precede the merge of the tenant's own file, which would take these values. Repeating it gives the same result.
-func (r *run) correctRelatives(ctx context.Context, p *partition, d day, download *io.SectionReader) error {
+func (r *run) correctRelatives(ctx context.Context, p *partition, d day, download *download) error {
 	for _, holder := range r.Partitions {
 		if download == nil || holder.files[d] == 0 || !slices.Contains(r.relatives[p], holder) {
 			continue

@@ -7,19 +7,18 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
-	"dormouse/codec/ids"
-	"dormouse/internal/domain/retraction"
 	"dormouse/node/core/readingfile"
 	"dormouse/persistence/archive"
 )
 
 // mergeDay brings the file of one day up to date.
-func (r *run) mergeDay(ctx context.Context, p *partition, d day) error {
-	var spools spools
-	defer spools.close()
+func (r *run) mergeDay(ctx context.Context, t *transfer) error {
+	p := t.partition
+	d := t.day
 	known := p.Days[d]
-	download, digest, err := r.fetch(ctx, p, d, &spools)
+	download, digest, err := r.await(ctx, t)
 	if err != nil {
 		return err
 	}
@@ -40,18 +39,24 @@ func (r *run) mergeDay(ctx context.Context, p *partition, d day) error {
 	return nil
 }
 
-// fetch is download, and also makes sure that the moves of the downloaded devices are known.
-func (r *run) fetch(ctx context.Context, p *partition, d day, spools *spools) (content *io.SectionReader, digest uint64, err error) {
-	content, digest, err = r.download(ctx, p, d, spools)
-	isSurveyed := p.Days[d] != nil && p.Days[d].Digest == digest
-	if err == nil && !isSurveyed && r.isArchivedElsewhere(p, d) {
+// await returns the result of a transfer, and makes sure that the moves of the downloaded devices are known. The download
+// is nil if the cluster has no readings of the day.
+func (r *run) await(ctx context.Context, t *transfer) (_ *download, digest uint64, err error) {
+	<-t.done
+	if t.download != nil {
+		digest = t.download.digest
+	}
+	known := t.partition.Days[t.day]
+	isSurveyed := known != nil && known.Digest == digest
+	err = t.err
+	if err == nil && !isSurveyed && r.isArchivedElsewhere(t.partition, t.day) {
 		err = r.readCutoffs(ctx) // a device may have brought archived readings since the survey
 	}
-	return content, digest, err
+	return t.download, digest, err
 }
 
 // mergeDownload merges the download of p, which may be nil, into all files of the day that it concerns.
-func (r *run) mergeDownload(ctx context.Context, p *partition, d day, download *io.SectionReader, rules mergeRules) error {
+func (r *run) mergeDownload(ctx context.Context, p *partition, d day, download *download, rules mergeRules) error {
 	if err := r.correctRelatives(ctx, p, d, download); err != nil {
 		return err
 	}
@@ -60,8 +65,9 @@ func (r *run) mergeDownload(ctx context.Context, p *partition, d day, download *
 	return r.rewrite(ctx, p, p, d, download, rules)
 }
 
-// rewrite merges the download of p, which may be nil, into the file of holder.
-func (r *run) rewrite(ctx context.Context, holder, p *partition, d day, download *io.SectionReader, rules mergeRules) error {
+// rewrite merges the download of p, which may be nil, into the file of holder. If the merge would only copy the download,
+// the node's file is stored as it is.
+func (r *run) rewrite(ctx context.Context, holder, p *partition, d day, download *download, rules mergeRules) error {
 	var spools spools
 	defer spools.close()
 	own, err := r.openFile(ctx, holder, d, &spools)
@@ -71,13 +77,18 @@ func (r *run) rewrite(ctx context.Context, holder, p *partition, d day, download
 	server := input{skips: p.isErased, blame: blameNode}
 	var related []input
 	if download != nil {
-		server.read, err = rowsOf(ctx, download)
-		if err != nil {
-			return server.blame(err)
-		}
 		related, err = r.openRelated(ctx, holder, p, d, &spools)
 		if err != nil {
 			return err
+		}
+		hasRows := func(in input) bool { return in.read != nil }
+		isOnlyInput := !hasRows(own) && !slices.ContainsFunc(related, hasRows)
+		if isOnlyInput && rules.takesAllOf(d) && download.lacksErasedRows(ctx, p, d) {
+			return r.replaceFile(ctx, holder, d, download.content, merged{rows: download.rows, added: download.rows})
+		}
+		server.read, err = rowsOf(ctx, download.content)
+		if err != nil {
+			return server.blame(err)
 		}
 	}
 	var m merged
@@ -150,50 +161,6 @@ func (r *run) replaceFile(ctx context.Context, p *partition, d day, content *io.
 	return nil
 }
 
-// download returns a file with the cluster's readings of a day, and their digest. The file is nil if there are none.
-func (r *run) download(ctx context.Context, p *partition, d day, spools *spools) (content *io.SectionReader, digest uint64, err error) {
-	if !p.hasPeriodOf(d) {
-		return nil, 0, nil
-	}
-	content, err = spools.fill(func(w io.Writer) error { return r.Feed.WriteDay(ctx, p.Tenant, d, w) })
-	if err != nil {
-		return nil, 0, err
-	}
-	digest, err = digestOf(content)
-	if err != nil {
-		return nil, 0, blameNode(err)
-	}
-	if digest == 0 {
-		return nil, 0, nil
-	}
-	return content, digest, nil
-}
-
-func blameNode(err error) error { return fmt.Errorf("the node has sent an unusable file: %w", err) }
-
-// digestOf returns the digest of a file's readings, as the cluster computes it.
-func digestOf(content *io.SectionReader) (digest uint64, err error) {
-	file, err := readingfile.NewReader(readingfile.Trusted{ReaderAt: content}, content.Size())
-	if err != nil {
-		return 0, err
-	}
-	var one row
-	for {
-		err := file.Read(&one)
-		if err == io.EOF {
-			return digest, nil
-		}
-		if err != nil {
-			return 0, err
-		}
-		source, err := ids.ParseObject(one.Source)
-		if err != nil {
-			return 0, err
-		}
-		digest += retraction.PrintOf(one.Series).Digest(source, one.Time, one.Value)
-	}
-}
-
 // openFile returns the archived rows of a day, of which those are skipped that must leave the archive.
 func (r *run) openFile(ctx context.Context, p *partition, d day, spools *spools) (input, error) {
 	in := input{skips: r.sieveOf(p, d).removes}
@@ -225,6 +192,9 @@ func (r *run) openFile(ctx context.Context, p *partition, d day, spools *spools)
 	return in, nil
 }
 
+// rowsPerCheck is the number of rows after which reading notices the end of its context.
+const rowsPerCheck = 1024
+
 // rowsOf returns a function that reads the rows of a Parquet file until ctx ends.
 func rowsOf(ctx context.Context, content *io.SectionReader) (func(*row) error, error) {
 	file, err := readingfile.NewReader(readingfile.Trusted{ReaderAt: content}, content.Size())
@@ -236,8 +206,10 @@ func rowsOf(ctx context.Context, content *io.SectionReader) (func(*row) error, e
 			return nil, fmt.Errorf("it lacks the column %q", name)
 		}
 	}
+	count := 0
 	return func(into *row) error {
-		if ctx.Err() != nil {
+		count++
+		if count%rowsPerCheck == 1 && ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
 		return file.Read(into)

@@ -40,6 +40,12 @@ type mergeRules struct {
 	onArchived  func(*row) // is called for each row of the server that the archive has after the merge; may be nil
 }
 
+// takesAllOf reports whether the rules have no effect on a day of which no file has any rows yet.
+func (rules *mergeRules) takesAllOf(d day) bool {
+	mayWithhold := d.Start() < rules.gate.takenOver && len(rules.gate.undone) > 0
+	return !mayWithhold && !rules.isForeign && rules.onArchived == nil
+}
+
 // merge writes the new content of an archived day: the rows of own that are not skipped, and the rows of the server that
 // neither own nor the files of related tenants have yet. Equal readings are counted, so a reading that the server has
 // twice is archived twice. Memory is needed only for the rows of one source and one millisecond.
@@ -171,18 +177,20 @@ func compareMoments(a, b *row) int {
 // cursor is an input with its next row.
 type cursor struct {
 	input
-	next    row
-	hasNext bool
+	next     row
+	hasNext  bool
+	previous row // has only the time and the source
 }
 
 func (c *cursor) advance() error {
 	if c.read == nil {
 		return nil
 	}
-	previous := row{Time: c.next.Time, Source: c.next.Source}
+	c.previous.Time = c.next.Time
+	c.previous.Source = c.next.Source
 	err := c.read(&c.next)
 	c.hasNext = err == nil
-	if err == nil && compareMoments(&previous, &c.next) > 0 {
+	if err == nil && compareMoments(&c.previous, &c.next) > 0 {
 		err = errUnsorted
 	}
 	if err == nil || err == io.EOF {

@@ -2,7 +2,6 @@ package parquetarchive
 
 import (
 	"context"
-	"io"
 	"maps"
 	"slices"
 
@@ -11,6 +10,16 @@ import (
 
 // A reading whose time has been corrected may have its replacement in another file. That file is merged first, and the old
 // row leaves only if that merge has seen the replacement both in the cluster and in the archive.
+
+// hasRedatedReadings reports whether the run may merge a day out of turn.
+func (s *state) hasRedatedReadings() bool {
+	for _, batch := range s.Batches {
+		if slices.ContainsFunc(batch, func(r removal) bool { return r.Kind == retraction.Redated }) {
+			return true
+		}
+	}
+	return false
+}
 
 // redatedIn returns the marks of the redated readings of a day, by the mark of their replacement. A reading that has been
 // redated several times is listed under its last replacement.
@@ -42,7 +51,7 @@ func (s *state) redatedIn(p *partition, d day) map[sourceMark][]sourceMark {
 
 // archiveRedated archives the replacements of a day's redated readings, and returns the marks of the old rows that may
 // now leave. The download is that of the day.
-func (r *run) archiveRedated(ctx context.Context, p *partition, d day, download *io.SectionReader) (superseded marks, _ error) {
+func (r *run) archiveRedated(ctx context.Context, p *partition, d day, download *download) (superseded marks, _ error) {
 	origins := r.redatedIn(p, d)
 	days := map[day]bool{}
 	for newer := range origins {
@@ -70,9 +79,9 @@ func (r *run) archiveRedated(ctx context.Context, p *partition, d day, download 
 
 // mergeOutOfTurn merges a day without changing its state, as a run does that is killed afterwards.
 func (r *run) mergeOutOfTurn(ctx context.Context, p *partition, d day, rules mergeRules) error {
-	var spools spools
-	defer spools.close()
-	download, _, err := r.fetch(ctx, p, d, &spools)
+	t := r.beginTransfer(ctx, p, d, nil)
+	defer t.close()
+	download, _, err := r.await(ctx, t)
 	if err != nil || download == nil {
 		return err
 	}

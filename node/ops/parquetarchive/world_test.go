@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -121,6 +122,7 @@ type cluster struct {
 	log      []retraction.Entry
 	cutoffs  []api.Erasure
 
+	mu             sync.Mutex // for concurrent downloads
 	downloads      int
 	beforeDownload func()
 }
@@ -262,6 +264,8 @@ func (c *cluster) Days(_ context.Context, t api.ArchiveTenant, b series.Bucket) 
 }
 
 func (c *cluster) WriteDay(_ context.Context, t api.ArchiveTenant, d day, to io.Writer) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	c.downloads++
 	if c.beforeDownload != nil {
 		c.beforeDownload()
