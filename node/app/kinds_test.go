@@ -38,8 +38,8 @@ func TestEveryStoredKindDeclaresItsLifeCycles(t *testing.T) {
 			return f.Type == reflect.TypeFor[[]byte]() && secretName.MatchString(f.Name)
 		})
 		if !k.DeclaresRestore {
-			t.Errorf("the kind %q does not say what a restore does. Add PausedByRestore to its system.NewKind if a definition starts "+
-				"commands, messages or costs by itself, which a restored copy of the cluster would repeat. Otherwise add KeptByRestore", k.Name)
+			t.Errorf("the kind %q does not say what a restore does. Add PausedByRestore to its system.NewKind if a definition can be "+
+				"paused, as it must if it starts commands, messages or costs that a restored copy of the cluster would repeat. Otherwise add KeptByRestore", k.Name)
 		} else if canPause && !k.IsPaused {
 			t.Errorf("the kind %q can be paused, but goes on after a restore. Replace KeptByRestore by PausedByRestore", k.Name)
 		}

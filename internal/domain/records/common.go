@@ -22,11 +22,9 @@ var withDevices = drop.in(inFleet)
 
 // These variables are the usual actions, from which a row names its differences.
 var (
-	// ofDevice is for a device's own records. Their keys name no tenant, so they follow a move by staying where they are.
-	ofDevice = On{
-		Delete: drop, Release: keep, Takeover: drop, Move: keep, Replace: keep, Erase: keep,
-		Recover: keep, Restore: keep, RemoveTenant: withDevices,
-	}
+	// ofDevice is for a device's own records. It has no action for Move, Replace, Erase and Recover, because a wrong default
+	// would leak or lose a record unnoticed. The keys name no tenant, so a record that a move keeps follows the device.
+	ofDevice = On{Delete: drop, Release: keep, Takeover: drop, Restore: keep, RemoveTenant: withDevices}
 	// ofHistory is for measurements, events and alarms. They stay with a tenant that releases the device's name.
 	ofHistory = On{
 		Delete: drop.by(historyHook), Release: keep, Takeover: keep, Move: copied.by(historyHook), Replace: keep, Erase: drop.in(inErasure),

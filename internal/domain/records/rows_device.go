@@ -23,31 +23,33 @@ var deviceRows = []Row{
 	{
 		Name: "configurations", Class: wire.ClassProvision, Key: DeviceOnly,
 		On: ofDevice.except(On{
-			Release: drop, Move: custom.by("configurations"), Recover: copied.by("configurations"), Restore: custom.by("configurations"),
+			Release: drop, Move: custom.by("configurations"), Replace: keep, Erase: keep, Recover: copied.by("configurations"),
+			Restore: custom.by("configurations"),
 		}),
 		Quota: Inventory, Sealed: true, Label: labelKeys, Bound: onePerDevice,
 	},
 	{
 		Name: "interim gates of plain bootstrap", Class: wire.ClassMeta, Kind: "plain gate ", Key: DeviceOnly,
-		On:    ofDevice.except(On{Release: drop}),
+		On:    ofDevice.except(On{Release: drop, Move: keep, Replace: keep, Erase: keep, Recover: keep}),
 		Quota: Uncounted, Label: Bookkeeping, Bound: Bound{PerObject, "one record per device, written only below format level 8"},
 	},
 	{
 		Name: "bootstraps", Class: wire.ClassBootstrap, Key: DeviceOnly,
-		On:    ofDevice.except(On{Release: drop, Restore: custom.by("bootstraps")}),
+		On:    ofDevice.except(On{Release: drop, Move: keep, Replace: keep, Erase: keep, Recover: keep, Restore: custom.by("bootstraps")}),
 		Quota: DeviceState, IsTransient: true, Sealed: true, Label: labelKeys, Bound: onePerDevice,
 	},
 	{
 		Name: "credentials", Class: wire.ClassCredentials, Key: DeviceOnly,
 		On: ofDevice.except(On{
-			Release: drop.by("keys"), Move: copied.by("keys"), Recover: copied.by("keys"), Restore: custom.by("keys"), RemoveTenant: drop.by("keys"),
+			Release: drop.by("keys"), Move: copied.by("keys"), Replace: keep, Erase: keep, Recover: copied.by("keys"),
+			Restore: custom.by("keys"), RemoveTenant: drop.by("keys"),
 		}),
 		Quota: Inventory, Sealed: true, Label: labelKeys, Bound: onePerDevice,
 	},
 	{
 		Name: "claims of identities", Class: wire.ClassClaim, Key: Other,
 		On: ofDevice.except(On{
-			Delete: drop.in(inKeys), Release: drop.in(inKeys), Takeover: drop.in(inKeys),
+			Delete: drop.in(inKeys), Release: drop.in(inKeys), Takeover: drop.in(inKeys), Move: keep, Replace: keep, Erase: keep,
 			Recover: copied.in(inKeys), Restore: custom.in(inBackup), RemoveTenant: drop.by("keys"),
 		}),
 		Quota: Uncounted, Label: labelRouting, Bound: Bound{AsIndex, "one claim per PSK identity; a daily sweep removes other claims"},
@@ -75,7 +77,9 @@ var deviceRows = []Row{
 	},
 	{
 		Name: "handshakes", Class: wire.ClassHandshakes, Key: DeviceOnly,
-		On:    ofDevice.except(On{Release: drop, Move: custom.by("handshakes"), Restore: custom.in(inBackup)}),
+		On: ofDevice.except(On{
+			Release: drop, Move: custom.by("handshakes"), Replace: keep, Erase: keep, Recover: keep, Restore: custom.in(inBackup),
+		}),
 		Quota: DeviceState, Label: labelConnections, Bound: onePerDevice,
 	},
 	{
@@ -102,24 +106,25 @@ var deviceRows = []Row{
 	},
 	{
 		Name: "last values", Class: wire.ClassValue, Key: DeviceFirst,
-		On:    ofDevice.except(On{Move: custom.in(inEndpoint), Erase: drop.in(inEndpoint)}),
+		On:    ofDevice.except(On{Move: custom.in(inEndpoint), Replace: keep, Erase: drop.in(inEndpoint), Recover: keep}),
 		Quota: DeviceState, Label: labelValues, Bound: Bound{PerObject, "10 000 last values per device"},
 	},
 	{
 		Name: "last values of decoded fields", Class: wire.ClassFields, Key: DeviceOnly,
-		On:    ofDevice.except(On{Erase: custom.in(inEndpoint)}),
+		On:    ofDevice.except(On{Move: keep, Replace: keep, Erase: custom.in(inEndpoint), Recover: keep}),
 		Quota: DeviceState, Label: labelValues, Bound: onePerDevice,
 	},
 	{
 		Name: "lifecycle events", Class: wire.ClassEvent, Key: DeviceFirst,
-		On:    ofDevice.except(On{Erase: drop.in(inEndpoint), Recover: copied.by("lifecycle events")}),
+		On:    ofDevice.except(On{Move: keep, Replace: keep, Erase: drop.in(inEndpoint), Recover: copied.by("lifecycle events")}),
 		Quota: DeviceState, Label: labelConnections, Bound: Bound{PerObject, "two rings of 64 events per device"},
 	},
 	{
 		Name: "diaries of devices", Class: wire.ClassDiary, Key: DeviceOnly,
 		On: ofDevice.except(On{
 			Delete: drop.by("diaries"), Takeover: drop.by("diaries"), Replace: custom.in(inEndpoint), Erase: custom.in(inEndpoint),
-			Move: custom.by("diaries"), // only the time of the move remains
+			Move:    custom.by("diaries"), // only the time of the move remains
+			Recover: keep,
 		}),
 		Quota: DeviceState, Label: labelConnections, Bound: Bound{PerObject, "one record per device, with the counts of 32 days"},
 	},
@@ -151,7 +156,8 @@ var deviceRows = []Row{
 
 // ofSession is for the records that end with a device's DTLS session.
 var ofSession = ofDevice.except(On{
-	Delete: drop.by("sessions"), Release: drop.by("keys"), Takeover: drop.by("sessions"), Replace: drop.in(inEndpoint),
+	Delete: drop.by("sessions"), Release: drop.by("keys"), Takeover: drop.by("sessions"), Move: keep,
+	Replace: drop.in(inEndpoint), Erase: keep, Recover: keep,
 })
 
 // ofSessionSignpost is for the routing entries of a DTLS session. A move deletes those of the sessions that it ends.

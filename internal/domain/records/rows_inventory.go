@@ -22,18 +22,21 @@ var inventoryRows = []Row{
 	{
 		// The other end of a relation is in the other object's shard, where it is deleted afterwards.
 		Name: "relations", Class: wire.ClassRelation, Key: DeviceFirst,
-		On:    ofDevice.except(On{Move: drop, Replace: copied.in(inFleet), Recover: copied.in(inRecovery)}),
+		On:    ofDevice.except(On{Move: drop, Replace: copied.in(inFleet), Erase: keep, Recover: copied.in(inRecovery)}),
 		Quota: Inventory, Label: labelObjects,
 		Bound: Bound{PerObject, "64 parents per managed object; a daily sweep removes what a crash has left"},
 	},
 	{
 		Name: "external IDs", Class: wire.ClassExternal, Key: DeviceFirst,
-		On:    ofDevice.except(On{Move: drop, Recover: copied.in(inRecovery)}),
+		On:    ofDevice.except(On{Move: drop, Replace: keep, Erase: keep, Recover: copied.in(inRecovery)}),
 		Quota: Inventory, Label: labelObjects, Bound: Bound{PerObject, "100 external IDs per managed object"},
 	},
 	{
 		Name: "claims of external IDs", Class: wire.ClassName, Key: Other,
-		On:    ofDevice.except(On{Delete: drop.in(inFleet), Takeover: expire, Move: drop.in(inFleet), Recover: copied.in(inRecovery), RemoveTenant: expire}),
+		On: ofDevice.except(On{
+			Delete: drop.in(inFleet), Takeover: expire, Move: drop.in(inFleet), Replace: keep, Erase: keep,
+			Recover: copied.in(inRecovery), RemoveTenant: expire,
+		}),
 		Quota: Uncounted, Label: labelRouting, Bound: Bound{AsIndex, "one claim per external ID; a daily sweep removes other claims"},
 	},
 	{
@@ -41,7 +44,7 @@ var inventoryRows = []Row{
 		Name: "records by tenant", Class: wire.ClassOwned, Key: TenantFirst,
 		On: ofDevice.except(On{
 			Delete: drop.by("records by tenant"), Release: custom.by("keys"), Takeover: drop.by("records by tenant"),
-			Move: copied.by("records by tenant"), Erase: custom.in(inErasure), Recover: custom.in(inEndpoint),
+			Move: copied.by("records by tenant"), Replace: keep, Erase: custom.in(inErasure), Recover: custom.in(inEndpoint),
 		}),
 		Quota: Uncounted, Label: labelIndexes, Bound: Bound{AsIndex, "one entry per managed object, operation or credential record"},
 	},

@@ -39,7 +39,8 @@ var workRows = []Row{
 		Name: "firmware jobs", Class: wire.ClassFirmware, Key: DeviceOnly,
 		On: ofDevice.except(On{
 			Delete: drop.by("firmware"), Takeover: drop.by("firmware"), Replace: drop.in(inEndpoint), Restore: custom.by("firmware"),
-			Move: custom.by("operations"), // the job ends with its operation, and may leave a note for the next update
+			Move:  custom.by("operations"), // the job ends with its operation, and may leave a note for the next update
+			Erase: keep, Recover: keep,
 		}),
 		Quota: DeviceState, IsTransient: true, Sealed: true, Label: labelProgress, Bound: onePerDevice,
 	},
@@ -47,7 +48,7 @@ var workRows = []Row{
 		Name: "parts in campaigns", Class: wire.ClassCampaigns, Key: DeviceFirst,
 		On: ofDevice.except(On{
 			Delete: drop.by("campaigns"), Takeover: drop.by("campaigns"), Move: drop.by("campaigns"), Replace: custom.in(inFleet),
-			Restore: custom.in(inBackup),
+			Erase: keep, Recover: keep, Restore: custom.in(inBackup),
 		}),
 		Quota: DeviceState, IsTransient: true, Sealed: true, Label: labelProgress,
 		Bound: Bound{PerObject, "a device's unfinished parts in up to 32 campaigns, and its newest claims"},
@@ -118,11 +119,13 @@ var workRows = []Row{
 }
 
 var (
-	ofOperation = ofDevice.except(On{Delete: drop.by("operations"), Takeover: drop.by("operations")})
-	ofWaking    = ofHint.except(On{Move: expire})
-	ofDecoding  = ofDevice.except(On{
+	ofOperation = ofDevice.except(On{
+		Delete: drop.by("operations"), Takeover: drop.by("operations"), Move: keep, Replace: keep, Erase: keep, Recover: keep,
+	})
+	ofWaking   = ofHint.except(On{Move: expire})
+	ofDecoding = ofDevice.except(On{
 		Delete: drop.by("values for decoders"), Takeover: drop.by("values for decoders"), Move: drop.by("values for decoders"),
-		Erase: drop.in(inErasure), RemoveTenant: drop.by("values for decoders"),
+		Replace: keep, Erase: drop.in(inErasure), Recover: keep, RemoveTenant: drop.by("values for decoders"),
 	})
 
 	// takenOut is for the records of a campaign, which notes that a device no longer takes part.

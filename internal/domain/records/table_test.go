@@ -32,7 +32,7 @@ func TestCheckFindsWhatARowLacks(t *testing.T) {
 	} {
 		row := Row{
 			Name: "notes", Class: wire.ClassMeta, Kind: "note ", Key: DeviceOnly,
-			On: ofDevice.except(On{Recover: copied}), Quota: DeviceState, Label: labelValues, Bound: onePerDevice,
+			On: ofDevice.except(On{Move: keep, Replace: keep, Erase: keep, Recover: copied}), Quota: DeviceState, Label: labelValues, Bound: onePerDevice,
 		}
 		spoil(&row)
 		err := NewTable(append(slices.Clone(Declared.Rows()), row)).Check()

@@ -172,7 +172,7 @@ func checkMoveLeaks(t *testing.T, o *outcome, before, after state) {
 			// The cut-off lists the former tenants, whose change logs a later erasure must reach. No response shows them.
 			isFormerTenant := marker == homeTenant && r.class == wire.ClassCutoff
 			if isLeak(marker) && !isFormerTenant {
-				t.Errorf("A record of the row %q takes %s to the new tenant. Remove it in the row's hook for Move: %v", r.row.Name, marker, r)
+				t.Errorf("A record of the row %q takes %s to the new tenant. Let Move drop the record, or remove the text in a hook: %v", r.row.Name, marker, r)
 			}
 		}
 	}
