@@ -148,7 +148,8 @@ func (s *site) runImport(w http.ResponseWriter, r *http.Request, received *histo
 		hasStarted = true
 		audit("measurementImport.started", totals, false)
 	}}
-	report, err := received.Run(r.Context(), observer)
+	// The router's consent has the effect's code also after a token, which covers only the plan's devices.
+	report, err := received.Run(r.Context(), consentOf(r), observer)
 	if hasStarted {
 		audit("measurements.imported", report.Totals, err != nil)
 	}

@@ -42,13 +42,15 @@ type job struct {
 	// replaced has the devices whose values are replaced, with the numbers of those values. A dry run fills it, and any other
 	// run only reads it.
 	replaced map[ids.Object]int
+	// mayReplaceAll says that Replace applies to all devices of the file, and not only to those in replaced.
+	mayReplaceAll bool
 
 	sorted  int // the number of readings in the sorter
 	handled int // the number of those that have been stored, recognized or refused
 }
 
 // run reads a file and stores its readings.
-func (i *Import) run(ctx context.Context, r Request, o Observer) (Report, error) {
+func (i *Import) run(ctx context.Context, r Request, inAdvance api.Consent, o Observer) (Report, error) {
 	s, to := i.service, i.to
 	release, err := s.running.Take(ctx, to.ID)
 	if err != nil {
@@ -66,6 +68,7 @@ func (i *Import) run(ctx context.Context, r Request, o Observer) (Report, error)
 	defer runs.discard()
 	j := job{
 		Service: s, Request: r, tenant: to, observer: o, replaced: i.replaced,
+		mayReplaceAll: r.DryRun || inAdvance.Covers(EffectReplace),
 		catalog: newCatalog(to.Directory, s.o.Door.Env.Shards, r.Source.ExternalIDType),
 		sorter:  sorter{file: runs, runLength: s.runLength},
 		report:  Report{DryRun: r.DryRun, FirstProblems: []source.Problem{}, File: reader.Describe()},

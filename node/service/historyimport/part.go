@@ -106,7 +106,7 @@ func (j *job) storePart(ctx context.Context, p *part) error {
 		return err
 	}
 	o := telemetry.ImportOptions{Notify: j.Notify, DryRun: j.DryRun}
-	if j.Replace && (j.DryRun || j.replaced[p.device.id] > 0) {
+	if j.Replace && (j.mayReplaceAll || j.replaced[p.device.id] > 0) {
 		o.Mode = history.Replace
 	}
 	result, err := j.tenant.Store.ImportHistory(ctx, p.device.id, a.measurements, o)

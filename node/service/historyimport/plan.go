@@ -53,7 +53,7 @@ func (s *Service) Receive(ctx context.Context, to Tenant, body io.Reader, r Requ
 func (i *Import) planReplacing(ctx context.Context) error {
 	trial := i.request
 	trial.DryRun = true
-	report, err := i.run(ctx, trial, Observer{Event: func(Event) error { return nil }})
+	report, err := i.run(ctx, trial, nil, Observer{Event: func(Event) error { return nil }})
 	if err != nil || report.Replaced == 0 {
 		return err
 	}
@@ -83,12 +83,13 @@ func (i *Import) planReplacing(ctx context.Context) error {
 	return nil
 }
 
-// Run stores the readings. It replaces only values of the plan's devices.
+// Run stores the readings. It replaces only values of the plan's devices, unless the sender has accepted EffectReplace
+// in advance. That consent also covers the values that only an archive still has, which no plan can show.
 //
 // After an error, the report counts what has been stored so far. Nothing is stored unless the whole file can be read.
-func (i *Import) Run(ctx context.Context, o Observer) (Report, error) {
+func (i *Import) Run(ctx context.Context, inAdvance api.Consent, o Observer) (Report, error) {
 	defer i.Discard()
-	return i.run(ctx, i.request, o)
+	return i.run(ctx, i.request, inAdvance, o)
 }
 
 // Discard deletes the file.

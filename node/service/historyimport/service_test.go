@@ -99,7 +99,7 @@ func (w *world) try(ctx context.Context, tenant, file string, r Request, consent
 		return Report{}, err
 	}
 	problems := 0
-	report, err := received.Run(ctx, Observer{Storing: func(Totals) {}, Event: func(e Event) error {
+	report, err := received.Run(ctx, consent, Observer{Storing: func(Totals) {}, Event: func(e Event) error {
 		if e.Problem != nil {
 			problems++
 		}
@@ -337,17 +337,27 @@ func TestOnlyAnActualReplacementNeedsAConfirmation(t *testing.T) {
 	}
 }
 
-func TestAnImportReplacesOnlyValuesOfThePlannedDevices(t *testing.T) {
-	w := newWorld(t)
-	w.load(csvOf(false, "a 1 w.v 1"), Request{})
-	received, err := w.Receive(t.Context(), w.tenant("management"), strings.NewReader(csvOf(false, "a 1 w.v 2, b 1 w.v 3")), Request{Replace: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	w.load(csvOf(false, "b 1 w.v 4"), Request{})
-	report, err := received.Run(t.Context(), Observer{Storing: func(Totals) {}, Event: func(Event) error { return nil }})
-	if err != nil || len(received.Plan.Targets) != 1 || report.Replaced != 1 || report.Problems != 1 {
-		t.Errorf("the plan %+v has led to %+v: %v", received.Plan, report.Totals, err)
+func TestOnlyConsentInAdvanceReplacesValuesOutsideThePlan(t *testing.T) {
+	for _, c := range []struct {
+		inAdvance api.Consent
+		want      string
+	}{
+		{nil, "1 replaced, 1 refused"},
+		{api.Consent{api.EffectEraseData}, "1 replaced, 1 refused"},
+		{api.Consent{EffectReplace}, "2 replaced, 0 refused"},
+	} {
+		w := newWorld(t)
+		w.load(csvOf(false, "a 1 w.v 1"), Request{})
+		received, err := w.Receive(t.Context(), w.tenant("management"), strings.NewReader(csvOf(false, "a 1 w.v 2, b 1 w.v 3")), Request{Replace: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		w.load(csvOf(false, "b 1 w.v 4"), Request{})
+		report, err := received.Run(t.Context(), c.inAdvance, Observer{Storing: func(Totals) {}, Event: func(Event) error { return nil }})
+		got := fmt.Sprintf("%d replaced, %d refused", report.Replaced, report.Problems)
+		if err != nil || len(received.Plan.Targets) != 1 || got != c.want {
+			t.Errorf("with the consent %q, the plan %+v has led to %s, not to %s: %v", c.inAdvance, received.Plan, got, c.want, err)
+		}
 	}
 }
 

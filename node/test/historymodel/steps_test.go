@@ -139,7 +139,7 @@ func (w *world) importFile() {
 			report = historyimport.Report{}
 			received, err := w.node.importer.Receive(ctx, to, strings.NewReader(file), options)
 			if err == nil {
-				report, err = received.Run(ctx, observer)
+				report, err = received.Run(ctx, api.Consent{historyimport.EffectReplace}, observer)
 			}
 			return err
 		},
@@ -188,7 +188,7 @@ func (w *world) upload() {
 	})
 }
 
-// erase erases a device, or a name that is free or belongs to the other tenant.
+// erase erases a device, or a name that is free or belongs to the other tenant. Replaced devices keep their readings.
 func (w *world) erase() {
 	c := claim{pick(w, tenants...), pick(w, names...)}
 	if !w.oneIn(3) {
@@ -199,7 +199,7 @@ func (w *world) erase() {
 	w.perform(request{
 		kind: "erase", details: fmt.Sprint(c, " until ", show(until)), apply: func(m *model) { m.erase(c, until) },
 		send: func(ctx context.Context) error {
-			wanted := api.ErasureRequest{Until: time.UnixMilli(until)}
+			wanted := api.ErasureRequest{Until: time.UnixMilli(until), SpareReplaced: true}
 			eraser := w.node.eraserOf(c.tenant)
 			plan, err := eraser.PlanErasure(ctx, w.node.id(c.name), wanted)
 			if !w.model.owns(c) && errors.Is(err, api.ErrNotFound) {
