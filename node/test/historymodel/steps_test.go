@@ -259,10 +259,13 @@ func (w *world) recover() {
 	fills := w.oneIn(2)
 	w.perform(request{
 		kind: "recover", details: fmt.Sprintf("%v of %s from backup %d (fill: %t)", selected, tenant, number, fills), isPiecemeal: true,
+		// History from a backup brings the cut-off of a tenant to which its device has moved. The model leaves out the
+		// recoveries for which it cannot tell whether that erasure has concerned the same life of the name.
 		applies: func() bool {
 			return !slices.ContainsFunc(selected, func(name string) bool {
 				c := claim{tenant, name}
-				return w.model.devices[name].tenant == "" && w.model.moves[c].isUnclear && w.model.moves[c].erased > w.model.cutoffs[c]
+				getsHistory := w.model.devices[name].tenant == "" || fills && w.model.owns(c)
+				return getsHistory && w.model.moves[c].isUnclear && w.model.moves[c].erased > w.model.cutoffs[c]
 			})
 		},
 		apply: func(m *model) {
