@@ -2,10 +2,13 @@ package store
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/cockroachdb/pebble/v2"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -250,15 +253,15 @@ func (s *Store) scanWithMemo(m *memo, shard ids.Shard, class wire.Class, from, t
 		visitKnown(list, reverse, f)
 		return nil
 	}
-	if !reverse {
-		var isDone bool
-		from, isDone = s.scanAndLearn(&l, shard, from, to, horizon, f)
-		if isDone {
-			m.learn(&l)
-			return nil
-		}
+	if reverse {
+		return s.scanStored(shard, class, from, to, reverse, f)
 	}
-	return s.scanStored(shard, class, from, to, reverse, f)
+	// The bounds are copied, because f may reuse their memory.
+	err := s.scanAndLearn(&l, shard, from, bytes.Clone(to), bytes.Clone(horizon), f)
+	if err == nil {
+		m.learn(&l)
+	}
+	return err
 }
 
 func visitKnown(list []knownSpan, reverse bool, f func(key, value []byte) bool) {
@@ -273,20 +276,28 @@ func visitKnown(list []knownSpan, reverse bool, f func(key, value []byte) bool) 
 }
 
 // scanAndLearn scans a range in ascending order, and fills the lesson. If f wants all records, it also looks for the next
-// record below horizon. After a failure, which may be due to damage beyond the range, it returns the key at which the
-// caller must continue.
-func (s *Store) scanAndLearn(l *lesson, shard ids.Shard, from, to, horizon []byte, f func(key, value []byte) bool) (rest []byte, isDone bool) {
+// record below horizon. Damage beyond the range does not make it fail. The lesson keeps the memory of horizon.
+func (s *Store) scanAndLearn(l *lesson, shard ids.Shard, from, to, horizon []byte, f func(key, value []byte) bool) error {
 	v, err := s.current(shard, rangeOfScan(l.class, from, horizon))
 	if err != nil {
-		return from, false
+		return s.scanStored(shard, l.class, from, to, false, f)
 	}
 	it, err := v.iterate(keySpan{appendKey(nil, shard, l.class, from), appendEnd(nil, shard, l.class, horizon)})
 	if err != nil {
-		return from, false
+		return s.scanStored(shard, l.class, from, to, false, f)
 	}
 	defer it.Close() // its error is that of the last step
 	last := &knownSpan{key: bytes.Clone(from)}
-	rest = bytes.Clone(from)
+	rest := bytes.Clone(from)
+	// finishWithinRange continues after a failure. It clones the iterator, so that f still sees one moment.
+	finishWithinRange := func() error {
+		bounds := pebble.IterOptions{LowerBound: appendKey(nil, shard, l.class, rest), UpperBound: appendEnd(nil, shard, l.class, to)}
+		clone, err := it.Clone(pebble.CloneOptions{IterOptions: &bounds})
+		if err == nil {
+			err = cmp.Or(walk(clone, false, f), clone.Close())
+		}
+		return explainFailedScan(shard, l.class, err)
+	}
 	isLearning := true
 	l.isMissing = true
 	// endSpan ends the last span before a key that has a record, or at the horizon.
@@ -299,7 +310,7 @@ func (s *Store) scanAndLearn(l *lesson, shard ids.Shard, from, to, horizon []byt
 	for it.First(); it.Valid() && isBelow(it.Key()[prefixLen:], to); it.Next() {
 		value, err := it.ValueAndErr()
 		if err != nil {
-			return rest, false
+			return finishWithinRange()
 		}
 		l.isMissing = false
 		key := it.Key()[prefixLen:]
@@ -315,19 +326,19 @@ func (s *Store) scanAndLearn(l *lesson, shard ids.Shard, from, to, horizon []byt
 		}
 		if !f(key, value) {
 			endSpan(successor(last.key))
-			return nil, true
+			return nil
 		}
 		rest = append(append(rest[:0], key...), 0)
 	}
 	switch {
 	case it.Error() != nil:
-		return rest, false
+		return finishWithinRange()
 	case it.Valid():
 		endSpan(bytes.Clone(it.Key()[prefixLen:]))
 	default:
-		endSpan(bytes.Clone(horizon))
+		endSpan(horizon)
 	}
 	stats := it.Stats()
 	l.isCostly = stats.InternalStats.PointCount > maxGapSteps && isLearning
-	return nil, true
+	return nil
 }

@@ -120,6 +120,10 @@ func scan(r view, shard ids.Shard, class wire.Class, from, to []byte, reverse bo
 	if err == nil {
 		err = cmp.Or(walk(it, reverse, f), it.Close())
 	}
+	return explainFailedScan(shard, class, err)
+}
+
+func explainFailedScan(shard ids.Shard, class wire.Class, err error) error {
 	if err != nil {
 		return fmt.Errorf("cannot scan the records of class %q in shard %d: %w", class, shard, explainFailedRead(err))
 	}
