@@ -14,8 +14,12 @@ import (
 
 const (
 	pageLimit = 300 * time.Millisecond
-	// A job's time and memory vary by this much without any growth.
-	timeNoise   = 20 * time.Millisecond
+	// These limit the 99th percentile of a Send's latency beside a job. A device retransmits only after two seconds.
+	sendLimit        = 100 * time.Millisecond
+	clusterSendLimit = 200 * time.Millisecond
+	// quickJob is the time below which nobody notices that a job has grown.
+	quickJob = 300 * time.Millisecond
+	// A job's memory varies by this much without any growth.
 	memoryNoise = 64 << 20
 	// requestWeight is the number of items that cost as much as a request itself. It lets the report rank a page
 	// against an export.
@@ -52,7 +56,7 @@ func (r result) faults(all []result, byCPU bool) (faults []string) {
 	if r.job.isPage() && spent > pageLimit {
 		faults = append(faults, "SLOW PAGE")
 	}
-	if r.latencyBeside > 2*r.latencyAlone {
+	if r.latencyBeside > clusterSendLimit || r.nodes == 1 && r.latencyBeside > sendLimit {
 		faults = append(faults, "DELAYS SENDS")
 	}
 	for _, small := range all {
@@ -60,7 +64,7 @@ func (r result) faults(all []result, byCPU bool) (faults []string) {
 			continue
 		}
 		growth := r.perItem(spent) / small.perItem(small.time(byCPU))
-		if growth > 2 && spent > timeNoise {
+		if growth > 2 && spent > quickJob {
 			faults = append(faults, fmt.Sprintf("TIME GROWS %.1f×", growth))
 		}
 		if r.job.Export && r.items > small.items && r.memory > small.memory+memoryNoise {
@@ -115,9 +119,12 @@ func TestFaults(t *testing.T) {
 		{result{job: export, size: 20000, items: 20000, wall: 1900 * ms, memory: 80 << 20}, ""},
 		{result{job: export, size: 20000, items: 20000, wall: 3000 * ms, memory: 105 << 20}, "TIME GROWS 3.0×, MEMORY GROWS"},
 		{result{job: export, size: 20000, nodes: 3, items: 20000, wall: 3000 * ms}, ""},
-		{result{job: page, size: 20000, items: 1, wall: 10 * ms}, ""},
+		{result{job: page, size: 20000, items: 1, wall: 290 * ms}, ""},
 		{result{job: page, size: 200000, items: 1, wall: 301 * ms}, "SLOW PAGE"},
-		{result{items: 1, latencyAlone: 2 * ms, latencyBeside: 5 * ms}, "DELAYS SENDS"},
+		{result{nodes: 1, items: 1, latencyAlone: 2 * ms, latencyBeside: 90 * ms}, ""},
+		{result{nodes: 1, items: 1, latencyBeside: 110 * ms}, "DELAYS SENDS"},
+		{result{nodes: 3, items: 1, latencyBeside: 110 * ms}, ""},
+		{result{nodes: 3, items: 1, latencyBeside: 210 * ms}, "DELAYS SENDS"},
 		{result{err: errors.New("a row is missing")}, "FAILED: a row is missing"},
 	} {
 		got := strings.Join(c.faults(small, false), ", ")
