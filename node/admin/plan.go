@@ -75,7 +75,7 @@ func (m *route) run(w http.ResponseWriter, r *http.Request) (answer, error) {
 	if !m.plans {
 		a, err := m.serve.do(w, r)
 		if a.pending != nil {
-			return answer{}, errors.New("admin: the route " + m.id + " has returned a plan, but does not declare that")
+			return answer{}, errors.New("the route " + m.id + " has returned a plan, but does not declare that")
 		}
 		return a, err
 	}
@@ -91,7 +91,7 @@ func (m *route) run(w http.ResponseWriter, r *http.Request) (answer, error) {
 		return answer{}, err
 	}
 	if a.pending == nil {
-		return answer{}, errors.New("admin: the route " + m.id + " has returned no plan")
+		return answer{}, errors.New("the route " + m.id + " has returned no plan")
 	}
 	if a.pending.file != nil {
 		body.Reset()

@@ -157,7 +157,7 @@ var useCases = []*useCase{
 		},
 	},
 	{
-		kind: api.ConfigSubscriptions, storedIn: []string{"subscriptions.record"}, acts: true,
+		kind: api.ConfigSubscriptions, storedIn: []string{"subscriptions.record", "subscriptions.narrowing"}, acts: true,
 		store: func(w *selectionWorld, name, filter string) {
 			w.post(subscriptions.Path, `{"name":%q,"selection":%q,"kinds":["events"],"filter":"type eq 'probe'","target":{"type":"webhook","url":%q}}`,
 				name, filter, w.site.webhook+"/"+w.tenant+name)

@@ -47,7 +47,11 @@ func TestZeroBackendDeniesEverything(t *testing.T) {
 			for in := range call.Type().Ins() {
 				arguments = append(arguments, reflect.Zero(in))
 			}
-			results := call.Call(arguments)
+			invoke := call.Call
+			if call.Type().IsVariadic() {
+				invoke = call.CallSlice
+			}
+			results := invoke(arguments)
 			if last := results[len(results)-1]; last.Type() == reflect.TypeFor[error]() {
 				if err, _ := last.Interface().(error); !errors.Is(err, api.ErrForbidden) {
 					t.Errorf("%s: %v", method.Name, err)
