@@ -69,10 +69,10 @@ func (i *Import) run(ctx context.Context, r Request, inAdvance api.Consent, o Ob
 	j := job{
 		Service: s, Request: r, tenant: to, observer: o, replaced: i.replaced,
 		mayReplaceAll: r.DryRun || inAdvance.Covers(EffectReplace),
-		catalog: newCatalog(to.Directory, s.o.Door.Env.Shards, r.Source.ExternalIDType),
-		sorter:  sorter{file: runs, runLength: s.runLength},
-		report:  Report{DryRun: r.DryRun, FirstProblems: []source.Problem{}, File: reader.Describe()},
-		began:   time.Now(),
+		catalog:       newCatalog(to.Directory, s.o.Door.Env.Shards, r.Source.ExternalIDType),
+		sorter:        sorter{file: runs, runLength: s.runLength},
+		report:        Report{DryRun: r.DryRun, FirstProblems: []source.Problem{}, File: reader.Describe()},
+		began:         time.Now(),
 	}
 	err = j.sortAll(ctx, reader)
 	if err == nil {

@@ -133,6 +133,9 @@ func TestKeepItSo(t *testing.T) {
 	meter.Set(offset, lwm2m.String("Z"))
 	n.carryOut(t, page, "read /3/0")
 	w.within("desired", "The device has reverted or rejected 1 write. Repairs stop after 3.")
+	w.within("desired", "The device matches the profile") // only the first drift of a day is repaired at once
+	meter.Set(offset, lwm2m.String("Z"))
+	n.carryOut(t, page, "read /3/0")
 	plain := reader(t, n)
 	if err := apptest.Eventually(func() error {
 		if !strings.Contains(plain.text(t, page+"/compare"), ">1 drifted<") {

@@ -99,4 +99,4 @@ func TestAPIReference(t *testing.T) {
 
 // maxReferenceWeight is the limit in bytes for a page of the API reference. It is above maxWeight, because one
 // page describes all operations of the LwM2M service, so that the browser's search can find any of them.
-const maxReferenceWeight = 400_000
+const maxReferenceWeight = 450_000

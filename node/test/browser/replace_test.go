@@ -35,6 +35,7 @@ func TestReplaceAMeterAndReadItsDial(t *testing.T) {
 	w.until("the time", `document.querySelector("#replace-at").value = "`+time.Now().AddDate(0, 0, -10).Format("2006-01-02T15:04")+`"`)
 	w.press("Replace the device")
 	w.see("Confirm this change")
+	w.expected("409")
 	w.see("The new device has readings since")
 	w.press("Go ahead")
 	w.see("The old device has readings until")
