@@ -461,13 +461,13 @@ func (h campaignHandlers) exclude(w http.ResponseWriter, r *http.Request, id int
 		}
 		plan.Add(count.Plan(listSome(h.site.nameDevices(r, count.Examples), count.Excluded)))
 	}
-	return plannedWithWarnings(plan, func(api.Consent) (answer, error) {
+	return plannedWithWarnings(plan, func(consent api.Consent) (answer, error) {
 		c, err := h.of(r).Exclude(r.Context(), callerOf(r), id, e)
 		if err != nil {
 			return answer{}, err
 		}
 		c.Warnings = warnings
-		if plan.Summary != "" {
+		if plan.Summary != "" && !consent.HasToken() { // otherwise the sender has seen it
 			c.Warnings = append(c.Warnings, plan.Summary)
 		}
 		return h.audited(r, &c, access.Record{Activity: "campaign.narrowed", After: auditedAction{Name: c.Name, Filter: e.Filter, Devices: len(e.Devices)}}), nil

@@ -47,9 +47,6 @@ func (n *ExclusionCount) Plan(names string) (plan api.Plan) {
 	case n.Excluded > 1 && 2*n.Excluded > n.Remaining:
 		warning = fmt.Sprintf("The campaign is left with %s to change, and an exclusion cannot be undone.", human.Count(n.Remaining-n.Excluded, "device"))
 	}
-	if !n.IsIncomplete {
-		plan.Selected = &n.Excluded
-	}
 	if n.Excluded > 0 {
 		plan.Summary = fmt.Sprintf("The exclusion takes %d of %s out of the campaign for good: %s.", n.Excluded, human.Count(n.Remaining, "remaining device"), names)
 	}
