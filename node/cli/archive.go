@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/retraction"
@@ -85,7 +86,7 @@ func (inv *invocation) archiveReadings(path, erasedTenant string, takesOver, sta
 		},
 	})
 	progress.end()
-	unrepeated := inv.repeatLostErasures(result.MissingErasures)
+	unrepeated := inv.repeatLostErasures(result.MissingErasures, takesOver)
 	switch {
 	case unrepeated != nil:
 		unrepeated = errors.Join(unrepeated, inv.api.noteDestination(d, backup.ArchiveWithLostErasures))
@@ -95,6 +96,11 @@ func (inv *invocation) archiveReadings(path, erasedTenant string, takesOver, sta
 	if result.MayHaveMissedRetractions {
 		progress.warn("The previous run was more than 400 days ago, so the archive may keep readings that were replaced, or deleted " +
 			"from the archive, before that time. Erasures are not affected.")
+	}
+	for _, e := range result.DoubtfulErasures {
+		progress.warn(fmt.Sprintf("The erasure of %s in the tenant %s before %s is not repeated. The device has moved between tenants, so "+
+			"that erasure may have applied only to the tenant's part of the archive. If the device itself must lose that data, "+
+			"run dormouse devices erase.", shown(e.Endpoint), shown(e.Tenant), e.Until.Format(time.RFC3339)))
 	}
 	for _, returned := range result.Returned {
 		progress.warn(describeReturned(returned))
@@ -119,17 +125,21 @@ func (inv *invocation) archiveReadings(path, erasedTenant string, takesOver, sta
 }
 
 // repeatLostErasures repeats the erasures that an archive knows and a restored cluster lacks. It does not ask, because
-// somebody has confirmed each of them before.
-func (inv *invocation) repeatLostErasures(lost []api.Erasure) error {
+// somebody has confirmed each of them before. A run without --take-over never erases anything in the cluster.
+func (inv *invocation) repeatLostErasures(lost []api.Erasure, takesOver bool) error {
 	if len(lost) == 0 {
 		return nil
 	}
 	fmt.Fprintf(inv.Err, "This restored cluster lacks %s that the archive knows.\n", human.Count(len(lost), "erasure"))
+	if !takesOver {
+		return errors.New("the erased data is readable again; to repeat the erasures, run this command once with --take-over " +
+			"as a user with the role platform-admin")
+	}
 	inv.api.confirmed = append(inv.api.confirmed, api.EffectEraseData)
 	_, err := inv.sendErasures(lost, inv.Err)
 	if err != nil {
 		return fmt.Errorf("the erased data is readable again, because the erasures cannot be repeated; run this command once "+
-			"as a user with the role platform-admin: %w", err)
+			"with --take-over as a user with the role platform-admin: %w", err)
 	}
 	return nil
 }

@@ -249,8 +249,9 @@ func TestWhoMayWriteToAnArchive(t *testing.T) {
 	restored.measure("", one, 4, 100)
 	restored.run(1, "--take-over", "archive", dir)
 	withToken(restored, "platform:admin", "data:read").run(1, "cannot be repeated", "archive", dir, "--take-over")
+	restored.run(1, "run this command once with --take-over", "archive", dir)
 	restored.run(1, "lacks erasures that an archive knows", "doctor")
-	restored.run(0, "Erasing ", "archive", dir)
+	restored.run(0, "Erasing ", "archive", dir, "--take-over")
 	restored.run(0, "0 erasures repeated", "erasures", "repeat", filepath.Join(dir, "_dormouse", "erasures.json"))
 	if output := restored.run(0, "up to date", "archive", dir); strings.Contains(output, "lacks") {
 		t.Errorf("after the erasures were repeated: %s", output)

@@ -106,7 +106,7 @@ func (e *exam) checkBackup() string {
 	}
 	if e.Backup != nil && e.Backup.LacksErasures {
 		e.add(fault, "lost_erasures", "Erased data is readable again, because this restored cluster lacks erasures that an archive knows.",
-			"Run dormouse archive for that archive once as a user with the role platform-admin.")
+			"Run dormouse archive --take-over for that archive once as a user with the role platform-admin.")
 	}
 	if b := e.Backup; b != nil && (b.WasSent || !b.Last.IsZero() || e.Now.Sub(b.Founded) >= firstBackupDue) {
 		e.checkSealKeyCopies()

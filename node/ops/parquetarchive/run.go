@@ -65,6 +65,9 @@ type Result struct {
 	Withheld int64
 	// MissingErasures are the archive's cut-offs that a tenant of the cluster lacks, as it does after a restore.
 	MissingErasures []api.Erasure
+	// DoubtfulErasures are further such cut-offs, which may have applied only to the archive and must not be repeated.
+	// Like Returned, they are set by the run that takes the archive over.
+	DoubtfulErasures []api.Erasure
 	// Returned is set by the run that takes the archive over.
 	Returned []Returned
 	// MayHaveMissedRetractions says that the previous run was more than retraction.Lifetime ago.
@@ -313,12 +316,9 @@ func (r *run) readCutoffs(ctx context.Context) error {
 			note(former.Tenant, e.Source, former.Until)
 		}
 	}
-	r.MissingErasures = nil
 	for id, p := range living {
-		for source, c := range p.Cutoffs {
-			if r.Restored != 0 && inCluster[[2]string{id, source}] < c.Until {
-				r.MissingErasures = append(r.MissingErasures, p.erasureOf(source))
-			}
+		for source := range p.Cutoffs {
+			r.compareCutoff(p, source, inCluster[[2]string{id, source}])
 		}
 	}
 	r.relatives = r.state.relatives()

@@ -17,7 +17,7 @@ import (
 const (
 	// PrivateFolder holds everything that is not a file of readings. pandas ignores names that begin with an underscore.
 	PrivateFolder = "_dormouse"
-	// ErasuresName is the archive's copy of the cut-offs, in the form of an api.ErasureList.
+	// ErasuresName is the archive's copy of the cut-offs that may be repeated, in the form of an api.ErasureList.
 	ErasuresName = PrivateFolder + "/erasures.json"
 
 	stateName    = PrivateFolder + "/state.json"
@@ -121,18 +121,21 @@ func (s *state) encodeErasures() ([]byte, error) {
 	list := api.ErasureList{Erasures: []api.Erasure{}}
 	for _, p := range s.Partitions {
 		for _, source := range slices.Sorted(maps.Keys(p.Cutoffs)) {
-			list.Erasures = append(list.Erasures, p.erasureOf(source))
+			until := s.erasedOnDevice(p, source)
+			if until > 0 {
+				list.Erasures = append(list.Erasures, p.erasureOf(source, until))
+			}
 		}
 	}
 	return json.MarshalIndent(list, "", " ")
 }
 
-// erasureOf returns the cut-off of a source in the form of the API.
-func (p *partition) erasureOf(source string) api.Erasure {
+// erasureOf returns the cut-off of a source in the form of the API, limited to the given time.
+func (p *partition) erasureOf(source string, until int64) api.Erasure {
 	c := p.Cutoffs[source]
 	return api.Erasure{
 		Tenant: p.Tenant.ID, Endpoint: c.Endpoint, Source: source,
-		Until: time.UnixMilli(c.Until).UTC(), ErasedAt: time.UnixMilli(c.ErasedAt).UTC(),
+		Until: time.UnixMilli(until).UTC(), ErasedAt: time.UnixMilli(c.ErasedAt).UTC(),
 	}
 }
 

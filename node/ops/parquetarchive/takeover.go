@@ -64,6 +64,38 @@ func (r *run) findUndoneDeletions(ctx context.Context) error {
 	return nil
 }
 
+// compareCutoff notes whether a restore has undone a cut-off, given the time up to which the cluster has erased its source.
+func (r *run) compareCutoff(p *partition, source string, inCluster int64) {
+	c := p.Cutoffs[source]
+	isOwn := !r.HasTakenOver && c.ErasedAt > max(r.TakenOver, r.Restored) // this copy of the cluster has made it
+	if r.Restored == 0 || isOwn {
+		return
+	}
+	certain := r.erasedOnDevice(p, source)
+	if inCluster < certain {
+		r.MissingErasures = append(r.MissingErasures, p.erasureOf(source, certain))
+	}
+	if r.HasTakenOver && max(inCluster, certain) < c.Until {
+		r.DoubtfulErasures = append(r.DoubtfulErasures, p.erasureOf(source, c.Until))
+	}
+}
+
+// erasedOnDevice returns the time up to which a partition's cut-off has certainly erased the device itself. A tenant can also
+// erase the name of a device that has left it, which affects only archives. The device's later tenants lack such a cut-off.
+func (s *state) erasedOnDevice(p *partition, source string) int64 {
+	until := p.Cutoffs[source].Until
+	for _, later := range s.Partitions {
+		if !later.cameFrom(p, source) {
+			continue
+		}
+		if p.cameFrom(later, source) { // it has moved back, so the archive cannot tell which tenant had it
+			return 0
+		}
+		until = min(until, later.Cutoffs[source].Until)
+	}
+	return until
+}
+
 // Returned names what was deleted from the archive and the cluster, and is in the cluster again after a restore.
 type Returned struct {
 	Tenant  string

@@ -1,6 +1,8 @@
 package parquetarchive
 
 import (
+	"encoding/json"
+	"errors"
 	"maps"
 	"slices"
 	"testing"
@@ -8,6 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/retraction"
 	"dormouse/internal/testkit/seedtest"
+	"dormouse/node/api"
 )
 
 // takeOver starts a backup of the original cluster, and lets it take the archive over.
@@ -125,4 +128,48 @@ func TestATakeOverKnowsWhatRemovedTenantsHadErasedOrDeleted(t *testing.T) {
 		t.Errorf("%+v has returned", result.Returned)
 	}
 	wantValues(t, store, "")
+}
+
+func TestATakeOverRepeatsNoCutoffThatSparedItsDevice(t *testing.T) {
+	c := newCluster("a", "b")
+	store := newStore()
+	const spared, erased, partly, returned = 1, 2, 3, 4
+	for source := range ids.Object(returned) {
+		c.add("a", source+1, firstDay.Start(), 1)
+	}
+	mustRun(t, c, store)
+	restored := c.backup()
+
+	early, late := firstDay.Start()+1, today.Start()
+	c.erase("a", partly, early)
+	for source := range ids.Object(returned) {
+		c.move(source+1, "a", "b")
+	}
+	c.move(returned, "b", "a")
+	c.erase("a", spared, late)
+	c.erase("b", erased, late)
+	c.erase("a", partly, late)
+	c.erase("b", returned, late)
+	mustRun(t, c, store)
+
+	result := takeOver(t, restored, c, store)
+	text, err := store.Get(t.Context(), ErasuresName, 0, 0)
+	var file api.ErasureList
+	if err = errors.Join(err, json.Unmarshal(text, &file)); err != nil {
+		t.Fatal(err)
+	}
+	want := func(what string, list []api.Erasure, wanted map[string]int64) {
+		got := map[string]int64{}
+		for _, e := range list {
+			if e.Tenant == "a" {
+				got[e.Source] = e.Until.UnixMilli()
+			}
+		}
+		if !maps.Equal(got, wanted) {
+			t.Errorf("%s: %v, want %v", what, got, wanted)
+		}
+	}
+	want("missing", result.MissingErasures, map[string]int64{"2": late, "3": early})
+	want("in the file", file.Erasures, map[string]int64{"2": late, "3": early})
+	want("doubtful", result.DoubtfulErasures, map[string]int64{"1": late, "3": late, "4": late})
 }
