@@ -131,7 +131,10 @@ func TestDefaultRotationChangesBothKeysAndWaitsForABackup(t *testing.T) {
 	run(cli.Done, "", "backup", t.TempDir())
 	wantWaiting(0, "after a later backup")
 
-	run(cli.Failed, "", "credentials", "rotate", "meter", "--without-backup")
+	_, said = run(cli.Failed, "", "credentials", "rotate", "meter", "--without-backup")
+	if !strings.Contains(said, "the keys of 1 device.") {
+		t.Errorf("the question does not count the devices: %s", said)
+	}
 	run(cli.Done, "", "credentials", "rotate", "meter", "--without-backup", "--confirm", "no-backup")
 	wantWaiting(0, "after a confirmed rotation")
 }

@@ -15,6 +15,7 @@ import (
 	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 	"dormouse/node/service/credentials"
@@ -51,7 +52,11 @@ func (s *Service) PlanRotation(ctx context.Context, r credentials.Rotation) (api
 	if err != nil {
 		return api.Plan{}, nil, err
 	}
-	plan.Effects, err = s.rotationEffects(ctx, r, found.Devices)
+	selected := int64(len(found.Devices))
+	if plan.Selected != nil {
+		selected = *plan.Selected
+	}
+	plan.Effects, err = s.rotationEffects(ctx, r, found.Devices, selected)
 	rotate := func(consent api.Consent) (credentials.RotationOutcome, error) {
 		return s.changePageOfKeys(ctx, r.RotationPage, found, keyChangeArgs{
 			BootstrapKey:        r.ChangesBootstrapKey(),
@@ -86,21 +91,23 @@ func (s *Service) planPage(ctx context.Context, page credentials.RotationPage, q
 	return found, plan, err
 }
 
-var noBackupEffect = platform.Effect{
-	Code: credentials.NoBackupCode,
-	Message: "The devices would get new bootstrap keys that no backup contains. If the server's data is lost before the next backup, " +
-		"these devices are locked out permanently.",
+func noBackupEffect(selected int64) platform.Effect {
+	return platform.Effect{
+		Code: credentials.NoBackupCode, Counts: map[string]int64{"devices": selected},
+		Message: "This rotates the keys of " + human.Count(selected, "device") + ". Those with a bootstrap key would get new ones that no backup " +
+			"contains. If the server's data is lost before the next backup, these devices are locked out permanently.",
+	}
 }
 
-// rotationEffects returns the harmful effects of a page of a rotation.
-func (s *Service) rotationEffects(ctx context.Context, r credentials.Rotation, devices []Holder) (effects []platform.Effect, err error) {
+// rotationEffects returns the harmful effects of a page of a rotation. The argument selected counts the devices of its plan.
+func (s *Service) rotationEffects(ctx context.Context, r credentials.Rotation, devices []Holder, selected int64) (effects []platform.Effect, err error) {
 	if r.ChangesBootstrapKey() && r.WithoutBackup {
 		hasAny, err := s.hasAnyBootstrapKey(devices)
 		if err != nil {
 			return nil, err
 		}
 		if hasAny {
-			effects = append(effects, noBackupEffect)
+			effects = append(effects, noBackupEffect(selected))
 		}
 	}
 	// The first page asks for the whole selection. A later page without the confirmation leaves the plain bootstrap closed.
