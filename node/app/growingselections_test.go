@@ -59,6 +59,7 @@ func TestAFormDoesNotCoverASelectionThatHasGrown(t *testing.T) {
 	w.draft()
 	forms := map[string]string{
 		"/ui/bulk/new?q=*":               "do=start&text=write+/1/0/1+60",
+		"/ui/bulk/new?q=-endpoint:none":  "do=start&text=execute+/3/0/5",
 		"/ui/firmware/campaigns/1/start": "do=start&confirm=2",
 		"/ui/credentials/rotate?q=*":     "do=confirm",
 	}

@@ -335,10 +335,10 @@ var startDraft = web.ChangeAction(func(v *web.Visit) (web.APIChange, error) {
 				"Check the new preview, and start it again.")
 	}
 	if err == nil {
-		err = web.CheckTypedCount(v, planWarning(&c.Plan))
+		err = checkDraftSize(v, c)
 	}
 	if err == nil {
-		err = checkDraftSize(v, c)
+		err = web.CheckTypedCount(v, planWarning(&c.Plan))
 	}
 	return web.APIChange{Method: http.MethodPost, Path: campaignPath(v) + "/start", Next: campaignPageAddress(v)}, err
 })

@@ -78,14 +78,14 @@ func startNewCampaign(v *web.Visit) (string, error) {
 			"The campaign was not started, because you changed the plan after the preview. "+
 				"Check the new preview, and start it again.")
 	}
-	if err := web.CheckTypedCount(v, planWarning(&plan)); err != nil {
-		return "", err
-	}
 	var preview rollout.Preview
 	if err := v.Do(http.MethodPost, rollout.Path+"/preview", body, &preview); err != nil {
 		return "", err
 	}
 	if err := web.CheckShownCount(v, preview.Fit); err != nil {
+		return "", err
+	}
+	if err := web.CheckTypedCount(v, planWarning(&plan)); err != nil {
 		return "", err
 	}
 	address, err := saveCampaign(v)

@@ -200,23 +200,25 @@ func startBulk(v *web.Visit) (web.APIChange, error) {
 	if err != nil {
 		return c, err
 	}
-	if warning := web.HazardWarning(v, view.UnknownHazard); warning != "" && !web.WantsCommand(v) {
-		shown, err := web.ParseNumber(v, "count")
-		typed, _ := web.ParseNumber(v, "confirm")
-		if err != nil || typed != shown || web.MustWarn(v, view.UnknownHazard) {
-			return c, web.InvalidInput(
-				"Nothing has been sent yet. %s To confirm, type the number of devices (%s).", warning,
-				words.Number(shown))
-		}
-	}
-	if err := web.CheckTypedCount(v, ""); err != nil || v.URL.Query().Has("device") {
+	shown, err := web.ParseNumber(v, "count")
+	if err != nil {
 		return c, err
 	}
-	var now deviceview.Selection
-	if err := now.Read(v, deviceview.MaxNamed); err != nil {
+	now := deviceview.Selection{Count: shown}
+	if !v.URL.Query().Has("device") {
+		err = now.Read(v, deviceview.MaxNamed)
+	}
+	err = cmp.Or(err, web.CheckShownCount(v, now.Count))
+	if err != nil || web.WantsCommand(v) {
 		return c, err
 	}
-	return c, web.CheckShownCount(v, now.Count)
+	warning := web.HazardWarning(v, view.UnknownHazard)
+	typed, _ := web.ParseNumber(v, "confirm")
+	needsNumber := warning != "" || shown >= web.MinCountToConfirm
+	if needsNumber && typed != shown || warning != "" && web.MustWarn(v, view.UnknownHazard) {
+		return c, web.AskForCount(warning, now.Count) // the form is shown again with the present number
+	}
+	return c, nil
 }
 
 // bulkPrototype returns the operation that each device gets: the chosen firmware update, or the

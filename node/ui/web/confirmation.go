@@ -74,10 +74,15 @@ func CheckTypedCount(v *Visit, warning string) error {
 		return err
 	}
 	if typed, err := ParseNumber(v, "confirm"); err != nil || typed != shown {
-		return InvalidInput("%s To confirm, type the number of devices (%s).",
-			strings.TrimSpace("Nothing has been sent yet. "+warning), words.Number(shown))
+		return AskForCount(warning, shown)
 	}
 	return nil
+}
+
+// AskForCount returns the error that asks the user to type the number of devices. The warning may be empty.
+func AskForCount(warning string, count int64) error {
+	return InvalidInput("%s To confirm, type the number of devices (%s).",
+		strings.TrimSpace("Nothing has been sent yet. "+warning), words.Number(count))
 }
 
 // CheckShownCount returns an error if a form would now concern considerably more items than its page has shown. The page
