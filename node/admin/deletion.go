@@ -20,7 +20,8 @@ type deletion struct {
 	site    *site
 	request *http.Request
 	cascade api.Cascade
-	devices []ids.Object // those of the targets that are devices
+	devices []ids.Object        // those of the targets that are devices
+	record  func(access.Record) // adds an audit entry
 }
 
 // planDeletion finds out what the deletion of devices or other managed objects takes with it. It skips those that do not exist.
@@ -38,7 +39,7 @@ func (s *site) findDeletion(r *http.Request, named []ids.Object, c api.Cascade) 
 	if err != nil {
 		return nil, err
 	}
-	d := &deletion{site: s, request: r, cascade: c}
+	d := &deletion{site: s, request: r, cascade: c, record: func(entry access.Record) { s.audit(r, entry) }}
 	d.cascade.Planned = map[ids.Object]bool{}
 	for _, o := range objects {
 		d.cascade.Planned[o.ID] = true
@@ -84,7 +85,7 @@ func (d *deletion) apply(ctx context.Context, id ids.Object, consent api.Consent
 	var deleted services.Deletions
 	err := d.site.in(d.request).DeleteObject(services.WithDeletions(ctx, &deleted), id, c)
 	if deleted.Count > 0 { // also if the request has failed or timed out after deleting some
-		d.site.audit(d.request, access.Record{Activity: "devices.deletedByCascade", What: d.request.URL.Path, Before: deleted})
+		d.record(access.Record{Activity: "devices.deletedByCascade", What: d.request.URL.Path, Before: deleted})
 	}
 	return err
 }

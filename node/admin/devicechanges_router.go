@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"net/url"
 	"sync"
 
 	"dormouse/codec/ids"
@@ -21,11 +20,32 @@ type changeRouter struct {
 	request *http.Request
 
 	writing sync.Mutex // is held while a batch of entries is committed
-	mu      sync.Mutex // guards next
+	mu      sync.Mutex // guards the following fields
 	next    *recordBatch
+
+	unrecorded int64
+	cause      error
 }
 
-func (c *changeRouter) Record(record access.Record) { c.site.audit(c.request, record) }
+func (c *changeRouter) Record(record access.Record) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.request.Context()), c.site.Timeout)
+	defer cancel()
+	err := c.recordTogether(ctx, callerOf(c.request), []access.Record{record})
+	if err == nil {
+		return
+	}
+	c.site.logUnrecorded(c.request, record, err)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.unrecorded++
+	c.cause = err
+}
+
+func (c *changeRouter) Unrecorded() (entries int64, cause error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.unrecorded, c.cause
+}
 
 func (c *changeRouter) BaseURL() string { return baseOf(c.request) }
 
@@ -83,8 +103,10 @@ func (c *changeRouter) deleteDevice(ctx context.Context, d deletion, id ids.Obje
 	if err != nil {
 		return err
 	}
-	d.request = c.request.WithContext(ctx)
-	d.request.URL = &url.URL{Path: record.What} // the entry about a gateway's end devices names the gateway
+	d.record = func(cascade access.Record) {
+		cascade.What = record.What // the entry about a gateway's end devices names the gateway
+		c.Record(cascade)
+	}
 	err = d.apply(ctx, id, consent)
 	if err == nil {
 		c.Record(record)

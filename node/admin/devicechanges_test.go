@@ -39,7 +39,7 @@ func (keepingFleet) Current(_ context.Context, _ *access.Principal, _, profile s
 	return desired.Revision{Profile: profile, Number: 1}, nil
 }
 
-func (keepingFleet) PlanErasure(context.Context, ids.Object, api.ErasureRequest) (*erasure.Plan, error) {
+func (keepingFleet) PlanErasureAmong(context.Context, ids.Object, api.ErasureRequest, erasure.Selection) (*erasure.Plan, error) {
 	return &erasure.Plan{Effects: []platform.Effect{{Code: api.EffectEraseData}}}, nil
 }
 

@@ -55,8 +55,12 @@ func (s *site) connectorChanges(r *http.Request, n platform.NewOperation) (chang
 // logged and the change remains in effect.
 func (s *site) audit(r *http.Request, change access.Record) {
 	if err := s.Access.Record(r.Context(), callerOf(r), change); err != nil {
-		s.Logger.Error("a change was applied, but its audit record could not be written", "who", callerOf(r).Actor(), "did", change.Activity, "to", change.What, "error", err)
+		s.logUnrecorded(r, change, err)
 	}
+}
+
+func (s *site) logUnrecorded(r *http.Request, change access.Record, err error) {
+	s.Logger.Error("a change was applied, but its audit record could not be written", "who", callerOf(r).Actor(), "did", change.Activity, "to", change.What, "error", err)
 }
 
 // checkSettings protects the device settings that are also exposed as fields of the device's managed object.

@@ -1,6 +1,8 @@
 package app
 
 import (
+	"context"
+
 	"dormouse/node/admin"
 	"dormouse/node/api/access"
 	"dormouse/node/service/devicechange"
@@ -9,9 +11,14 @@ import (
 
 // deviceChangesEntry returns the entry of the routes that change a selection of devices. They store nothing of their own.
 func (a *App) deviceChangesEntry(eraser *erasure.Service) serviceEntry {
+	stopping := make(chan struct{})
+	awaitStop := func(ctx context.Context) {
+		<-ctx.Done()
+		close(stopping)
+	}
 	of := func(tenant string) devicechange.Services {
 		stored := access.Stored(tenant)
-		return devicechange.Services{Door: a.door, Fleet: a.fleet.In(stored), Revisions: a.revisions, Eraser: eraser.In(stored)}
+		return devicechange.Services{Door: a.door, Fleet: a.fleet.In(stored), Revisions: a.revisions, Eraser: eraser.In(stored), Stopping: stopping}
 	}
-	return serviceEntry{Name: "changes of many devices", Routes: admin.DeviceChangeRoutes(of)}
+	return serviceEntry{Name: "changes of many devices", Run: awaitStop, Routes: admin.DeviceChangeRoutes(of)}
 }

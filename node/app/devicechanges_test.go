@@ -166,6 +166,19 @@ func TestAChangeOfASelectionIsAuditedLikeThatOfOneDevice(t *testing.T) {
 	}
 }
 
+func TestTheAuditEntriesOfAChangeAreStoredBeforeItsReport(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	d := newDistricts(t)
+	d.do("POST", devicechange.Remove.Path()+"?filter=*", "", platform.ConfirmHeader, api.DeleteDevices)
+	for activity, want := range map[string]int{"object.removed": 4, "devices.deletedByCascade": 1} {
+		entries := d.list(platform.AuditPath, "&activity="+activity)
+		if len(entries) != want {
+			t.Errorf("the entries of %s are %s, want %d", activity, entries, want)
+		}
+	}
+}
+
 var jsonField = regexp.MustCompile(`"\w+\\?":`)
 
 func TestAChangeTouchesOnlyThePlanThatWasShown(t *testing.T) {

@@ -67,7 +67,7 @@ func TestAChangeSparesExcludedEndDevicesAndFailsForNamedOnes(t *testing.T) {
 	d := newDistricts(t)
 	d.addNeighbour()
 	query := "?filter=" + url.QueryEscape("g* -endpoint:g/e0")
-	for c, body := range map[*devicechange.Change]string{devicechange.Remove: "", devicechange.Move: `{"tenant":"acme"}`} {
+	for c, body := range map[*devicechange.Change]string{devicechange.Remove: "", devicechange.Suspend: "", devicechange.Move: `{"tenant":"acme"}`} {
 		d.wantAnswer(http.StatusOK, "POST", c.Path()+query, body, "the filter excludes an end device that would go with the gateway: g and g/e1")
 	}
 	d.wantFound("g*", "g", "g/e0", "g/e1")
@@ -75,7 +75,7 @@ func TestAChangeSparesExcludedEndDevicesAndFailsForNamedOnes(t *testing.T) {
 
 	d.command(cli.Failed, "devices suspend --device g/e0 --device n1", "g/e0: It was not changed.*Suspended 1 device")
 	d.command(cli.Failed, "devices move acme --device g/e0", "g/e0: It was not changed")
-	d.command(cli.Done, "devices suspend --device g/e0 --device g --device n1", "Suspended 1 device")
+	d.command(cli.Done, "devices suspend --device g/e0 --device g --device n1", "silences 2 end devices .*: g/e0 and g/e1.*Suspended 1 device")
 }
 
 func TestPreviewsOfOneDevice(t *testing.T) {
@@ -112,6 +112,22 @@ func TestAnErasureSaysWhichPredecessorsItCannotReach(t *testing.T) {
 	d.wantReadings(t, map[string]int{"kept": 0, "reused": 1, "last": 0})
 	d.command(cli.Done, "devices remove last", "")
 	d.command(cli.Failed, "devices erase last --deleted"+flags, "no longer known")
+}
+
+func TestAnErasureOfASelectionCoversEachPredecessorOnce(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	d := newDistricts(t)
+	d.addChain(t, "c1", "c2", "c3")
+	erase := "devices erase --until " + stampOf(daysAgo(1))
+	d.command(cli.Done, erase+" --filter endpoint:c* --dry-run", "of 3 devices before .*: 3 measurements")
+	d.command(cli.Failed, erase+" --device c2 --device c3 --dry-run", `"c2" has replaced c1`)
+
+	erase += " --include-replaced --confirm erase-data"
+	d.command(cli.Done, erase+" --filter endpoint:c* --dry-run", "of 3 devices before .*: 3 measurements")
+	d.command(cli.Done, erase+" --device c2 --device c3 --dry-run", `: 3 measurements.*1 replaced device.* concerns c1\.`)
+	d.command(cli.Done, erase+" --filter=-endpoint:c1", `"c1" keeps its data, because the filter excludes it`)
+	d.wantReadings(t, map[string]int{"c1": 1, "c2": 0, "c3": 0})
 }
 
 func TestTheArchiveLearnsTheErasuresOfARemovedTenant(t *testing.T) {

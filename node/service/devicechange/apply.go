@@ -2,6 +2,7 @@ package devicechange
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -26,7 +27,8 @@ type outcome struct {
 }
 
 // Apply changes the devices of the plan, and passes the events before the last one to send, on the caller's goroutine. It goes on
-// after the failure of single devices. An error means that some devices have not been tried, and its message says how many.
+// after the failure of single devices. An error means that some devices have not been tried, or that audit entries are
+// missing, and its message says how many.
 func (j *Job) Apply(ctx context.Context, consent api.Consent, send func(Event)) (*Report, error) {
 	send(Event{Plan: j.paragraphs()})
 	report := &Report{Remaining: j.total}
@@ -78,6 +80,9 @@ func (j *Job) changeAll(ctx context.Context, consent api.Consent, changed *atomi
 	}
 	var outages atomic.Int64
 	return j.forEachTarget(ctx, func(i int) error {
+		if err := j.checkInterruption(); err != nil {
+			return err
+		}
 		t := j.targets[i]
 		// A client that disconnects must not separate a change from its audit entry.
 		own, cancel := context.WithTimeout(context.WithoutCancel(ctx), j.request.DeviceTimeout)
@@ -103,6 +108,21 @@ func (j *Job) changeAll(ctx context.Context, consent api.Consent, changed *atomi
 	})
 }
 
+// checkInterruption returns an error if a further device's audit entry might not be stored. A full disk is no such reason,
+// because deleting devices is a remedy for it.
+func (j *Job) checkInterruption() error {
+	select {
+	case <-j.request.Stopping:
+		return api.Refuse(api.ErrBusy, "The node is stopping.")
+	default:
+	}
+	_, cause := j.request.Unrecorded()
+	if cause == nil || errors.Is(cause, api.ErrFull) {
+		return nil
+	}
+	return api.Refuse(api.ErrBusy, "The audit log cannot be written.")
+}
+
 func (j *Job) finish(report *Report, err error) (*Report, error) {
 	report.Summary = fill(j.change.Outcome, report.Changed, j.request.Arguments)
 	if j.total == 0 && len(j.refused) == 0 {
@@ -113,6 +133,13 @@ func (j *Job) finish(report *Report, err error) (*Report, error) {
 	}
 	if report.Failed > 0 {
 		report.Summary += fmt.Sprintf(" The change has failed for %s.", human.Count(report.Failed, "device"))
+	}
+	unrecorded, _ := j.request.Unrecorded()
+	if unrecorded > 0 {
+		report.Summary += fmt.Sprintf(" The audit log may lack %s, which the node's own log names.", human.Count(unrecorded, "change"))
+	}
+	if err == nil && unrecorded > 0 {
+		return nil, api.Refuse(api.ErrUnknown, "%s", report.Summary)
 	}
 	if err == nil {
 		return report, nil

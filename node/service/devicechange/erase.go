@@ -13,6 +13,7 @@ import (
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
+	"dormouse/node/service/erasure"
 )
 
 var (
@@ -66,21 +67,25 @@ func prepareErasing(ctx context.Context, r *Request) (*steps, error) {
 	return &steps{skip: skip, plan: withoutEffects(e.erase), overall: e.describe, afterword: e.describeUnfinished}, nil
 }
 
+func (e *erasing) planDevice(ctx context.Context, id ids.Object) (*erasure.Plan, error) {
+	return e.Eraser.PlanErasureAmong(ctx, id, e.wanted, erasure.Selection{Has: e.selected.Has, Excludes: e.isExcluded})
+}
+
 // examine adds what a device would lose to the totals.
 func (e *erasing) examine(ctx context.Context, d Device) (reasonToSkip string, err error) {
-	plan, err := e.Eraser.PlanErasure(ctx, d.ID, e.wanted)
+	plan, err := e.planDevice(ctx, d.ID)
 	if err != nil {
 		return "", err
 	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.notices = append(e.notices, plan.Notices...)
 	if len(plan.Effects) == 0 && plan.Result.Unfinished {
 		return "the server is still erasing the history", nil
 	}
 	if len(plan.Effects) == 0 {
 		return "the history is already erased", nil
 	}
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.notices = append(e.notices, plan.Notices...)
 	e.counts = e.counts.Plus(plan.Result.Erased)
 	for _, t := range plan.Targets {
 		if t.ID != d.ID.String() {
@@ -106,7 +111,7 @@ func (e *erasing) describe(devices int64) api.Plan {
 }
 
 func (e *erasing) erase(ctx context.Context, id ids.Object, _ api.Consent) error {
-	plan, err := e.Eraser.PlanErasure(ctx, id, e.wanted)
+	plan, err := e.planDevice(ctx, id)
 	if err != nil {
 		return err
 	}

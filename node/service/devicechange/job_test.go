@@ -24,10 +24,13 @@ type meters struct {
 	devicechange.Router
 	size int
 
-	mu        sync.Mutex
-	suspended map[ids.Object]bool
-	entries   map[string]int
-	fail      func(ids.Object) error
+	mu         sync.Mutex
+	suspended  map[ids.Object]bool
+	entries    map[string]int
+	fail       func(ids.Object) error
+	stopping   chan struct{}
+	auditFault error // makes Record fail
+	unrecorded int64
 }
 
 func newMeters(size int) *meters {
@@ -43,7 +46,20 @@ func (m *meters) ReadForChange(_ context.Context, id ids.Object) (devicechange.D
 func (m *meters) Record(r access.Record) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.auditFault != nil {
+		m.unrecorded++
+		return
+	}
 	m.entries[r.What]++
+}
+
+func (m *meters) Unrecorded() (int64, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.unrecorded == 0 {
+		return 0, nil
+	}
+	return m.unrecorded, m.auditFault
 }
 
 // PlanDeletion finds one replaced device in each part.
@@ -75,7 +91,7 @@ func (i inventory) Suspend(ctx context.Context, id ids.Object, isSuspended bool)
 
 func (m *meters) plan(t *testing.T, c *devicechange.Change) *devicechange.Job {
 	t.Helper()
-	r := &devicechange.Request{Door: fleettest.New(t).Door, Fleet: m, Router: m, Inventory: inventory{m: m}, DeviceTimeout: time.Hour}
+	r := &devicechange.Request{Door: fleettest.New(t).Door, Fleet: m, Router: m, Inventory: inventory{m: m}, DeviceTimeout: time.Hour, Stopping: m.stopping}
 	job, err := c.Plan(t.Context(), r, func() (*api.DeviceSet, error) {
 		var all []ids.Object
 		for id := range ids.Object(m.size) {
@@ -116,6 +132,33 @@ func TestRepeatingAnInterruptedChangeCompletesIt(t *testing.T) {
 	for what, n := range m.entries {
 		if n != 1 {
 			t.Fatalf("%s has %d entries", what, n)
+		}
+	}
+}
+
+func TestAStopEndsAChangeWithAllItsAuditEntries(t *testing.T) {
+	m := newMeters(3000)
+	m.stopping = make(chan struct{})
+	m.fail = func(id ids.Object) error {
+		if len(m.suspended) == 1000 {
+			close(m.stopping)
+		}
+		return nil
+	}
+	_, err := m.plan(t, devicechange.Suspend).Apply(t.Context(), nil, ignore)
+	if err == nil || !strings.Contains(err.Error(), "The node is stopping") || len(m.entries) != len(m.suspended) {
+		t.Errorf("%d changes have %d audit entries, and the result is %v", len(m.suspended), len(m.entries), err)
+	}
+}
+
+func TestAChangeWithoutAuditEntriesIsNoSuccess(t *testing.T) {
+	for fault, goesOn := range map[error]bool{api.ErrBusy: false, api.ErrFull: true} {
+		m := newMeters(3000)
+		m.auditFault = fault
+		_, err := m.plan(t, devicechange.Suspend).Apply(t.Context(), nil, ignore)
+		done := len(m.suspended)
+		if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("may lack %d change", done)) || (done == m.size) != goesOn {
+			t.Errorf("%v: after %d devices, the result is %v", fault, done, err)
 		}
 	}
 }

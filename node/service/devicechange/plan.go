@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"dormouse/codec/ids"
 	"dormouse/internal/util/human"
@@ -60,6 +61,10 @@ func (c *Change) Plan(ctx context.Context, r *Request, choose func() (*api.Devic
 	selected, err := choose()
 	if err != nil {
 		return nil, err
+	}
+	r.selected = selected
+	if r.NotExcluded != nil {
+		r.NotExcluded = sync.OnceValues(r.NotExcluded)
 	}
 	found, err := j.readTargets(ctx, selected)
 	if err != nil {
@@ -130,6 +135,10 @@ func (j *Job) summarize(found *findings) string {
 	if found.unselected.count > 0 {
 		summary += fmt.Sprintf(" That includes %s which the selected gateways take with them: %s.",
 			human.Count(found.unselected.count, "other end device"), found.unselected.listNames())
+	}
+	if found.silenced.count > 0 {
+		summary += fmt.Sprintf(" That also silences %s of the selected gateways: %s.",
+			human.Count(found.silenced.count, "end device"), found.silenced.listNames())
 	}
 	for _, reason := range slices.Sorted(maps.Keys(found.skipped)) {
 		t := found.skipped[reason]

@@ -46,7 +46,7 @@ type Revisions interface {
 
 // Eraser erases the data of one tenant's devices. Package node/service/erasure documents the methods.
 type Eraser interface {
-	PlanErasure(context.Context, ids.Object, api.ErasureRequest) (*erasure.Plan, error)
+	PlanErasureAmong(context.Context, ids.Object, api.ErasureRequest, erasure.Selection) (*erasure.Plan, error)
 	Apply(context.Context, *erasure.Plan, api.ErasureAuditor) (api.ErasureResult, error)
 }
 
@@ -56,6 +56,8 @@ type Services struct {
 	Fleet     Fleet
 	Revisions Revisions
 	Eraser    Eraser
+	// Stopping is closed when the node begins to stop.
+	Stopping <-chan struct{}
 }
 
 // Request is one request for a change.
@@ -72,6 +74,17 @@ type Request struct {
 	NotExcluded func() (*api.DeviceSet, error)
 	// DeviceTimeout limits the change of each device.
 	DeviceTimeout time.Duration
+
+	selected *api.DeviceSet // set once the arguments have been checked
+}
+
+// isExcluded reports whether a negated term of the request's filter excludes one of the tenant's devices.
+func (r *Request) isExcluded(id ids.Object) (bool, error) {
+	if r.NotExcluded == nil {
+		return false, nil
+	}
+	passed, err := r.NotExcluded()
+	return passed != nil && !passed.Has(id), err
 }
 
 // Router has the plans and the audit log that the API's routes for single devices use. It acts for the sender of one request.
@@ -83,8 +96,10 @@ type Router interface {
 	// RoomIn returns an error unless the tenant exists.
 	RoomIn(tenant string) (Room, error)
 
-	// Record adds the audit entry for a change that has been made.
+	// Record commits the audit entry for a change that has been made. Concurrent calls share a commit.
 	Record(access.Record)
+	// Unrecorded returns the number of entries that Record has failed to commit, and the last cause.
+	Unrecorded() (entries int64, cause error)
 	// RecordErasures is an api.ErasureAuditor.
 	RecordErasures(ctx context.Context, entries []api.ErasureEntry, erase func(context.Context) error) error
 	// BaseURL returns the beginning of the links in audit entries.
@@ -102,6 +117,8 @@ type steps struct {
 	takesEndDevices bool
 	// countsAllEndDevices says that the plan and the report also count the end devices that are not selected.
 	countsAllEndDevices bool
+	// silencesEndDevices says that the plan names all end devices, but does not count them, because they only stop reporting.
+	silencesEndDevices bool
 	// plan returns what the change does to some of the devices, and the function that changes each of them.
 	plan func(devices []ids.Object) (api.Plan, Apply, error)
 	// overall returns what the plan says once for all devices, whose number is its argument.

@@ -13,9 +13,9 @@ import (
 var Suspend = &Change{
 	Name: "suspend", Needs: access.DeviceAdmin, IsQuotaFree: true, IsHarmful: true,
 	Title: "Suspend", Action: "Suspend $devices", Outcome: "Suspended $devices.",
-	Effect: "The devices are rejected until you resume them. Their data is kept. End devices are skipped, because only their gateway can be suspended.",
+	Effect: "The devices are rejected until you resume them. Their data is kept. An end device cannot be suspended alone, but falls silent with its gateway.",
 	prepare: func(_ context.Context, r *Request) (*steps, error) {
-		return &steps{skip: skipSuspending, plan: withoutEffects(r.setSuspension(true))}, nil
+		return &steps{skip: skipSuspending, plan: withoutEffects(r.setSuspension(true)), takesEndDevices: true, silencesEndDevices: true}, nil
 	},
 }
 

@@ -25,6 +25,7 @@ var obstacles = []string{movesWithGateway, suspendedWithGateway, staysSuspended,
 type findings struct {
 	changed    tally
 	unselected tally             // the end devices among changed that only go with their gateway
+	silenced   tally             // the end devices that stop reporting, and are not among changed
 	skipped    map[string]*tally // by the reason
 
 	// created is the sum of the creation times of the changed devices. A device that is deleted and added again has its old ID.
@@ -46,8 +47,7 @@ func (f *findings) add(d Device, reasonToSkip string) {
 // targetReader holds the state of one call of readTargets.
 type targetReader struct {
 	*Job
-	selected    *api.DeviceSet
-	notExcluded func() (*api.DeviceSet, error)
+	selected *api.DeviceSet
 
 	mu    sync.Mutex // guards found, and the fields along and refused of the job
 	found findings
@@ -60,9 +60,6 @@ func (j *Job) readTargets(ctx context.Context, selected *api.DeviceSet) (*findin
 		j.targets[i].id = id
 	}
 	r := &targetReader{Job: j, selected: selected, found: findings{skipped: map[string]*tally{}}}
-	if j.request.NotExcluded != nil {
-		r.notExcluded = sync.OnceValues(j.request.NotExcluded)
-	}
 	err := j.forEachTarget(ctx, func(i int) error { return r.read(ctx, &j.targets[i]) })
 	j.targets = slices.DeleteFunc(j.targets, func(t target) bool { return t.endpoint == "" })
 	slices.SortFunc(j.refused, func(a, b Failure) int { return strings.Compare(a.Endpoint, b.Endpoint) })
@@ -89,6 +86,12 @@ func (r *targetReader) read(ctx context.Context, t *target) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if r.steps.silencesEndDevices && reason == "" {
+		for _, member := range along {
+			r.found.silenced.add(member.Endpoint)
+		}
+		along = nil
+	}
 	for _, member := range append(along, d) {
 		r.found.add(member, reason)
 	}
@@ -114,15 +117,17 @@ func (r *targetReader) reasonToSkip(d Device) (reason string, err error) {
 	}
 	isUnselected := func(id ids.Object) bool { return !r.selected.Has(id) }
 	takesOthers := r.steps.takesEndDevices && slices.ContainsFunc(d.EndDevices, isUnselected)
-	if reason != "" || err != nil || !takesOthers || r.notExcluded == nil {
+	if reason != "" || err != nil || !takesOthers {
 		return reason, err
 	}
-	passed, err := r.notExcluded()
-	if err != nil || passed == nil {
-		return "", err
-	}
-	if slices.ContainsFunc(d.EndDevices, func(id ids.Object) bool { return !passed.Has(id) }) {
-		return hasExcludedEndDevice, nil
+	for _, id := range d.EndDevices {
+		isExcluded, err := r.request.isExcluded(id)
+		if err != nil {
+			return "", err
+		}
+		if isExcluded {
+			return hasExcludedEndDevice, nil
+		}
 	}
 	return "", nil
 }
@@ -132,7 +137,7 @@ func (r *targetReader) readEndDevices(ctx context.Context, gateway Device, isCha
 	if !r.steps.takesEndDevices {
 		return nil, nil
 	}
-	takesAll := isChanged && r.steps.countsAllEndDevices
+	takesAll := isChanged && (r.steps.countsAllEndDevices || r.steps.silencesEndDevices)
 	for _, id := range gateway.EndDevices {
 		if !takesAll && !r.selected.Has(id) {
 			continue

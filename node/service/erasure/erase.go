@@ -70,6 +70,12 @@ type step struct {
 // PlanErasure examines a request to erase what one of the tenant's devices has reported and done before request.Until. It
 // refuses the request if a device that this one has replaced has such data, and the request neither includes nor spares it.
 func (s *Service) PlanErasure(ctx context.Context, device ids.Object, request api.ErasureRequest) (*Plan, error) {
+	return s.PlanErasureAmong(ctx, device, request, Selection{})
+}
+
+// PlanErasureAmong is like PlanErasure for one of several devices that are erased together. The plans of all these devices
+// cover no replaced device twice.
+func (s *Service) PlanErasureAmong(ctx context.Context, device ids.Object, request api.ErasureRequest, among Selection) (*Plan, error) {
 	d, err := s.readDevice(device)
 	if err != nil {
 		return nil, err
@@ -82,7 +88,7 @@ func (s *Service) PlanErasure(ctx context.Context, device ids.Object, request ap
 		return nil, err
 	}
 	p := new(Plan)
-	err = s.planReplaced(ctx, p, d, request)
+	err = s.planReplaced(ctx, p, d, request, among)
 	if err != nil {
 		return nil, err
 	}

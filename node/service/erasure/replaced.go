@@ -6,15 +6,36 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/ids"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 )
 
 // The devices that a device has replaced have served the same place, so they hold the same customer's data.
 
+// Selection describes the devices that are erased together. The zero value stands for a single device.
+type Selection struct {
+	// Has reports whether one of the tenant's devices is selected, and thus has a plan of its own.
+	Has func(ids.Object) bool
+	// Excludes reports whether the user has ruled out one of the tenant's devices.
+	Excludes func(ids.Object) (bool, error)
+}
+
+// isExcluded reports whether the tenant still has a replaced device, and the selection rules it out.
+func (s *Service) isExcluded(id ids.Object, among Selection) (bool, error) {
+	if among.Excludes == nil {
+		return false, nil
+	}
+	d, err := s.readDevice(id)
+	if err != nil || d == nil {
+		return false, err
+	}
+	return among.Excludes(id)
+}
+
 // planReplaced adds the erasure of the devices that d has replaced to a plan, if the request includes them.
-func (s *Service) planReplaced(ctx context.Context, p *Plan, d *device, request api.ErasureRequest) error {
-	line, namesakes, err := s.replacedBy(d)
+func (s *Service) planReplaced(ctx context.Context, p *Plan, d *device, request api.ErasureRequest, among Selection) error {
+	line, namesakes, err := s.replacedBy(d, among)
 	if err != nil {
 		return err
 	}
@@ -30,6 +51,14 @@ func (s *Service) planReplaced(ctx context.Context, p *Plan, d *device, request 
 	for _, old := range line {
 		names = append(names, old.Endpoint)
 		if request.SpareReplaced {
+			continue
+		}
+		isExcluded, err := s.isExcluded(old.ID, among)
+		if err != nil {
+			return err
+		}
+		if isExcluded && request.IncludeReplaced {
+			p.Notices = append(p.Notices, fmt.Sprintf("The replaced device %q keeps its data, because the filter excludes it.", old.Endpoint))
 			continue
 		}
 		one, err := s.planPredecessor(ctx, old, request)
@@ -85,8 +114,9 @@ func (d *device) describeAsNamesake() string {
 
 // replacedBy returns the devices that have served in the place of d, the most recent first. It includes those that the
 // tenant no longer has, as far as their names are known, because an archive may still have their readings. The namesakes
-// are unrelated devices that have since taken one of those names.
-func (s *Service) replacedBy(d *device) (line search.Predecessors, namesakes []*device, err error) {
+// are unrelated devices that have since taken one of those names. The line ends before a selected device, whose own plan
+// covers the rest.
+func (s *Service) replacedBy(d *device, among Selection) (line search.Predecessors, namesakes []*device, err error) {
 	successor := d.id
 	candidates := d.predecessors()
 	for len(candidates) > 0 && len(line) < search.MaxPredecessors {
@@ -97,6 +127,9 @@ func (s *Service) replacedBy(d *device) (line search.Predecessors, namesakes []*
 		case err != nil:
 			return nil, nil, err
 		case old != nil && old.replacement.Next.Device == successor:
+			if among.Has != nil && among.Has(old.id) {
+				return line, namesakes, nil
+			}
 			line = append(line, search.Predecessor{ID: old.id, Endpoint: old.name})
 			if len(candidates) == 0 {
 				candidates = old.predecessors()

@@ -27,13 +27,17 @@ const (
 
 // Record has an entry written in the audit of the tenant that he acts in, soon, for a
 // change that others made: the two lie in different shards, and what a crash leaves
-// between them is a change without an entry. Keep writes it.
+// between them is a change without an entry. Keep writes it, and once Keep has
+// ended, Record does so itself.
 //
-// Record ignores its context, because the change has been made even if its request has been cancelled since.
-func (s *Service) Record(_ context.Context, by *access.Principal, r access.Record) error {
+// Record ignores the end of its context, because the change has been made even if its request has been cancelled since.
+func (s *Service) Record(ctx context.Context, by *access.Principal, r access.Record) error {
 	r.Before, r.After = raw(r.Before), raw(r.After)
 	select {
 	case s.deeds <- access.Deed{By: *by, Record: r}:
+		if s.hasStopped.Load() { // a node that stops still finishes its requests
+			s.writeRest(ctx)
+		}
 		return nil
 	case <-time.After(queueWithin):
 		return api.Refuse(api.ErrBusy, "The server is busy: changes are being made faster than the audit log can be written.")
@@ -95,9 +99,20 @@ func (s *Service) Keep(ctx context.Context) {
 		case d := <-s.deeds:
 			s.write(context.WithoutCancel(ctx), s.gather(d), writeWithin)
 		case <-ctx.Done():
-			for len(s.deeds) > 0 {
-				s.write(context.WithoutCancel(ctx), s.gather(<-s.deeds), lastWords)
-			}
+			s.hasStopped.Store(true)
+			s.writeRest(ctx)
+			return
+		}
+	}
+}
+
+// writeRest writes the entries that are waiting. It may be called concurrently.
+func (s *Service) writeRest(ctx context.Context) {
+	for {
+		select {
+		case d := <-s.deeds:
+			s.write(context.WithoutCancel(ctx), s.gather(d), lastWords)
+		default:
 			return
 		}
 	}

@@ -41,6 +41,17 @@ func TestACancelledRequestKeepsItsAuditEntry(t *testing.T) {
 	}
 }
 
+func TestARequestThatEndsDuringAStopKeepsItsAuditEntry(t *testing.T) {
+	w := newWorld(t, 1, nil)
+	cancelled, cancel := context.WithCancel(t.Context())
+	cancel()
+	w.Keep(cancelled)
+	err := w.Record(cancelled, &w.admin, sampleRecord)
+	if got := w.countEntries(sampleRecord.Activity); err != nil || got != 1 {
+		t.Errorf("the log has %d entries, want 1: %v", got, err)
+	}
+}
+
 func TestRecordFirstCommitsOrFails(t *testing.T) {
 	w := newWorld(t, 2, nil)
 	var records []access.Record

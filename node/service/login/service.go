@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -77,7 +78,8 @@ type Service struct {
 
 	refusals *rate.Limiter
 
-	deeds chan access.Deed // of Record, for Keep
+	deeds      chan access.Deed // of Record, for Keep
+	hasStopped atomic.Bool      // Keep no longer waits for deeds
 
 	upkeep loginUpkeep
 
