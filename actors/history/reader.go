@@ -120,14 +120,15 @@ func (r *Reader) Range() (from, to int64) {
 	return r.buckets[0].Start(), r.buckets[len(r.buckets)-1].End()
 }
 
-// Devices yields ascending IDs from the given one on, among which are those of all devices that have measurements. It reads
-// nothing itself, but learns from [Reader.Batches] which IDs it can skip. The caller must therefore read the whole range of
-// nearly each ID, although some of them have no measurements and may not even exist.
+// Devices yields ascending IDs from the given one on, among which are those of all devices that have measurements. Some of
+// them have no measurements, and may not even exist. It learns from [Reader.Batches] which IDs it can skip, and reads only
+// the time buckets that the caller leaves out. Such a read ends the validity of the last batch.
 func (r *Reader) Devices(from ids.Object) iter.Seq[ids.Object] {
 	return func(yield func(ids.Object) bool) {
 		for {
 			next := noDevice
 			for _, b := range r.buckets {
+				r.catchUp(b, from)
 				next = min(next, b.rows.skip(from), b.chunks.skip(from))
 			}
 			if next == noDevice || !yield(next) {
@@ -135,6 +136,21 @@ func (r *Reader) Devices(from ids.Object) iter.Seq[ids.Object] {
 			}
 			from = next + 1
 		}
+	}
+}
+
+// catchUp finds the next device in a time bucket that the caller has not read for the previous IDs. Without it, a caller that leaves
+// out a bucket would be offered every possible ID.
+func (r *Reader) catchUp(b *bucketReader, device ids.Object) {
+	known := min(b.rows.to, b.chunks.to)
+	if known >= device || known+1 == device { // a read that ends within a device leaves the following ID to the caller
+		return
+	}
+	start := series.PositionOf(b.Start(), 0)
+	err := r.readBatch(b, &batchRange{device, start, start, start})
+	if err != nil { // nothing is known, so the caller's own read of the device meets the error
+		b.rows = gap{}
+		b.chunks = gap{}
 	}
 }
 

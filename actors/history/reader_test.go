@@ -110,3 +110,31 @@ func TestReaderYieldsEachMeasurementOnceAndInOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestReaderSkipsAbsentDevicesAlsoIfNothingIsRead(t *testing.T) {
+	const start = 1700 << 30
+	d := newDisk()
+	var b wire.Batch
+	want := []ids.Object{1 << 40, 1 << 50}
+	for _, device := range want {
+		p := Place{State: d, Tenant: 1, Device: device}
+		row := series.Row{Shape: 1, Values: []series.Number{series.Int(1)}}
+		b.Put(wire.ClassMeasurement, p.key(start, 0), row.Append(nil))
+	}
+	d.commit(&b)
+	r, err := (&Everyone{State: d, Tenant: 1}).NewReader(start, start+1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	var got []ids.Object
+	for device := range r.Devices(0) {
+		got = append(got, device)
+		if len(got) > 20 {
+			t.Fatalf("the reader offers every ID: %v", got)
+		}
+	}
+	if !slices.Contains(got, want[0]) || !slices.Contains(got, want[1]) {
+		t.Errorf("the reader offers %v, which lacks one of %v", got, want)
+	}
+}
