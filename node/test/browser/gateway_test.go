@@ -101,7 +101,7 @@ func TestGatewayAndItsEndDevices(t *testing.T) {
 	shoot("delete")
 
 	w.visit("/ui/bulk/change?kind=suspend&q=hall")
-	w.see("This skips 52 devices")
+	w.see("That also silences 52 end devices")
 	w.see("selects not only the device with that endpoint name")
 	w.press("Suspend 1 device")
 	w.see("Suspended 1 device.")
