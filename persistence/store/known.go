@@ -17,7 +17,7 @@ const (
 	spanOverhead = 96
 )
 
-// endOfClass is the upper bound of a span that has none. It is recognized by its being empty.
+// endOfClass is the upper bound of a span that reaches to the last key of its class. Every empty bound has this meaning.
 var endOfClass []byte
 
 // isBelow reports whether a key is below an upper bound, which may be endOfClass.

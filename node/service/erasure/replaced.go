@@ -114,8 +114,8 @@ func (d *device) describeAsNamesake() string {
 
 // replacedBy returns the devices that have served in the place of d, the most recent first. It includes those that the
 // tenant no longer has, as far as their names are known, because an archive may still have their readings. The namesakes
-// are unrelated devices that have since taken one of those names. The line ends before a selected device, whose own plan
-// covers the rest.
+// are unrelated devices that have since taken one of those names. If a replaced device is itself selected, the
+// result omits it and the devices before it, because that device's own plan covers them.
 func (s *Service) replacedBy(d *device, among Selection) (line search.Predecessors, namesakes []*device, err error) {
 	successor := d.id
 	candidates := d.predecessors()

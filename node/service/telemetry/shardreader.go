@@ -95,7 +95,7 @@ func (r *shardReader) placeOf(device ids.Object) history.Place {
 }
 
 // devices yields the selected devices from the given ID on, in ascending order. Some of them have no measurements, and may
-// not exist. The caller must read the whole range [r.from, r.to) of each, except for the first.
+// not exist. It is fastest if the caller reads the whole range [r.from, r.to) of each.
 func (r *shardReader) devices(from ids.Object) iter.Seq[ids.Object] {
 	var listed []ids.Object
 	switch {
