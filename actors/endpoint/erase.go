@@ -11,6 +11,7 @@ import (
 
 	"dormouse/actors/history"
 	"dormouse/actors/lifecycle"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
@@ -63,6 +64,30 @@ func (ev *Erase) handle(e *Endpoint, now time.Time, fx *Effects) {
 		eraseState(e, now, c.Until, fx)
 	}
 	e.recording = nil // it remembers the previous cut-off
+}
+
+// RememberMisdated is the event that adds spans to a cut-off, before its caller erases their data. They apply once an [Erase]
+// has raised the cut-off. An erasure that is requested again after a failure would no longer find them.
+type RememberMisdated struct {
+	Tenant   string
+	Endpoint string // the device's name
+	Spans    history.Misdated
+	Reply    func(error)
+}
+
+func (ev *RememberMisdated) refuse(err error) { ev.Reply(err) }
+
+func (ev *RememberMisdated) handle(e *Endpoint, _ time.Time, fx *Effects) {
+	replyError(ev.Reply, nil, fx)
+	c, err := history.ReadCutoff(e.shard.state(), e.shard.ID, ev.Tenant, e.id.Object())
+	fx.Fail(err)
+	if err != nil || e.shard.Env.FormatLevel() < format.Ninth {
+		return
+	}
+	c.Endpoint = ev.Endpoint
+	c.Misdated = c.Misdated.With(ev.Spans)
+	fx.Fail(e.shard.Data().PutCutoff(ev.Tenant, e.id.Object(), &c, &fx.Batch))
+	e.recording = nil // it may hold the previous record
 }
 
 // eraseState erases what the device's own records hold of the time before until.

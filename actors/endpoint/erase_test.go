@@ -44,6 +44,10 @@ func TestAnErasedDeviceReturnsWithoutItsPast(t *testing.T) {
 	if countValuesBefore(t, c.e, until) == 0 {
 		t.Fatal("the device has no value to erase")
 	}
+	ahead := history.MisdatedSpan{Until: until.UnixMilli()}
+	ahead.From = until.UnixMilli()
+	ahead.To = until.Add(time.Hour).UnixMilli()
+	c.handle(&RememberMisdated{Tenant: "north", Endpoint: c.e.reg().Name, Spans: history.Misdated{ahead}, Reply: done})
 	c.handle(&Erase{Tenant: "north", Endpoint: c.e.reg().Name, Until: until, Reply: done})
 	c.handle(&FinishErasure{Done: storedCutoff(t, c.e, "north"), Reply: done})
 	if countValuesBefore(t, c.e, until) != 0 || storedCutoff(t, c.e, "north").IsUnfinished {
@@ -52,6 +56,9 @@ func TestAnErasedDeviceReturnsWithoutItsPast(t *testing.T) {
 	c.handle(&Remove{Reply: func(_ []string, err error) { done(err) }})
 	c.handle(&Recover{Device: saved, Reply: func(_ []string, err error) { done(err) }})
 	c.handle(&FinishRecovery{Reply: done})
+	if !storedCutoff(t, c.e, "").Misdated.Covers(ahead.From) {
+		t.Error("the former tenant has not inherited the misdated span")
+	}
 	returned := save(t, c.e, c.e.id)
 	if len(saved.lifecycle) == 0 || len(returned.lifecycle) != 0 || storedCutoff(t, c.e, "").Until.UnixMilli() != until.UnixMilli() {
 		t.Errorf("%d of %d events have returned, with %+v", len(returned.lifecycle), len(saved.lifecycle), storedCutoff(t, c.e, ""))

@@ -5,7 +5,7 @@ package endpoint
 // the writes of ev before handling the next event.
 func IsExclusive(ev Event) bool {
 	switch ev := ev.(type) {
-	case *Move, *Remove, *Release, *DecodedInside, *DecodedAgain, *Reseal, *Erase, *FinishErasure, *Recover:
+	case *Move, *Remove, *Release, *DecodedInside, *DecodedAgain, *Reseal, *RememberMisdated, *Erase, *FinishErasure, *Recover:
 		return true
 	case *Establish:
 		return ev.Resumption != nil

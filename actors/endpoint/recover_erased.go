@@ -72,6 +72,7 @@ func (o Origin) readCutoff(s wire.Reader, shard ids.Shard) (c history.Cutoff, is
 		for _, former := range other.Former {
 			isOfDevice := former.Tenant == o.Tenant && !o.Created.After(former.Left)
 			if isOfDevice && former.Until.After(c.Until) {
+				c.Misdated = c.Misdated.With(other.Misdated.Between(time.Time{}, former.Until))
 				c.Until = former.Until
 				c.Erased = timing.Max(c.Erased, other.Erased)
 				isInherited = true

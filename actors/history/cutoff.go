@@ -10,11 +10,13 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/reading"
 	"dormouse/internal/util/timing"
 )
 
 const (
-	cutoffVersion = 1
+	cutoffVersion         = 1
+	cutoffVersionMisdated = 2 // has Misdated
 	// maxMoves is the number of moves beyond which a Cutoff keeps only the newest move out of a tenant.
 	maxMoves = 64
 )
@@ -28,6 +30,7 @@ type Cutoff struct {
 	IsUnfinished bool      // some data before Until may still be stored
 	Discarded    uint64    // the readings that have been rejected because they lie before Until
 	Former       []FormerTenant
+	Misdated     Misdated // must be empty below format level 9
 }
 
 // FormerTenant is a tenant out of which a device has moved.
@@ -59,6 +62,7 @@ func (c *Cutoff) Inherit(now time.Time, tenant string, old *Cutoff) {
 	c.Erased = timing.Max(c.Erased, old.Erased)
 	c.IsUnfinished = c.IsUnfinished || old.IsUnfinished
 	c.Discarded = max(c.Discarded, old.Discarded)
+	c.Misdated = c.Misdated.With(old.Misdated)
 	for _, former := range old.Former {
 		c.AddFormer(former)
 	}
@@ -84,8 +88,18 @@ func (c *Cutoff) Append(dst []byte) []byte {
 	if c.IsUnfinished {
 		flags = 1
 	}
-	dst = wire.AppendText(append(dst, cutoffVersion, flags), c.Endpoint)
+	version := byte(cutoffVersion)
+	if len(c.Misdated) > 0 {
+		version = cutoffVersionMisdated
+	}
+	dst = wire.AppendText(append(dst, version, flags), c.Endpoint)
 	dst = binary.AppendUvarint(wire.AppendTime(wire.AppendTime(dst, c.Until), c.Erased), c.Discarded)
+	if version == cutoffVersionMisdated {
+		dst = binary.AppendUvarint(dst, uint64(len(c.Misdated)))
+	}
+	for _, s := range c.Misdated {
+		dst = binary.AppendVarint(binary.AppendVarint(binary.AppendVarint(dst, s.From), s.To), s.Until)
+	}
 	for _, f := range c.Former {
 		dst = wire.AppendTime(wire.AppendTime(wire.AppendText(dst, f.Tenant), f.Left), f.Until)
 	}
@@ -98,10 +112,15 @@ func ParseCutoff(record []byte) (Cutoff, error) {
 	version := f.Byte()
 	flags := f.Byte()
 	c := Cutoff{Endpoint: f.Text(), Until: f.Time(), Erased: f.Time(), IsUnfinished: flags == 1, Discarded: f.Uvarint()}
+	if version == cutoffVersionMisdated {
+		for n := f.Uvarint(); n > 0 && !f.CutOff(); n-- {
+			c.Misdated = append(c.Misdated, MisdatedSpan{reading.Span{From: f.Varint(), To: f.Varint()}, f.Varint()})
+		}
+	}
 	for f.Len() > 0 && !f.CutOff() {
 		c.Former = append(c.Former, FormerTenant{f.Text(), f.Time(), f.Time()})
 	}
-	if f.Err() != nil || version != cutoffVersion || flags > 1 {
+	if f.Err() != nil || version != cutoffVersion && version != cutoffVersionMisdated || flags > 1 {
 		return Cutoff{}, series.ErrRecord
 	}
 	return c, nil

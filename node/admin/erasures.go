@@ -81,6 +81,7 @@ var (
 	erasureListSchema = schemaOf[api.ErasureList]("ErasureList", notes{
 		"erasures.until":         "The data before this time is erased. The field is absent for a device that has only moved.",
 		"erasures.formerTenants": "The tenants out of which the device has moved. The erasure also applies to what they have archived.",
+		"erasures.misdated":      "The later dates whose data an erasure has removed too, because a fast clock had dated it ahead.",
 		"after":                  "The query parameter that selects the next page. It is absent on the last page.",
 	})
 	repeatedErasuresSchema = schemaOf[api.RepeatedErasures]("RepeatedErasures", notes{

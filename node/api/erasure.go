@@ -30,7 +30,15 @@ type Erasure struct {
 	Unfinished bool      `json:"unfinished,omitempty"`
 	Discarded  uint64    `json:"discardedReadings,omitempty"`
 
-	FormerTenants []FormerTenant `json:"formerTenants,omitempty"`
+	FormerTenants []FormerTenant  `json:"formerTenants,omitempty"`
+	Misdated      []MisdatedRange `json:"misdated,omitempty"`
+}
+
+// MisdatedRange has the dates [From, To) whose data an erasure has removed too, because a fast clock had dated it ahead.
+type MisdatedRange struct {
+	From  time.Time `json:"from"`
+	To    time.Time `json:"to"`
+	Until time.Time `json:"until"` // the cut-off that this erasure has set
 }
 
 // FormerTenant is a tenant out of which a device has moved, and which an erasure must reach.

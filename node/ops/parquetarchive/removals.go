@@ -20,7 +20,7 @@ type removal struct {
 // adoptErasure copies a cut-off and the moves of its device, and makes the days due that it newly covers. A cut-off never
 // moves back, so a restored cluster cannot bring erased readings back into the archive.
 func (s *state) adoptErasure(p *partition, e *api.Erasure) {
-	c := cutoff{Endpoint: e.Endpoint, Until: e.Until.UnixMilli(), ErasedAt: e.ErasedAt.UnixMilli()}
+	c := cutoff{Endpoint: e.Endpoint, Until: e.Until.UnixMilli(), ErasedAt: e.ErasedAt.UnixMilli(), Misdated: e.Misdated}
 	p.raiseCutoff(e.Source, c)
 	for _, move := range e.FormerTenants {
 		former := s.partitionAt(move.Tenant, move.Left.UnixMilli())
@@ -53,6 +53,9 @@ func (p *partition) raiseCutoff(source string, c cutoff) {
 	old := p.Cutoffs[source].Until
 	if c.Until <= old {
 		return
+	}
+	if len(c.Misdated) == 0 { // the retractions of a removed tenant have none
+		c.Misdated = p.Cutoffs[source].Misdated
 	}
 	put(&p.Cutoffs, source, c)
 	for d := range p.files {

@@ -81,6 +81,14 @@ type cutoff struct {
 	Endpoint string `json:"endpoint"`
 	Until    int64  `json:"until"` // Unix milliseconds
 	ErasedAt int64  `json:"erasedAt"`
+
+	Misdated []api.MisdatedRange `json:"misdated,omitempty"`
+}
+
+// covers reports whether repeating the erasure removes all readings in the range [from, to) of Unix milliseconds.
+func (c cutoff) covers(from, to int64) bool {
+	contains := func(r api.MisdatedRange) bool { return r.From.UnixMilli() <= from && to <= r.To.UnixMilli() }
+	return to <= c.Until || slices.ContainsFunc(c.Misdated, contains)
 }
 
 func parseState(text []byte) (*state, error) {
@@ -135,7 +143,7 @@ func (p *partition) erasureOf(source string, until int64) api.Erasure {
 	c := p.Cutoffs[source]
 	return api.Erasure{
 		Tenant: p.Tenant.ID, Endpoint: c.Endpoint, Source: source,
-		Until: time.UnixMilli(until).UTC(), ErasedAt: time.UnixMilli(c.ErasedAt).UTC(),
+		Until: time.UnixMilli(until).UTC(), ErasedAt: time.UnixMilli(c.ErasedAt).UTC(), Misdated: c.Misdated,
 	}
 }
 

@@ -108,7 +108,7 @@ func (s *state) findReturned() (all []Returned) {
 	for _, p := range s.Partitions {
 		one := Returned{Tenant: p.Tenant.ID}
 		for _, d := range p.Deletions {
-			if d.IsUndone && d.To > p.Cutoffs[d.Source.String()].Until {
+			if d.IsUndone && !p.Cutoffs[d.Source.String()].covers(d.From, d.To) {
 				one.IsWhole = one.IsWhole || d.Source == 0 && d.At == p.Tenant.Created
 				one.Sources = append(one.Sources, d.Source.String())
 			}

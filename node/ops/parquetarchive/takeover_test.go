@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"testing"
+	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/retraction"
@@ -128,6 +129,26 @@ func TestATakeOverKnowsWhatRemovedTenantsHadErasedOrDeleted(t *testing.T) {
 		t.Errorf("%+v has returned", result.Returned)
 	}
 	wantValues(t, store, "")
+}
+
+func TestATakeOverRepeatsTheMisdatedRangesOfAnErasure(t *testing.T) {
+	c := newCluster("acme")
+	store := newStore()
+	c.add("acme", 1, c.tick(), 1)
+	mustRun(t, c, store)
+	restored := c.backup()
+
+	until := time.UnixMilli(c.tick()).UTC()
+	ahead := api.MisdatedRange{From: until, To: until.Add(time.Hour), Until: until}
+	c.retract(retraction.Entry{Kind: retraction.Range, Tenant: "acme", Source: 1, From: ahead.From.UnixMilli(), To: ahead.To.UnixMilli()})
+	*c.cutoff("acme", 1) = api.Erasure{Tenant: "acme", Endpoint: "meter", Source: "1", Until: until, ErasedAt: until, Misdated: []api.MisdatedRange{ahead}}
+	mustRun(t, c, store)
+
+	result := takeOver(t, restored, c, store)
+	lost := result.MissingErasures
+	if len(lost) != 1 || len(lost[0].Misdated) != 1 || !lost[0].Misdated[0].To.Equal(ahead.To) || len(result.Returned) != 0 {
+		t.Errorf("the missing erasures are %+v, and %+v has returned", lost, result.Returned)
+	}
 }
 
 func TestATakeOverRepeatsNoCutoffThatSparedItsDevice(t *testing.T) {

@@ -12,7 +12,6 @@ import (
 	"dormouse/actors/nodeenv"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/reading"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -33,7 +32,7 @@ type deviceArgs struct {
 	Endpoint string                 `json:"endpoint"`
 	Until    time.Time              `json:"until"`
 	Former   []history.FormerTenant `json:"former,omitempty"`
-	Misdated []reading.Span         `json:"misdated,omitempty"` // later dates of data that was reported before Until
+	Misdated history.Misdated       `json:"misdated,omitempty"` // later dates of data that was reported before Until
 }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
@@ -305,10 +304,9 @@ func (s *Service) begin(ctx context.Context, at owner.Here, a *deviceArgs) error
 	if s.door.Env.Full() {
 		return api.ErrFull
 	}
-	for _, span := range a.Misdated { // first, because the cut-off erases the last values that show the clock's lead
-		if err := s.telemetry.In(s.tenant).EraseSpan(ctx, at, a.Device, span); err != nil {
-			return err
-		}
+	// This comes first, because the cut-off erases the last values that show the clock's lead.
+	if err := s.eraseMisdated(ctx, at, a); err != nil {
+		return err
 	}
 	defer s.runner.Wake(at.Shard())
 	return at.Tell(context.WithoutCancel(ctx), a.Device.Endpoint(), func(reply func(error)) endpoint.Event {

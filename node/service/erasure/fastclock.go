@@ -8,36 +8,54 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
+	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/decoder"
 	"dormouse/internal/domain/reading"
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
+	"dormouse/node/core/owner"
 )
 
 // A fast clock dates readings from before the cut-off after it. An erasure deletes those that are stored. The cut-off
-// itself does not move, because it would discard the readings of the same hours once the clock has been set.
+// itself does not move, because it would discard the readings of the same hours once the clock has been set. It only
+// remembers their dates, for a recovery from an earlier backup and for the repetition of the erasure after a restore.
 
 // misdated describes the stored data that is dated after the cut-off, but may have been reported before it.
 type misdated struct {
-	spans  []reading.Span // only those that have data
+	spans  history.Misdated // only those that have data
 	counts api.ErasureCounts
 }
 
 // findMisdated looks for the data that a device's fast clock has dated after a.Until.
 func (s *Service) findMisdated(ctx context.Context, a deviceArgs) (m misdated, err error) {
-	shard := s.door.Env.Shards.OfObject(a.Device)
-	tenant, found, err := history.TenantOf(s.state, shard, s.tenant)
+	place, found, err := s.placeOf(a.Device)
 	if err != nil || !found {
 		return m, err
 	}
-	place := history.Place{State: s.state, Shard: shard, Tenant: tenant, Device: a.Device}
 	lead, err := clockLead(&place)
 	if err != nil {
 		return m, err
 	}
+	var spans history.Misdated
 	for _, span := range reading.MisdatedSpans(a.Until, s.door.Env.RecordTime(time.Now()), lead) {
+		spans = append(spans, history.MisdatedSpan{Span: span, Until: a.Until.UnixMilli()})
+	}
+	return s.countMisdated(ctx, a.Device, spans)
+}
+
+// countMisdated counts a device's data in the spans.
+func (s *Service) countMisdated(ctx context.Context, device ids.Object, spans history.Misdated) (m misdated, err error) {
+	if len(spans) == 0 {
+		return m, nil
+	}
+	place, found, err := s.placeOf(device)
+	if err != nil || !found {
+		return m, err
+	}
+	for _, span := range spans {
 		amounts, err := place.Count(span.From, span.To, ctx.Err)
 		if err != nil {
 			return m, err
@@ -48,6 +66,55 @@ func (s *Service) findMisdated(ctx context.Context, a deviceArgs) (m misdated, e
 		}
 	}
 	return m, nil
+}
+
+// eraseMisdated stores the spans of an erasure, and then deletes their data.
+func (s *Service) eraseMisdated(ctx context.Context, at owner.Here, a *deviceArgs) error {
+	if len(a.Misdated) == 0 {
+		return nil
+	}
+	err := at.Tell(ctx, a.Device.Endpoint(), func(reply func(error)) endpoint.Event {
+		return &endpoint.RememberMisdated{Tenant: s.tenant, Endpoint: a.Endpoint, Spans: a.Misdated, Reply: reply}
+	})
+	if err != nil {
+		return err
+	}
+	for _, span := range a.Misdated {
+		if err := s.telemetry.In(s.tenant).EraseSpan(ctx, at, a.Device, span.Span); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// placeOf returns where the tenant has a device's history. found is false if it has no history in the device's shard.
+func (s *Service) placeOf(device ids.Object) (p history.Place, found bool, err error) {
+	p = history.Place{State: s.state, Shard: s.door.Env.Shards.OfObject(device), Device: device}
+	p.Tenant, found, err = history.TenantOf(p.State, p.Shard, s.tenant)
+	return p, found, err
+}
+
+// presentMisdated returns the API's form of the spans.
+func presentMisdated(spans history.Misdated) (ranges []api.MisdatedRange) {
+	for _, s := range spans {
+		ranges = append(ranges, api.MisdatedRange{From: time.UnixMilli(s.From).UTC(), To: time.UnixMilli(s.To).UTC(), Until: time.UnixMilli(s.Until).UTC()})
+	}
+	return ranges
+}
+
+// parseMisdated validates the API's form of the spans.
+func parseMisdated(ranges []api.MisdatedRange) (spans history.Misdated, err error) {
+	if len(ranges) > history.MaxMisdated {
+		return nil, api.RefuseField(api.ErrUnprocessable, "erasures", "an erasure can have at most %d misdated ranges.", history.MaxMisdated)
+	}
+	for _, r := range ranges {
+		s := history.MisdatedSpan{Span: reading.Span{From: r.From.UnixMilli(), To: r.To.UnixMilli()}, Until: r.Until.UnixMilli()}
+		if s.Until <= 0 || s.From <= 0 || s.To <= s.From || s.To > series.MaxTime {
+			return nil, api.RefuseField(api.ErrUnprocessable, "erasures", "each misdated range needs valid times in from, to and until, and must not be empty.")
+		}
+		spans = append(spans, s)
+	}
+	return spans, nil
 }
 
 // clockLead returns by how much a device's clock dates its stored readings ahead, according to the reading that has

@@ -52,6 +52,7 @@ func present(c *history.StoredCutoff) api.Erasure {
 	e := api.Erasure{
 		Tenant: access.Named(c.Tenant), Endpoint: c.Endpoint, Source: c.Device.String(),
 		Until: c.Until.UTC(), ErasedAt: c.Erased.UTC(), Unfinished: c.IsUnfinished, Discarded: c.Discarded,
+		Misdated: presentMisdated(c.Misdated),
 	}
 	for _, f := range c.Former {
 		e.FormerTenants = append(e.FormerTenants, api.FormerTenant{Tenant: access.Named(f.Tenant), Left: f.Left.UTC(), Until: f.Until.UTC()})

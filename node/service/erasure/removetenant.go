@@ -54,6 +54,7 @@ func (s *Service) leaveToRecoveries(ctx context.Context, at owner.Here) error {
 		var left history.Cutoff
 		left, unread = history.ReadCutoff(state, at.Shard(), ofRemovedTenants, c.Device)
 		left.Erased = timing.Max(left.Erased, c.Erased)
+		left.Misdated = left.Misdated.With(c.Misdated)
 		for _, former := range c.Former {
 			left.AddFormer(former)
 		}

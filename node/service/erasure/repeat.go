@@ -69,6 +69,11 @@ func (s *Service) beginAll(ctx context.Context, all []*repetition, audit api.Era
 	shardOf := func(r *repetition) ids.Shard { return r.Shard(&s.door.Env.Base) }
 	err := owner.ChangeAll(ctx, s.door, all, shardOf, func(r *repetition) (err error) {
 		r.counts, err = countErasure.Call(ctx, s.In(r.tenant), r.deviceArgs)
+		if err != nil {
+			return err
+		}
+		ahead, err := s.In(r.tenant).countMisdated(ctx, r.Device, r.Misdated)
+		r.counts = r.counts.Plus(ahead.counts)
 		return err
 	})
 	if err != nil {
@@ -94,18 +99,23 @@ func (s *Service) findMissing(e api.Erasure, creation TenantCreation) (missing [
 	if err != nil || !isEndpointName(e.Endpoint) || e.ErasedAt.IsZero() {
 		return nil, api.RefuseField(api.ErrUnprocessable, "erasures", "each erasure needs a valid source, endpoint and erasedAt.")
 	}
+	spans, err := parseMisdated(e.Misdated)
+	if err != nil {
+		return nil, err
+	}
 	var moves []history.FormerTenant
 	for _, f := range e.FormerTenants {
 		moves = append(moves, history.FormerTenant{Tenant: access.Stored(f.Tenant), Left: f.Left, Until: f.Until})
 	}
 	places := append(slices.Clone(moves), history.FormerTenant{Tenant: access.Stored(e.Tenant), Left: e.ErasedAt, Until: e.Until})
 	for i, place := range places {
-		isMissing, err := s.In(place.Tenant).lacks(device, place, creation)
+		erasedUntil, isMissing, err := s.In(place.Tenant).lacks(device, place, creation)
 		if err != nil {
 			return nil, err
 		}
 		if isMissing {
 			args := deviceArgs{Device: device, Endpoint: e.Endpoint, Until: place.Until, Former: moves[:i]}
+			args.Misdated = spans.Between(erasedUntil, place.Until)
 			missing = append(missing, &repetition{tenant: place.Tenant, deviceArgs: args})
 		}
 	}
@@ -113,19 +123,20 @@ func (s *Service) findMissing(e api.Erasure, creation TenantCreation) (missing [
 }
 
 // lacks reports whether the tenant existed at the time place.Left, and has not erased the device up to place.Until.
-func (s *Service) lacks(device ids.Object, place history.FormerTenant, creation TenantCreation) (bool, error) {
+// If so, it also returns the tenant's present cut-off.
+func (s *Service) lacks(device ids.Object, place history.FormerTenant, creation TenantCreation) (until time.Time, isMissing bool, err error) {
 	if place.Until.IsZero() {
-		return false, nil
+		return until, false, nil
 	}
 	if err := s.checkTime(place.Until, time.UTC); err != nil {
-		return false, err
+		return until, false, err
 	}
 	created, found, err := creation(access.Named(s.tenant))
 	if err != nil || !found || s.tenant != "" && created.After(place.Left) {
-		return false, err
+		return until, false, err
 	}
 	c, err := s.readCutoff(device)
-	return c.Until.Before(place.Until.Truncate(time.Millisecond)), err
+	return c.Until, c.Until.Before(place.Until.Truncate(time.Millisecond)), err
 }
 
 func describeRepetitions(all []api.Erasure) platform.Effect {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"math"
+	"slices"
 	"time"
 
 	"dormouse/actors/history"
@@ -58,6 +59,8 @@ type deviceHistory struct {
 	isAccepted bool
 	shapes     []series.Shape
 	shapeBytes int
+	// erasedUntil is the device's cut-off in the backup. It is zero if that cut-off has no misdated spans.
+	erasedUntil time.Time
 
 	// These have not been stored yet.
 	measurements []history.Measurement
@@ -84,10 +87,14 @@ func (r *historyReader) readFrame() (kind byte, body []byte, err error) {
 
 func (r *historyReader) readDevice(ctx context.Context, includesExisting bool) error {
 	kind, body, err := r.readFrame()
-	if err != nil || kind != frameDevice || len(body) != 8 {
+	head := wire.NewFields(body)
+	r.deviceHistory = deviceHistory{id: ids.Object(head.Uint64())}
+	if head.Len() > 0 {
+		r.erasedUntil = head.Time()
+	}
+	if err != nil || kind != frameDevice || head.Err() != nil {
 		return errMalformed
 	}
-	r.deviceHistory = deviceHistory{id: ids.Object(binary.BigEndian.Uint64(body))}
 	r.status, err = r.RecoveryStatus(r.id)
 	r.isAccepted = r.status == Unfinished || r.status == Exists && includesExisting
 	for err == nil && kind != frameEnd {
@@ -197,12 +204,49 @@ func (r *historyReader) takeFile(ctx context.Context, event telemetry.SavedRepor
 	if !r.isAccepted {
 		return copyContent(io.Discard)
 	}
+	misdated, err := r.readMisdated()
+	if err != nil {
+		return err
+	}
+	if misdated.Covers(event.Time) {
+		r.result.Erased++
+		return copyContent(io.Discard)
+	}
 	counts, err := r.telemetry().RecoverEventWithFile(ctx, r.id, event, copyContent)
 	r.countReports(counts)
 	return err
 }
 
+// readMisdated returns the dates after the device's cut-off whose data has been erased since the backup.
+func (r *historyReader) readMisdated() (history.Misdated, error) {
+	cutoff, err := history.ReadCutoff(r.o.State, r.env.Shards.OfObject(r.id), r.tenant, r.id)
+	return cutoff.Misdated.Between(r.erasedUntil, cutoff.Until), err
+}
+
+// dropMisdated removes the items with such dates from those that have not been stored yet.
+func (r *historyReader) dropMisdated() error {
+	if !r.isAccepted {
+		return nil
+	}
+	misdated, err := r.readMisdated()
+	isErased := func(ms int64, items int) bool {
+		isCovered := misdated.Covers(ms)
+		if isCovered {
+			r.result.Erased += int64(items)
+		}
+		return isCovered
+	}
+	r.measurements = slices.DeleteFunc(r.measurements, func(m history.Measurement) bool {
+		return isErased(m.Time.UnixMilli(), max(1, len(m.Values)))
+	})
+	r.reports = slices.DeleteFunc(r.reports, func(report telemetry.SavedReport) bool { return isErased(report.Time, 1) })
+	return err
+}
+
 func (r *historyReader) flush(ctx context.Context) error {
+	if err := r.dropMisdated(); err != nil {
+		return err
+	}
 	measurements := r.measurements
 	reports := r.reports
 	r.measurements = nil

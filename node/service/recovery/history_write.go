@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
+	"dormouse/codec/wire"
 	"dormouse/node/service/binaries"
 )
 
@@ -58,7 +59,7 @@ func (w *historyWriter) writeDevice(s *Source, id ids.Object) error {
 	shard := s.Shards.OfObject(id)
 	tenant, hasHistory, err := history.TenantOf(s.Records, shard, s.Tenant)
 	if err == nil {
-		err = w.writeFrame(frameDevice, id.Append(nil))
+		err = w.writeHead(s, id)
 	}
 	if err == nil && hasHistory {
 		w.place = history.Place{State: s.Records, Shard: shard, Tenant: tenant, Device: id}
@@ -68,6 +69,20 @@ func (w *historyWriter) writeDevice(s *Source, id ids.Object) error {
 		return err
 	}
 	return w.writeFrame(frameEnd, nil)
+}
+
+// writeHead writes a device's first frame. The cut-off in it tells the server which misdated spans the backup has lost
+// already. It is left out if there are none, because a server below format level 9 would reject it.
+func (w *historyWriter) writeHead(s *Source, id ids.Object) error {
+	cutoff, err := history.ReadCutoff(s.Records, s.Shards.OfObject(id), s.Tenant, id)
+	if err != nil {
+		return err
+	}
+	body := id.Append(nil)
+	if len(cutoff.Misdated) > 0 {
+		body = wire.AppendTime(body, cutoff.Until)
+	}
+	return w.writeFrame(frameDevice, body)
 }
 
 func (w *historyWriter) writeRecords(s *Source) (err error) {
