@@ -69,12 +69,22 @@ func (s *Subject) RememberParents(a *series.Alarm) {
 	}
 }
 
-// RememberOccurrence notes in the open alarm a that it has just occurred again. The alarm then belongs to the readers that
-// select its device now.
+// RememberArrival notes in the new alarm a that it stems from data which arrived earlier.
+func (s *Subject) RememberArrival(a *series.Alarm) { a.Recurred = s.datedArrival() }
+
+// RememberOccurrence notes in the open alarm a that it has occurred again. The alarm then belongs to the readers that
+// selected its device when the latest of its occurrences arrived.
 func (s *Subject) RememberOccurrence(a *series.Alarm) {
-	if s.keepsFormerFacts() {
-		a.Recurred = s.Time
+	if s.keepsFormerFacts() && !s.IsOvertaken(a) {
+		a.Recurred = cmp.Or(s.Arrival, s.Time)
 	}
+}
+
+// IsOvertaken reports whether the open alarm a has occurred since the subject's data arrived. The alarm may then belong to
+// other readers than that data.
+func (s *Subject) IsOvertaken(a *series.Alarm) bool {
+	arrival := s.datedArrival()
+	return !arrival.IsZero() && arrival.UnixMilli() < LastOccurrence(a).UnixMilli()
 }
 
 // LastOccurrence returns the server's time of an alarm's latest known occurrence.
@@ -108,7 +118,7 @@ func (s *Subject) LogAlarm(b *wire.Batch, action Action, a *series.Alarm) {
 	if action == Deleted {
 		deletion := Deletion{ID: a.First.ID(), Type: a.Type}
 		if a.Status == series.Cleared {
-			s.logReportDeletion(b, Alarms, deletion, LastOccurrence(a))
+			s.logDatedDeletion(b, Alarms, deletion, LastOccurrence(a))
 			return
 		}
 		body = deletion.append(nil)

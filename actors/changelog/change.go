@@ -93,8 +93,9 @@ type Change struct {
 	Line search.Predecessors
 	// IsDated is true if the log has kept the former facts of the tenant's objects since this change (see [Former]).
 	IsDated bool
-	// ItemTime is when a deleted event was created, or when a deleted cleared alarm last occurred, by the server's clock. It is
-	// zero for other changes, whose Body has that time.
+	// ItemTime decides which readers with a selection get the change. It is when the data of a created item arrived, if that
+	// was in an earlier event. For a deletion, it is when the event was created, the cleared alarm last occurred, or the
+	// measurement arrived. It is zero if the time of the change counts, or if Body has the time.
 	ItemTime time.Time
 }
 

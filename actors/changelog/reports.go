@@ -3,6 +3,7 @@ package changelog
 import (
 	"cmp"
 	"encoding/binary"
+	"time"
 
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -24,6 +25,15 @@ func (s *Subject) LogMeasurement(b *wire.Batch, shape *series.Shape, p *series.P
 	s.Append(b, Measurements, Created, row.Append(appendKey(body[:0], p.Time, p.N)))
 }
 
+// LogMeasurementDeletion logs the deletion of a measurement of the given type. A measurement does not store its arrival, so
+// its own time counts unless the subject has an Arrival.
+func (s *Subject) LogMeasurementDeletion(b *wire.Batch, k series.Key, measurementType string) {
+	if s.Wants(Measurements) {
+		at := cmp.Or(s.Arrival, time.UnixMilli(max(k.Time, 1))) // 0 would be stored as no time
+		s.logDatedDeletion(b, Measurements, Deletion{ID: k.ID(), Type: measurementType}, at)
+	}
+}
+
 // ParseMeasurement decodes the body of a change that LogMeasurement logged. The returned row aliases
 // c.Body.
 func ParseMeasurement(c *Change) (k series.Key, shape series.Shape, row series.Row, err error) {
@@ -43,7 +53,7 @@ func (s *Subject) LogEvent(b *wire.Batch, action Action, k series.Key, e *series
 	switch {
 	case !s.Wants(Events):
 	case action == Deleted:
-		s.logReportDeletion(b, Events, Deletion{ID: k.ID(), Type: e.Type}, e.Created)
+		s.logDatedDeletion(b, Events, Deletion{ID: k.ID(), Type: e.Type}, e.Created)
 	default:
 		shown := series.Event{Report: e.Report, File: e.File} // omit Cause, which is a hash of a value
 		shown.Text, shown.Other = BlankURLs(e.Text), BlankURLsOfJSON(e.Other)

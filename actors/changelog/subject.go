@@ -20,6 +20,9 @@ type Subject struct {
 	Device   ids.Object
 	Endpoint string // the endpoint name; empty if the managed object is not an LwM2M device
 	Time     time.Time
+	// Arrival is when the device's data arrived, if it is stored only in a later event. Otherwise it is zero. The values,
+	// measurements, events and alarms that stem from the data belong to the readers that selected the device then.
+	Arrival time.Time
 
 	// Named, if not nil, returns the endpoint name and the device's line, and takes the place of Endpoint. It lets a caller
 	// avoid reading them unless a change is logged.
@@ -103,6 +106,9 @@ func (s *Subject) appendChange(b *wire.Batch, c Change) {
 	c.Device = s.Device
 	c.Endpoint = s.Endpoint
 	c.Time = s.Time
+	if c.Action == Created && c.Kind&(Values|Measurements|Events|Alarms) != 0 {
+		c.ItemTime = s.datedArrival()
+	}
 	if s.Named != nil {
 		c.Endpoint, c.Line = s.Named()
 	}
@@ -127,13 +133,24 @@ func (s *Subject) LogDeletion(b *wire.Batch, kind Kinds, d Deletion) {
 	}
 }
 
-// logReportDeletion logs the deletion of an event or a cleared alarm. See [Change.ItemTime] for the argument at.
-func (s *Subject) logReportDeletion(b *wire.Batch, kind Kinds, d Deletion, at time.Time) {
-	c := Change{Kind: kind, Action: Deleted, Body: d.append(nil), Parents: s.readParents()}
+// logDatedDeletion logs the deletion of a measurement, an event or a cleared alarm. See [Change.ItemTime] for the argument at.
+func (s *Subject) logDatedDeletion(b *wire.Batch, kind Kinds, d Deletion, at time.Time) {
+	c := Change{Kind: kind, Action: Deleted, Body: d.append(nil)}
+	if kind&withParents != 0 {
+		c.Parents = s.readParents()
+	}
 	if s.keepsFormerFacts() {
 		c.ItemTime = at
 	}
 	s.appendChange(b, c)
+}
+
+// datedArrival returns s.Arrival, or the zero time if the log cannot tell what the device was then.
+func (s *Subject) datedArrival() time.Time {
+	if s == nil || s.Arrival.IsZero() || !s.keepsFormerFacts() {
+		return time.Time{}
+	}
+	return s.Arrival
 }
 
 func (s *Subject) keepsFormerFacts() bool {

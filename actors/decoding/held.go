@@ -237,8 +237,8 @@ func (r *Room) forgetCommitted() error {
 	return nil
 }
 
-// Release writes the deletion of a device's held payload to the batch b, and returns the payload. The result
-// found is false if the payload was deleted in the meantime, together with its tenant's data.
+// Release writes the deletion of a device's held payload to the batch b, and returns the payload, with its
+// arrival in HeldSince. The result found is false if the payload was deleted in the meantime, together with its tenant's data.
 func (r *Room) Release(device ids.Object, h Held, b *wire.Batch) (j Job, found bool, err error) {
 	var record []byte
 	if i := slices.IndexFunc(r.held.recent, func(p recentPayload) bool { return p.place.ID == h.place.ID }); i >= 0 {
@@ -249,6 +249,7 @@ func (r *Room) Release(device ids.Object, h Held, b *wire.Batch) (j Job, found b
 	}
 	if found {
 		j, err = ParseJob(record)
+		j.HeldSince = h.place.ArrivalOf(&j)
 	}
 	b.Delete(wire.ClassDecoding, h.place.Key())
 	r.held.remove(device, h, len(record))

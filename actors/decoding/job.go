@@ -2,6 +2,7 @@ package decoding
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -23,6 +24,9 @@ type Job struct {
 	Value   []byte
 	Old     bool // the resource already had a newer value on arrival
 	Inside  bool // on arrival, the decoder was one that runs inside the node
+	// HeldSince is when the value arrived, if it had to wait before it got its place. The IDs of places ascend, so they cannot
+	// tell that time. It must be zero below format level 9.
+	HeldSince time.Time
 }
 
 // Size limits of a job.
@@ -34,11 +38,12 @@ const (
 // ErrRecord is returned if stored bytes are not a valid job or job key.
 var ErrRecord = errors.New("decoding: malformed record")
 
-// The version byte of a stored decoder job also encodes two flags. Its value is 1, plus versionOld if Job.Old
-// is set, plus versionInside if Job.Inside is set.
+// The version byte of a stored decoder job also encodes three flags. Its value is 1, plus versionOld if Job.Old
+// is set, plus versionInside if Job.Inside is set, plus versionHeld if Job.HeldSince is set.
 const (
 	versionOld = 1 << iota
 	versionInside
+	versionHeld
 	versions
 )
 
@@ -53,9 +58,15 @@ func (j *Job) Append(dst []byte) []byte {
 	if j.Inside {
 		version += versionInside
 	}
+	if !j.HeldSince.IsZero() {
+		version += versionHeld
+	}
 	dst = j.Device.Append(append(dst, version))
 	dst = lwm2m.AppendPath(append(dst, j.Tried), j.Path)
 	dst = wire.AppendText(binary.AppendVarint(dst, j.At.UnixMilli()), j.Failure)
+	if !j.HeldSince.IsZero() {
+		dst = wire.AppendTime(dst, j.HeldSince)
+	}
 	return append(dst, j.Value...)
 }
 
@@ -69,6 +80,9 @@ func ParseJob(b []byte) (j Job, err error) {
 	j.Path = f.Path()
 	j.At = time.UnixMilli(f.Varint()).UTC()
 	j.Failure = f.Text()
+	if (version-1)&versionHeld != 0 {
+		j.HeldSince = f.Time()
+	}
 	if f.CutOff() || version-1 >= versions {
 		return Job{}, ErrRecord
 	}
@@ -104,6 +118,9 @@ type Place struct {
 	Due  time.Time     // when to call the decoder, with millisecond precision
 	ID   ids.Operation // unique in the shard; unchanged when the job moves
 }
+
+// ArrivalOf returns when the value of the job at this position arrived.
+func (p *Place) ArrivalOf(j *Job) time.Time { return cmp.Or(j.HeldSince, p.ID.Time()) }
 
 // Prefix returns the common prefix of the queue's storage keys in wire.ClassDecoding.
 func (q Queue) Prefix() []byte { return []byte(q.Tenant + "\x00" + q.Decoder + "\x00") }

@@ -127,7 +127,7 @@ func (e *Endpoint) storeNextPart(now time.Time, fx *Effects) {
 	if size < len(b.nodes) { // a later part would clear their alarms
 		from.unreadable = nil
 	}
-	e.storePart(b.received, b.nodes[:size], from, fx)
+	e.storeEarlierPart(b.received, b.nodes[:size], from, fx)
 	b.nodes = b.nodes[size:]
 	if len(b.nodes) > 0 {
 		b.committing = true
@@ -139,6 +139,12 @@ func (e *Endpoint) storeNextPart(now time.Time, fx *Effects) {
 		b.stored(now, fx)
 	}
 	e.rules().TimerFired(now, fx) // the rules ignore their timer while there is a backlog
+}
+
+func (e *Endpoint) storeEarlierPart(arrival time.Time, nodes []lwm2m.Node, from origin, fx *Effects) {
+	e.shard.beginEarlierData(arrival)
+	defer e.shard.endEarlierData()
+	e.storePart(arrival, nodes, from, fx)
 }
 
 // partSize returns how many of the leading values to store in the next commit, at most maxPart. It avoids splitting

@@ -1,9 +1,11 @@
 package endpoint
 
 import (
+	"cmp"
 	"time"
 
 	"dormouse/actors/changelog"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
@@ -24,7 +26,7 @@ func (e *Endpoint) subject(now time.Time) *changelog.Subject {
 	r := e.common()
 	s := &changelog.Subject{
 		Log: &e.shard.Log, Tenant: r.Tenant, Device: e.id.Object(), Endpoint: r.Name,
-		Time: now,
+		Time: now, Arrival: e.shard.earlierArrival,
 		Name: r.objectName, Model: e.shard.Env.ModelOf(r.Tenant), Home: e.shard.logOf(r.Tenant),
 	}
 	// The complete registration is loaded only when a change is actually logged.
@@ -35,6 +37,22 @@ func (e *Endpoint) subject(now time.Time) *changelog.Subject {
 		s.Named = r.nameAndLine
 	}
 	return s
+}
+
+// beginEarlierData begins the storing of data that has waited since the given arrival. Until endEarlierData, what the endpoint
+// derives from it goes to the subscriptions that selected the device then.
+func (s *Shard) beginEarlierData(arrival time.Time) { s.earlierArrival = arrival }
+
+func (s *Shard) endEarlierData() { s.earlierArrival = time.Time{} }
+
+// heldSince returns the value of decoding.Job.HeldSince for a payload. The argument is zero if the payload is part of the
+// message that is being stored.
+func (s *Shard) heldSince(arrival time.Time) time.Time {
+	arrival = cmp.Or(arrival, s.earlierArrival)
+	if arrival.IsZero() || s.Env.FormatLevel() < format.Ninth {
+		return time.Time{}
+	}
+	return arrival
 }
 
 func (r *Registration) nameAndLine() (string, search.Predecessors) {

@@ -41,7 +41,7 @@ func (e *Endpoint) decode(arrival, storedAt time.Time, out *devicetype.MappingRe
 		q := decoding.Queue{Tenant: e.reg().Tenant, Decoder: one.Decoder}
 		job := decoding.Job{
 			Device: e.id.Object(), Path: one.Path, At: one.At, Value: one.Bytes, Old: one.Old,
-			Inside: e.decodesInside(one.Decoder),
+			Inside: e.decodesInside(one.Decoder), HeldSince: shard.heldSince(one.HeldSince),
 		}
 		// The job joins the batch that acknowledges the value. storedAt is the time of the current event.
 		err := room.AddDue(arrival, timing.Min(arrival, storedAt), q, &job, &fx.Batch)
@@ -143,6 +143,8 @@ func (ev *Decoded) settle(e *Endpoint, now time.Time, fx *Effects) error {
 	if !isOurs {
 		return err
 	}
+	e.shard.beginEarlierData(ev.At.ArrivalOf(&j))
+	defer e.shard.endEarlierData()
 	failure := ev.Failure
 	refused := false
 	if answer := ev.Answer; answer != nil {
@@ -259,6 +261,7 @@ func (e *Endpoint) storeDecodedReports(now time.Time, r *history.Recorder, a *de
 	for i := range a.Events {
 		x := &a.Events[i]
 		event := &series.Event{Report: reportOf(now, x.Type, x.Text, x.Other)}
+		event.Created = e.shard.earlierArrival // decides who is told of later changes
 		if _, _, err := r.Happened(x.Time, false, event, b); isFailure(err) {
 			return err
 		}

@@ -127,6 +127,7 @@ func isSamePayload(a, b *devicetype.DecoderJob) bool {
 // hold stores a payload for some of its mapping's decoders. It notes the others, so that they are never taken for successors.
 func (c *decoderChoice) hold(arrival time.Time, decoders []string, j *decoding.Job) {
 	audience := decoding.Audience{Waiting: decoders, Settled: decodersExcept(mappingAt(c.e, j.Path), decoders)}
+	j.HeldSince = c.e.shard.heldSince(j.HeldSince)
 	lost, err := c.e.shard.Decoding().Hold(arrival, c.e.common().Tenant, audience, j, &c.fx.Batch)
 	c.lost += lost
 	c.failOn(err)
@@ -180,6 +181,7 @@ func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []devicetype.Decode
 			if (len(j.Value) > 0 || a.DecodeEmpty) && c.selectsOrSkips(m, a, h.Path) {
 				jobs = append(jobs, devicetype.DecoderJob{
 					Time: devicetype.Time{At: j.At}, Path: j.Path, Decoder: a.Decoder, Bytes: j.Value, Old: j.Old,
+					HeldSince: j.HeldSince,
 				})
 			}
 		}
@@ -318,6 +320,8 @@ func (c *decoderChoice) jobOfLastValue(p lwm2m.Path, a *devicetype.Action) (j de
 	record, found, err := c.e.shard.state().Get(c.e.shard.ID, wire.ClassValue, wire.ValueKey(c.e.id, p), nil)
 	c.fx.Fail(err)
 	last, malformed := ParseLastValue(record)
-	j = devicetype.DecoderJob{Time: devicetype.Time{At: last.Time()}, Path: p, Decoder: a.Decoder, Bytes: devicetype.Payload(last.Value)}
+	j = devicetype.DecoderJob{
+		Time: devicetype.Time{At: last.Time()}, Path: p, Decoder: a.Decoder, Bytes: devicetype.Payload(last.Value), HeldSince: last.Received,
+	}
 	return j, found && malformed == nil && (len(j.Bytes) > 0 || a.DecodeEmpty)
 }

@@ -51,6 +51,8 @@ func (ev *DecodedInside) handle(e *Endpoint, now time.Time, fx *Effects) {
 	if !isOurs {
 		return
 	}
+	e.shard.beginEarlierData(ev.At.ArrivalOf(&j))
+	defer e.shard.endEarlierData()
 	if ev.Result == nil {
 		e.failJob(now, &ev.At, &j, ev.Failure, true, fx)
 		return
@@ -75,6 +77,7 @@ func (ev *DecodedInside) handle(e *Endpoint, now time.Time, fx *Effects) {
 	if ev.Keep && discarded == 0 { // otherwise the payload holds erased readings
 		kept := decoder.Kept{
 			Tenant: ev.At.Tenant, Device: j.Device, Payload: ev.Result.Payload, Receipt: receipt.Bytes, Bytes: j.Value,
+			HeldSince: j.HeldSince,
 		}
 		fx.Batch.Put(wire.ClassPayload, kept.Key(), kept.Append(nil))
 	}
@@ -141,6 +144,8 @@ func (ev *DecodedAgain) replace(e *Endpoint, now time.Time, fx *Effects) error {
 		return err
 	}
 	kept, malformed := decoder.ParseKept(ev.Key, record)
+	e.shard.beginEarlierData(cmp.Or(kept.HeldSince, kept.Arrival()))
+	defer e.shard.endEarlierData()
 	r, err := e.recorder(now, fx)
 	err = cmp.Or(malformed, err)
 	if err != nil {

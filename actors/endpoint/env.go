@@ -291,6 +291,9 @@ type Shard struct {
 	backlogs int      // that the endpoints are storing
 	storing  *backlog // the one whose part is being stored in this call, nil for none
 
+	// earlierArrival is when the data that this call is storing arrived, if it has waited. Otherwise it is zero.
+	earlierArrival time.Time
+
 	lostRests map[ids.Endpoint]ids.Token // observations whose long notification is not stored: storeRest
 }
 

@@ -74,6 +74,14 @@ func (from origin) askedByServer() origin {
 	return from
 }
 
+// usualWait is how long a datagram can take to reach its endpoint on a node that is not overloaded.
+const usualWait = 100 * time.Millisecond
+
+// hasWaited reports whether the values have waited for a gateway's list of end devices, or because of an overload.
+func (from *origin) hasWaited(now time.Time) bool {
+	return !from.heldSince.IsZero() || now.Sub(from.via.Arrival(now)) > usualWait
+}
+
 // hasDeviceTimes reports whether any of the values has a timestamp from the device or is itself a timestamp resource.
 func hasDeviceTimes(nodes []lwm2m.Node) bool {
 	return slices.ContainsFunc(nodes, isTimed)

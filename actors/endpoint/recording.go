@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"cmp"
 	"hash/fnv"
 	"slices"
 	"sync"
@@ -98,7 +99,7 @@ func (e *Endpoint) recordAt(now, at time.Time, out *devicetype.MappingResult, se
 		x := &out.Events[i]
 		event := history.Event{
 			Event: series.Event{Report: series.Report{
-				Type: x.Type, Text: x.Text, Created: at, Updated: at,
+				Type: x.Type, Text: x.Text, Created: cmp.Or(e.shard.earlierArrival, at), Updated: at,
 				Other: e.extraFields(x.Time, x.Path, x.Position, x.Members...),
 			}},
 			Time: x.At, Stamped: x.Stamped, Device: x.Device, Unproven: x.Unproven, Fresh: x.Fresh,

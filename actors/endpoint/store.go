@@ -32,6 +32,10 @@ func (e *Endpoint) store(now time.Time, nodes []lwm2m.Node, from origin, fx *Eff
 		e.noteContact(timing.Max(arrival, e.at.LastContact))
 	}
 	arrival = e.shard.Env.RecordTime(arrival)
+	if from.hasWaited(now) {
+		e.shard.beginEarlierData(arrival)
+		defer e.shard.endEarlierData()
+	}
 	timed := hasDeviceTimes(nodes)
 	nodes = e.applyTimes(arrival, nodes, timed, &from)
 	if len(nodes) > 0 && !e.listingSuffices(nodes, &from) && !e.loadValues(timed) {

@@ -44,6 +44,8 @@ func (e *Endpoint) decodeNotification(
 		e.store(now, values, from, fx)
 	case e.readValues():
 		whole := origin{via: from.via, storedAt: now, unreadable: []lwm2m.Path{devicetype.CommonPath(o.Paths)}}
+		e.shard.beginEarlierData(from.heldSince)
+		defer e.shard.endEarlierData()
 		e.report(cmp.Or(from.heldSince, now), nil, &whole, fx)
 	default:
 		fx.Fail(errValues)

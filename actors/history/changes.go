@@ -17,16 +17,16 @@ func (r *Recorder) LogAs(s *changelog.Subject) { r.log = s }
 // RemoveOne deletes the measurement with key k and reports whether it existed. The deletion is added to the change log,
 // so that subscribers learn of it.
 func (r *Recorder) RemoveOne(k series.Key, b *wire.Batch) (found bool, err error) {
-	deleted := changelog.Deletion{ID: k.ID()}
+	var deletedType string
 	_, err = r.Remove(k.Time, k.Time+1, func(p *series.Point, shape *series.Shape) bool {
 		if p.N == k.N {
 			found = true
-			deleted.Type = shape.Type
+			deletedType = shape.Type
 		}
 		return p.N == k.N
 	}, b)
 	if found && err == nil {
-		r.log.LogDeletion(b, changelog.Measurements, deleted)
+		r.log.LogMeasurementDeletion(b, k, deletedType)
 	}
 	return found, err
 }

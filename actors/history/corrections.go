@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/changelog"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 )
@@ -168,7 +167,7 @@ func (r *Recorder) storeLast(positions []position, b *wire.Batch) (err error) {
 	var all []Measurement
 	for _, at := range slices.Sorted(maps.Keys(moved)) {
 		all = append(all, moved[at])
-		r.log.LogDeletion(b, changelog.Measurements, changelog.Deletion{ID: at.key(&r.place).ID(), Type: moved[at].Shape.Type})
+		r.log.LogMeasurementDeletion(b, at.key(&r.place), moved[at].Shape.Type)
 	}
 	var refused error
 	err = r.MeasureAll(&Message{}, all, b, func(_ int, o Outcome) { refused = cmp.Or(refused, o.Refused) })

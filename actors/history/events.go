@@ -85,7 +85,7 @@ func (r *Recorder) matchEvent(m *Message, e *Event) (at position, repeated bool,
 	case !e.Stamped && e.Device.UnixMilli() <= m.newest:
 		err = r.searchEvents(m, ms)
 	case e.Stamped && m.Mixed && e.Cause != 0 && ms <= m.newest:
-		err = r.searchEvents(m, e.Created.UnixMilli())
+		err = r.searchEvents(m, max(e.Created.UnixMilli(), e.Updated.UnixMilli()))
 	}
 	if !e.Stamped {
 		ms = -1

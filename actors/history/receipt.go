@@ -8,7 +8,6 @@ import (
 	"maps"
 	"slices"
 
-	"dormouse/actors/changelog"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 )
@@ -148,18 +147,22 @@ func (r *Recorder) TakeBack(left Outdated, b *wire.Batch) error {
 }
 
 func (r *Recorder) takeBackMeasurements(from, to int64, left Outdated, b *wire.Batch) (err error) {
-	var deleted []changelog.Deletion
+	type deletion struct {
+		key             series.Key
+		measurementType string
+	}
+	var deleted []deletion
 	for goesOn := true; goesOn; goesOn = from != 0 && err == nil {
 		from, err = r.Remove(from, to, func(p *series.Point, shape *series.Shape) bool {
 			goes := left.removeOne(measurementEntry(p.Time, shape, p.Values))
 			if goes {
-				deleted = append(deleted, changelog.Deletion{ID: positionOf(p.Time, p.N).key(&r.place).ID(), Type: shape.Type})
+				deleted = append(deleted, deletion{positionOf(p.Time, p.N).key(&r.place), shape.Type})
 			}
 			return goes
 		}, b)
 	}
 	for _, one := range deleted {
-		r.log.LogDeletion(b, changelog.Measurements, one)
+		r.log.LogMeasurementDeletion(b, one.key, one.measurementType)
 	}
 	return err
 }

@@ -116,10 +116,15 @@ func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, cause *dev
 	case old != nil:
 		r.noteSeverity(old, a)
 		before := old.State()
+		text := a.Text
+		if r.log.IsOvertaken(old) { // the alarm's readers must not learn what the device reported before their time
+			text = old.Text
+			latest = devicetype.Reading{}
+		}
 		if cause != nil && a.Severity >= series.Critical && a.Severity < old.Severity {
 			old.Severity = a.Severity
 			old.Status = a.Status
-			old.Text = a.Text
+			old.Text = text
 		}
 		old.Count += max(1, a.Count)
 		if ms > 0 && ms < old.FirstOccurrence().UnixMilli() {
@@ -139,6 +144,7 @@ func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, cause *dev
 	if fresh.First, err = r.alarmID(ms); err != nil {
 		return nil, false, err
 	}
+	r.log.RememberArrival(&fresh)
 	r.log.LogAlarm(b, changelog.Created, &fresh)
 	if fresh.Status == series.Cleared {
 		r.pending.put(b, wire.ClassReport, fresh.First.Append(nil, r.place.Tenant), fresh.Append(nil))

@@ -34,6 +34,8 @@ type Kept struct {
 	Payload
 	Receipt []byte // identifies the measurements and events that the payload produced
 	Bytes   []byte
+	// HeldSince is when the payload arrived, if it had to wait before it got its ID. It must be zero below format level 9.
+	HeldSince time.Time
 }
 
 // Prefix returns the key prefix of all retained payloads of the same device and decoder. The keys with
@@ -43,12 +45,21 @@ func (k *Kept) Prefix() []byte { return append(KeptPrefix(k.Tenant, k.Device), k
 // Key returns the storage key of the retained payload.
 func (k *Kept) Key() []byte { return k.ID.Append(k.Prefix()) }
 
-const keptVersion = 1
+// The versions of a stored Kept.
+const (
+	keptVersion     = 1
+	keptVersionHeld = 2 // has HeldSince
+)
 
 // Append appends the stored encoding of the retained payload to dst. The tenant, the device, the
 // decoder and the ID are part of the key instead.
 func (k *Kept) Append(dst []byte) []byte {
-	dst = appendVarints(lwm2m.AppendPath(append(dst, keptVersion), k.Path), k.At.UnixMilli())
+	if k.HeldSince.IsZero() {
+		dst = append(dst, keptVersion)
+	} else {
+		dst = wire.AppendTime(append(dst, keptVersionHeld), k.HeldSince)
+	}
+	dst = appendVarints(lwm2m.AppendPath(dst, k.Path), k.At.UnixMilli())
 	return append(wire.AppendText(dst, string(k.Receipt)), k.Bytes...)
 }
 
@@ -58,8 +69,12 @@ func ParseKept(key, record []byte) (k Kept, err error) {
 	const idBytes = 8
 	tenant, rest, _ := bytes.Cut(key, []byte(keptKind))
 	f := wire.NewFields(bytes.Clone(record))
-	if len(rest) <= 2*idBytes || f.Byte() != keptVersion {
+	version := f.Byte()
+	if len(rest) <= 2*idBytes || version != keptVersion && version != keptVersionHeld {
 		return k, ErrRecord
+	}
+	if version == keptVersionHeld {
+		k.HeldSince = f.Time()
 	}
 	k.Tenant = string(tenant)
 	k.Device = ids.Object(binary.BigEndian.Uint64(rest))

@@ -158,7 +158,7 @@ func (m *mapper) node(n *lwm2m.Node) {
 	}
 	for i := range to.Actions {
 		if a := &to.Actions[i]; a.Decoder != "" && m.news.reaches(a.Decoder) {
-			m.Jobs = append(m.Jobs, DecoderJob{when, n.Path, a.Decoder, appendBytes(nil, n.Value), m.news.old})
+			m.Jobs = append(m.Jobs, DecoderJob{Time: when, Path: n.Path, Decoder: a.Decoder, Bytes: appendBytes(nil, n.Value), Old: m.news.old})
 		} else if a.Decoder == "" && a.Name != done {
 			m.action(n, when, a.Name)
 		}

@@ -172,6 +172,8 @@ type DecoderJob struct {
 	Decoder string
 	Bytes   []byte
 	Old     bool // the resource already has a newer value
+	// HeldSince is when the payload arrived, if an earlier message brought it. Otherwise it is zero.
+	HeldSince time.Time
 }
 
 // Value is the newest value that a message contains for one resource or resource instance.

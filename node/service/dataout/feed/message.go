@@ -3,6 +3,7 @@
 package feed
 
 import (
+	"bytes"
 	"encoding/json"
 	"slices"
 	"time"
@@ -31,8 +32,8 @@ type Message struct {
 	Endpoint string     // the endpoint name, which may contain any bytes; empty unless Device is an LwM2M device
 	Time     time.Time  // when the server made the change
 	Data     []byte     // a JSON object in the format of the API
-	// ItemTime is when the server created the event or the operation in Data, or when the alarm last occurred. It is zero for
-	// other data.
+	// ItemTime is the time at which a reader must have selected the device, or zero for the time of the change. For an update
+	// or a deletion, it is when the item was created, or when the alarm last occurred. See also changelog.Change.ItemTime.
 	ItemTime time.Time
 	// Attributes has all attributes that the device had when it was selected. It is nil unless a Selector has looked them up.
 	Attributes *attributes.Set
@@ -79,7 +80,22 @@ func (m *Message) withAttributes(attributes map[string]string) Message {
 	return with
 }
 
-// forFormerReader returns the change of an alarm, an event or an operation for a reader that no longer selects the device. It
+// withSourceName returns the message with another name of its device, if its data has one.
+func (m *Message) withSourceName(name string) *Message {
+	source := rawMember(m.Data, "source")
+	old := rawMember(source, "name")
+	if old == nil {
+		return m
+	}
+	quoted, _ := json.Marshal(name) // strings always encode
+	const field = `"name":`
+	renamed := bytes.Replace(source, append([]byte(field), old...), append([]byte(field), quoted...), 1)
+	with := *m
+	with.Data = bytes.Replace(m.Data, source, renamed, 1)
+	return &with
+}
+
+// forFormerReader returns the update or the deletion of an item for a reader that no longer selects the device. It
 // has the item's state, but nothing that the device may have reported since, and not the device's present name.
 func (m *Message) forFormerReader() *Message {
 	kept := []string{"id", "self", "type", "deviceId", "severity", "status", "time", "count", "firstOccurrenceTime", "creationTime", "lastUpdated"}

@@ -286,10 +286,10 @@ func (l *Log) FindOrigins(ctx context.Context, tenant string, messages []Message
 func (m *Message) hasOrigin() bool { return m.Endpoint != "" && !m.IsUndated }
 
 // originNumber returns the row number at which the facts of the message's device count. An event or an operation stays with those
-// who were told of its creation, and an alarm with those who were told of its last occurrence. That time is known only to the
-// millisecond.
+// who were told of its creation, and an alarm with those who were told of its last occurrence. Data that has waited belongs to
+// those who selected the device when it arrived. These times are known only to the millisecond.
 func (m *Message) originNumber() uint64 {
-	if m.Action == changelog.Created || m.ItemTime.IsZero() {
+	if m.ItemTime.IsZero() {
 		return m.Cursor.Number
 	}
 	return min(m.Cursor.Number, changelog.NumberAt(m.ItemTime.Add(time.Millisecond)))

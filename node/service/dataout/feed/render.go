@@ -55,6 +55,9 @@ func (r *Renderer) Render(m *Message, tenant string, c *changelog.Change) {
 	m.Earlier = nil
 	m.ItemTime = c.ItemTime
 	m.Type, m.Data, err = r.render(m, tenant, c)
+	if c.Action == changelog.Created { // an old item is new to its readers after a move or a recovery
+		m.ItemTime = c.ItemTime
+	}
 	if err == nil && !utf8.Valid(m.Data) {
 		m.Data = bytes.ToValidUTF8(m.Data, []byte("\uFFFD"))
 		m.Measurement = nil

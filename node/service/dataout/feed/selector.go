@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -58,7 +59,7 @@ func (c *Choice) Check(inForce format.Level) error {
 	return format.Require(inForce, format.Ninth, "select devices or add attributes in a subscription or a stream")
 }
 
-// Selector applies a Choice to messages, by what each device was when its change was logged. The zero Selector passes all
+// Selector applies a Choice to messages, by what each device was at the time of its Origin. The zero Selector passes all
 // messages unchanged. A Selector is safe for concurrent use.
 type Selector struct {
 	choice Choice
@@ -124,10 +125,17 @@ func (s *Selector) RequiredGroups() (required []ids.Object) {
 
 // Apply returns a change with the chosen attributes, and reports whether it is selected and passes the condition.
 func (s *Selector) Apply(m *Message, o *Origin, condition Filter) (Message, bool) {
-	if s.choice.Selection != "" && !s.selects(o) || !condition.Passes(m) {
+	if s.choice.Selection != "" && !s.selects(o) {
 		return Message{}, false
 	}
-	if s.choice.Selection != "" && o.atChange != nil && !s.selects(o.atChange) {
+	isEarlier := s.choice.Selection != "" && o.atChange != nil
+	if isEarlier && m.Action == changelog.Created { // the present name may be another customer's
+		m = m.withSourceName(cmp.Or(o.device.Name, m.Endpoint))
+	}
+	if !condition.Passes(m) {
+		return Message{}, false
+	}
+	if isEarlier && m.Action != changelog.Created && !s.selects(o.atChange) {
 		m = m.forFormerReader()
 	}
 	// A device that passes to another customer may join the new group while it still has the former customer's attributes.
