@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"sync"
 
 	"dormouse/codec/ids"
@@ -25,6 +26,26 @@ type changeRouter struct {
 
 	unrecorded int64
 	cause      error
+}
+
+func (c *changeRouter) RecordFirst(records []access.Record) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.request.Context()), c.site.Timeout)
+	defer cancel()
+	by := callerOf(c.request)
+	err := c.site.Access.RecordFirst(ctx, by, records)
+	if errors.Is(err, api.ErrFull) { // a full disk accepts only small commits
+		for one := range slices.Chunk(records, 1) {
+			err = c.site.Access.RecordFirst(ctx, by, one)
+			if err != nil {
+				break
+			}
+		}
+	}
+	if err == nil || errors.Is(err, api.ErrFull) {
+		return err
+	}
+	c.site.Logger.Error("a change of many devices was stopped, because its audit record could not be written", "who", by.Actor(), "error", err)
+	return api.Refuse(api.ErrBusy, "The audit log cannot be written.")
 }
 
 func (c *changeRouter) Record(record access.Record) {

@@ -179,6 +179,32 @@ func TestTheAuditEntriesOfAChangeAreStoredBeforeItsReport(t *testing.T) {
 	}
 }
 
+// A full disk rejects the large commits with the entries of single devices, just as a crash loses them.
+func TestDeletingManyDevicesOnAFullDiskRecordsTheRequest(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	n, disk := onDisk(t)
+	c := caller{t, n.api}
+	const devices = 600
+	var file strings.Builder
+	file.WriteString("endpoint id;securityMode\n")
+	for i := range devices {
+		fmt.Fprintf(&file, "meter-%03d;NO_SEC\n", i)
+	}
+	typed(t, n)(cli.Done, file.String(), "devices", "import", "-")
+	n.leave(t, disk, fullMark-1, http.StatusServiceUnavailable, "The disk is full")
+
+	reply := must[apptest.Reply](t)(n.api.Do("POST", devicechange.Remove.Path()+"?filter=*", "", platform.ConfirmHeader, api.DeleteDevices))
+	wantText(t, string(reply.Body), "Deleted 600 devices")
+	log := fmt.Sprintf("%s", c.list(platform.AuditPath, "&activity="+devicechange.Requested))
+	wantText(t, log, "admin", devicechange.Remove.Path())
+	for i := range devices {
+		if !strings.Contains(log, fmt.Sprintf("meter-%03d", i)) {
+			t.Fatalf("no entry names device %d: %.500s", i, log)
+		}
+	}
+}
+
 var jsonField = regexp.MustCompile(`"\w+\\?":`)
 
 func TestAChangeTouchesOnlyThePlanThatWasShown(t *testing.T) {

@@ -79,8 +79,12 @@ func (j *Job) changeAll(ctx context.Context, consent api.Consent, changed *atomi
 		}
 	}
 	var outages atomic.Int64
+	recordRequest := j.requestRecorders()
 	return j.forEachTarget(ctx, func(i int) error {
 		if err := j.checkInterruption(); err != nil {
+			return err
+		}
+		if err := recordRequest[i/partSize](); err != nil {
 			return err
 		}
 		t := j.targets[i]
@@ -136,7 +140,7 @@ func (j *Job) finish(report *Report, err error) (*Report, error) {
 	}
 	unrecorded, _ := j.request.Unrecorded()
 	if unrecorded > 0 {
-		report.Summary += fmt.Sprintf(" The audit log may lack %s, which the node's own log names.", human.Count(unrecorded, "change"))
+		report.Summary += fmt.Sprintf(" The audit log has the request, but may lack %s, which the node's own log names.", human.Count(unrecorded, "change"))
 	}
 	if err == nil && unrecorded > 0 {
 		return nil, api.Refuse(api.ErrUnknown, "%s", report.Summary)

@@ -7,4 +7,7 @@
 // [Change.Plan] reads the selected devices, and changes nothing. [Job.Apply] then does for each device of that plan what the
 // request for one device does. Nothing is stored about a job. A plan leaves out the devices that need no change, so
 // repeating an interrupted request completes it.
+//
+// A device and the audit log are in different shards, so the entry for a change can be lost in a crash. A job therefore
+// commits entries with the activity [Requested], which name the devices of a part, before it changes any of them.
 package devicechange

@@ -31,16 +31,40 @@ type meters struct {
 	stopping   chan struct{}
 	auditFault error // makes Record fail
 	unrecorded int64
+
+	requested    map[string]bool // the IDs that the entries of RecordFirst name
+	requestFault error           // makes RecordFirst fail
 }
 
 func newMeters(size int) *meters {
-	return &meters{size: size, suspended: map[ids.Object]bool{}, entries: map[string]int{}, fail: func(ids.Object) error { return nil }}
+	return &meters{
+		size: size, suspended: map[ids.Object]bool{}, entries: map[string]int{}, requested: map[string]bool{},
+		fail: func(ids.Object) error { return nil },
+	}
 }
 
 func (m *meters) ReadForChange(_ context.Context, id ids.Object) (devicechange.Device, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return devicechange.Device{ID: id, Endpoint: fmt.Sprint("meter-", uint64(id)), IsSuspended: m.suspended[id]}, nil
+}
+
+func (m *meters) RecordFirst(records []access.Record) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.requestFault != nil {
+		return m.requestFault
+	}
+	for _, r := range records {
+		var entry struct{ Devices []struct{ ID string } }
+		if err := json.Unmarshal(access.Shown(r.After), &entry); err != nil {
+			return err
+		}
+		for _, d := range entry.Devices {
+			m.requested[d.ID] = true
+		}
+	}
+	return nil
 }
 
 func (m *meters) Record(r access.Record) {
@@ -148,6 +172,37 @@ func TestAStopEndsAChangeWithAllItsAuditEntries(t *testing.T) {
 	_, err := m.plan(t, devicechange.Suspend).Apply(t.Context(), nil, ignore)
 	if err == nil || !strings.Contains(err.Error(), "The node is stopping") || len(m.entries) != len(m.suspended) {
 		t.Errorf("%d changes have %d audit entries, and the result is %v", len(m.suspended), len(m.entries), err)
+	}
+}
+
+func TestACrashBetweenAChangeAndItsEntryLeavesTheRequestInTheLog(t *testing.T) {
+	for _, changesBeforeCrash := range []int{0, 4999, 5000} {
+		m := newMeters(11_000)
+		m.fail = func(ids.Object) error {
+			if len(m.suspended) == changesBeforeCrash { // this change is committed, but nothing reaches the log any more
+				m.auditFault = api.ErrBusy
+				m.requestFault = api.ErrBusy
+			}
+			return nil
+		}
+		_, err := m.plan(t, devicechange.Suspend).Apply(t.Context(), nil, ignore)
+		if err == nil || len(m.entries) >= len(m.suspended) {
+			t.Fatalf("%d changes have %d audit entries, and the result is %v", len(m.suspended), len(m.entries), err)
+		}
+		for id := range m.suspended {
+			if !m.requested[id.String()] {
+				t.Fatalf("after a crash at change %d, no entry names the changed device %s", changesBeforeCrash, id)
+			}
+		}
+	}
+}
+
+func TestNoDeviceChangesUnlessTheRequestIsRecorded(t *testing.T) {
+	m := newMeters(100)
+	m.requestFault = api.ErrBusy
+	_, err := m.plan(t, devicechange.Suspend).Apply(t.Context(), nil, ignore)
+	if err == nil || len(m.suspended) > 0 {
+		t.Errorf("%d devices were changed, with the result %v", len(m.suspended), err)
 	}
 }
 

@@ -96,6 +96,8 @@ type Router interface {
 	// RoomIn returns an error unless the tenant exists.
 	RoomIn(tenant string) (Room, error)
 
+	// RecordFirst commits audit entries before their change, also on a full disk if each of them is small.
+	RecordFirst([]access.Record) error
 	// Record commits the audit entry for a change that has been made. Concurrent calls share a commit.
 	Record(access.Record)
 	// Unrecorded returns the number of entries that Record has failed to commit, and the last cause.

@@ -86,6 +86,7 @@ var auditPhrases = map[string]string{
 	"device.replacementUndone": "undid the replacement of", "device.erased": "erased the older data of",
 	"device.erasureFailed":     "got an error while erasing the older data of",
 	"devices.deletedByCascade": "deleted devices together with their group or gateway.",
+	"devices.changeRequested":  "requested a change of many devices.",
 	"devices.migrated":         "migrated device records.",
 	"devices.imported":         "added the devices listed in", "devices.removed": "deleted the devices listed in",
 	"devices.exported": "exported the keys of all devices.", "child.added": "added a member to",
