@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
+	"dormouse/node/view"
 )
 
 const (
@@ -161,7 +162,7 @@ func (b bulkOperations) create(s *site, w http.ResponseWriter, r *http.Request) 
 		warnings = append(warnings, "The deviceId in operationPrototype is ignored. All selected devices get the operation.")
 	}
 	plan := api.Plan{Effects: slices.Concat(inherited, doubts, calls), Notices: warnings}
-	s.bindToSelection(r, &plan, wanted.Selection, onlyReads(wanted.Prototype))
+	s.bindToSelection(r, &plan, wanted.Selection, view.OnlyReads(wanted.Prototype))
 	operation, _ := platform.ParsePrototype(wanted.Prototype) // the service rejects an invalid prototype
 	plan.Add(api.Plan{Summary: describeHazards(operation.Text)})
 	return plannedWithWarnings(plan, func(api.Consent) (answer, error) {
@@ -189,7 +190,7 @@ func (b bulkOperations) reviewNewPrototype(s *site, r *http.Request, id int64, p
 	if errors.Is(err, api.ErrNotFound) { // the service rejects the request
 		return nil, nil
 	}
-	if err != nil || !onlyReads(earlier.Prototype) || onlyReads(prototype) {
+	if err != nil || !view.OnlyReads(earlier.Prototype) || view.OnlyReads(prototype) {
 		return nil, err
 	}
 	effects, _, err := s.reviewOperation(r, earlier.Filter, prototype)

@@ -13,6 +13,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/campaigns/rollout"
@@ -45,7 +46,7 @@ const (
 	// maxCampaignReason is the maximum length, in characters, of the reason given for a campaign
 	// action.
 	maxCampaignReason = 200
-	// countExclusionTime limits how long an exclusion waits for the count of its devices.
+	// countExclusionTime limits how long an exclusion without a token waits for the count of its devices.
 	countExclusionTime = 5 * time.Second
 	// deviceSelectionPermissions is the set of permissions required for a campaign request that selects devices.
 	deviceSelectionPermissions = access.InventoryRead | access.OperationCreate
@@ -382,14 +383,14 @@ func (h campaignHandlers) start(w http.ResponseWriter, r *http.Request) (answer,
 		return answer{}, err
 	}
 	var doubts []platform.Effect
-	if !onlyReads(draft.Plan.Prototype) {
+	if !view.OnlyReads(draft.Plan.Prototype) {
 		doubts = review.Effects()
 	}
 	plan := api.Plan{Effects: append(doubts, deleted...), Notices: review.Warnings}
 	plan.Versions = map[string]string{"campaign": string(platform.Encode([]any{draft.Plan, draft.Exclusions}))}
 	if draft.State == rollout.Draft {
 		targets := platform.BulkSelection{Filter: draft.Plan.Targets.Filter, Group: ids.Object(draft.Plan.Targets.Group), IncludeUnknown: draft.Plan.IncludeUnknown}
-		h.site.bindToSelection(r, &plan, targets, onlyReads(draft.Plan.Prototype))
+		h.site.bindToSelection(r, &plan, targets, view.OnlyReads(draft.Plan.Prototype))
 		plan.Add(api.Plan{Summary: "The campaign sends " + view.DescribePlanChange(&draft.Plan) + ". " + describeHazards(draft.Plan.Commands())})
 	}
 	return plannedWithWarnings(plan, func(api.Consent) (answer, error) {
@@ -453,13 +454,10 @@ func (h campaignHandlers) exclude(w http.ResponseWriter, r *http.Request, id int
 	effects, warnings := h.site.reviewSpared(r, e.Filter, current.Plan.Prototype)
 	plan := api.Plan{Effects: effects, Notices: warnings}
 	if e.Filter != "" {
-		ctx, cancel := context.WithTimeout(r.Context(), countExclusionTime)
-		defer cancel()
-		count, err := h.of(r).CountExclusion(ctx, id, e.Filter)
-		if err != nil {
-			return answer{}, err
-		}
-		plan.Add(count.Plan(listSome(h.site.nameDevices(r, count.Examples), count.Excluded)))
+		err = h.addExcluded(r, &plan, id, e.Filter)
+	}
+	if err != nil {
+		return answer{}, err
 	}
 	return plannedWithWarnings(plan, func(consent api.Consent) (answer, error) {
 		c, err := h.of(r).Exclude(r.Context(), callerOf(r), id, e)
@@ -472,4 +470,25 @@ func (h campaignHandlers) exclude(w http.ResponseWriter, r *http.Request, id int
 		}
 		return h.audited(r, &c, access.Record{Activity: "campaign.narrowed", After: auditedAction{Name: c.Name, Filter: e.Filter, Devices: len(e.Devices)}}), nil
 	})
+}
+
+// addExcluded adds the devices that a filter takes out of a campaign to the plan of an exclusion.
+func (h campaignHandlers) addExcluded(r *http.Request, plan *api.Plan, id int64, filter string) error {
+	limit := countExclusionTime
+	if mayBindToken(r) {
+		limit = selectionTimeout / 2 // the rest is for the search below
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), limit)
+	defer cancel()
+	count, err := h.of(r).CountExclusion(ctx, id, filter)
+	if err != nil {
+		return err
+	}
+	plan.Add(count.Plan(listSome(h.site.nameDevices(r, count.Examples), count.Excluded)))
+	// The campaign is still selecting its devices, or a node cannot count them. All devices that match include those of the campaign.
+	if count.IsIncomplete && isPlanSeen(r, plan) {
+		plan.Selected = h.site.findSelected(r, search.Selection{Text: filter, Mode: search.Spare}.Search())
+		plan.Notices = append(plan.Notices, describeSelected("the filter", plan.Selected))
+	}
+	return nil
 }

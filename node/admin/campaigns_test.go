@@ -8,12 +8,16 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/search"
 	"dormouse/node/admin"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/api/access/accesstest"
 	"dormouse/node/core/system"
 	"dormouse/node/service/campaigns/rollout"
+	"dormouse/node/service/groups"
 )
 
 const (
@@ -39,6 +43,7 @@ type campaignStub struct {
 	devices []rollout.Device
 	asked   string // the last call, without Get
 	key     api.IdempotencyKey
+	count   rollout.ExclusionCount
 }
 
 func newCampaignStub() *campaignStub {
@@ -114,7 +119,7 @@ func (s *campaignStub) Next(_ context.Context, _ *access.Principal, id int64, wa
 }
 
 func (s *campaignStub) CountExclusion(context.Context, int64, string) (rollout.ExclusionCount, error) {
-	return rollout.ExclusionCount{}, nil
+	return s.count, nil
 }
 
 func (s *campaignStub) Exclude(_ context.Context, _ *access.Principal, id int64, e rollout.Exclusion) (rollout.Campaign, error) {
@@ -285,4 +290,32 @@ func TestAuditOfCampaignsNamesWhatWasAsked(t *testing.T) {
 			t.Errorf("%s %s: %s", c.method, c.below, entry)
 		}
 	}
+}
+
+// matchingDevices finds the same devices for every search.
+type matchingDevices struct {
+	fixedGroups
+	ids []ids.Object
+}
+
+func (m *matchingDevices) DigestDevices(context.Context, search.Search) (digest api.DeviceDigest, err error) {
+	digest.Add(m.ids...)
+	return digest, nil
+}
+
+// A node of release 0.7.0 cannot count the devices of an exclusion.
+func TestAnExclusionThatCannotBeCountedIsBoundToAllMatchingDevices(t *testing.T) {
+	s := newCampaignStub()
+	s.count.IsIncomplete = true
+	matching := &matchingDevices{ids: []ids.Object{1, 2}}
+	w := newWorld(t, func(o *admin.Options) {
+		o.Access = accesstest.Someone{Of: "acme", May: access.AllPermissions}
+		o.Routes = []admin.RouteSet{s.routes()}
+		o.Groups = func(string) groups.TableSource { return matching }
+	})
+	const path, body = firstCampaign + "/exclude", `{"filter":"hw:B"}`
+	shown := platform.ParsePlan([]byte(w.want(409, "POST", path, body).body))
+	matching.ids = []ids.Object{1, 3}
+	changed := platform.ParsePlan([]byte(w.want(409, "POST", path, body, platform.ConfirmHeader+": "+shown.Token).body))
+	w.want(200, "POST", path, body, platform.ConfirmHeader+": "+changed.Token)
 }

@@ -46,7 +46,8 @@ func (s *site) cancelOperations(_ http.ResponseWriter, r *http.Request, wanted a
 	spared, notes := s.findSpared(r, search.String(), wanted.IncludeUnknown)
 	warnings := append(review.Warnings, notes...)
 	plan := api.Plan{Effects: review.Effects(), Notices: warnings}
-	s.bindToSelection(r, &plan, platform.BulkSelection{Filter: search.String(), IncludeUnknown: wanted.IncludeUnknown}, false)
+	// Operations end all the time, so the plan is also bound to the selected devices for which none is waiting.
+	s.bindToSelection(r, &plan, platform.BulkSelection{Filter: wanted.Q, IncludeUnknown: wanted.IncludeUnknown}, false)
 	return plannedWithWarnings(plan, func(api.Consent) (answer, error) {
 		search.Current = true
 		c := &canceller{fleet: s.in(r), before: wanted.Before, deadline: time.Now().Add(cancelTime)}

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/service/definitions"
+	"dormouse/node/view"
 )
 
 // DefinitionRoutes returns the routes that list, show, create, change and remove the definitions of a kind. The store writes
@@ -159,13 +160,18 @@ func (h definitionHandlers[C, V]) plan(r *http.Request, draft *definitions.Draft
 		result := h.site.reviewSelection(r, draft.Filter)
 		_, spared := h.site.findSpared(r, draft.Filter, draft.IncludeUnknown)
 		warnings = slices.Concat(warnings, result.Warnings, spared)
-		if !onlyReads(draft.Operation) {
+		if !view.OnlyReads(draft.Operation) {
 			plan.Effects = result.Effects()
 		}
 		var deleted []platform.Effect
 		deleted, err = h.site.in(r).Packages().ReviewInstallation(draft.Operation)
 		plan.Effects = append(plan.Effects, deleted...)
-		plan.Add(h.site.planHazards(r, &draft.Review))
+		isSeen := isPlanSeen(r, &plan)
+		plan.Add(h.site.planHazards(r, &draft.Review, isSeen))
+		if isSeen && plan.Selected == nil && len(plan.Effects) > 0 {
+			plan.Selected = h.site.findRun(r, &draft.Review, true)
+			plan.Notices = append(plan.Notices, describeSelected("a run", plan.Selected))
+		}
 	case draft.Filter != "":
 		warnings = append(warnings, h.site.warnOfExclusions(r, draft.Filter)...)
 	}

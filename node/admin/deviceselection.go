@@ -252,7 +252,7 @@ func (s *site) devicesOf(r *http.Request, q *parameters, d deviceSelection, isAc
 	if !isAction {
 		parsed.Mode = search.Watch
 	} else if d.filter != "" && q.err == nil {
-		_, q.err = s.confirmSelection(r, d.text())
+		_, q.err = s.confirmSelection(r, d.text(), d.includesUnknown())
 	}
 	var source groups.TableSource
 	if q.err == nil {

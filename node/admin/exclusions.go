@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"slices"
 	"time"
 
 	"dormouse/actors/command"
@@ -14,6 +13,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/coverage"
+	"dormouse/node/view"
 )
 
 // warningsNote describes the field "warnings" in the OpenAPI document.
@@ -35,14 +35,15 @@ func (s *site) reviewAction(r *http.Request, filter, installs string) (coverage.
 }
 
 // confirmSelection is reviewAction for a route without a plan. It returns an error if the filter is doubtful and the request
-// does not confirm it. The error has a token, which accepts only this filter with about its present number of devices.
-func (s *site) confirmSelection(r *http.Request, filter string) (warnings []string, err error) {
+// does not confirm it. The error has a token, which accepts only this filter with its present devices.
+func (s *site) confirmSelection(r *http.Request, filter string, includeUnknown bool) (warnings []string, err error) {
 	result, err := s.reviewAction(r, filter, "")
 	if err != nil {
 		return nil, err
 	}
-	plan := api.Plan{Effects: result.Effects(), Selected: result.Selected()}
+	plan := api.Plan{Effects: result.Effects()}
 	if len(plan.Effects) > 0 {
+		s.bindToSelection(r, &plan, platform.BulkSelection{Filter: filter, IncludeUnknown: includeUnknown}, false)
 		identity := fmt.Sprintf("%q %s %q %q", callerOf(r).Tenant, r.Method, r.URL.Path, filter)
 		_, _, err = plan.Approve(api.PlanRequest{Identity: identity, Consent: consentOf(r)})
 	}
@@ -52,7 +53,7 @@ func (s *site) confirmSelection(r *http.Request, filter string) (warnings []stri
 // reviewOperation returns the doubts about the filter of a request that sends an operation to the selected devices. An
 // operation that only reads has warnings, but no effects.
 func (s *site) reviewOperation(r *http.Request, filter string, prototype json.RawMessage) (effects []platform.Effect, warnings []string, err error) {
-	if onlyReads(prototype) {
+	if view.OnlyReads(prototype) {
 		return nil, s.reviewSelection(r, filter).Warnings, nil
 	}
 	if !maySearch(r, filter) { // the filter is another user's
@@ -75,20 +76,6 @@ func installedVersion(prototype json.RawMessage) string {
 		}
 	}
 	return update.Version
-}
-
-// readingVerbs are the commands that leave a device as it is.
-var readingVerbs = []command.Verb{command.Read, command.ReadComposite, command.Discover}
-
-// onlyReads reports whether an operation prototype changes no device. A device's own agent may act on any fragment.
-func onlyReads(prototype json.RawMessage) bool {
-	op, err := platform.ParsePrototype(prototype)
-	if err != nil || len(op.Fragments.Without("description", platform.ExpiresAtFragment)) > 0 {
-		return false
-	}
-	lines, err := command.Parse(op.Text)
-	changesDevice := func(l command.Line) bool { return !slices.Contains(readingVerbs, l.Verb) }
-	return err == nil && len(lines) > 0 && !slices.ContainsFunc(lines, changesDevice)
 }
 
 // reviewSelection returns the doubtful parts of the filters of an action, and rejects nothing. The result has no details
@@ -146,7 +133,7 @@ func (s *site) reviewSpared(r *http.Request, filter string, prototype json.RawMe
 		return nil, nil
 	}
 	result := coverage.CheckSpared(r.Context(), s.in(r).Find, filter)
-	if onlyReads(prototype) {
+	if view.OnlyReads(prototype) {
 		return nil, result.Warnings
 	}
 	return result.Effects(), result.Warnings

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"strings"
@@ -19,13 +20,13 @@ func commandOf(d *definitions.Review) string {
 }
 
 // planHazards returns an empty plan unless a definition sends hazardous commands. Otherwise the summary names the hazards, and a
-// notice counts the devices. As for a bulk operation, a program needs no consent.
-func (s *site) planHazards(r *http.Request, d *definitions.Review) api.Plan {
+// notice counts the devices. As for a bulk operation, a program needs no consent. The argument mustWait is that of findRun.
+func (s *site) planHazards(r *http.Request, d *definitions.Review, mustWait bool) api.Plan {
 	hazards := describeHazards(commandOf(d))
 	if hazards == "" {
 		return api.Plan{}
 	}
-	selected := s.countRun(r, d)
+	selected := s.findRun(r, d, mustWait)
 	return api.Plan{Summary: hazards, Selected: selected, Notices: []string{describeSelected("a run", selected)}}
 }
 
@@ -33,9 +34,9 @@ func (s *site) planHazards(r *http.Request, d *definitions.Review) api.Plan {
 // whose plan may have changed.
 func (s *site) planResumption(r *http.Request, d *definitions.Review) api.Plan {
 	plan := api.Plan{Summary: fmt.Sprintf("After this, each run sends “%s” to all selected devices.", commandOf(d))}
-	hazards := s.planHazards(r, d)
+	hazards := s.planHazards(r, d, mayBindToken(r))
 	if hazards.Summary == "" && consentOf(r).HasToken() {
-		plan.Summary += " " + describeSelected("a run", s.countRun(r, d))
+		plan.Summary += " " + describeSelected("a run", s.findRun(r, d, false))
 	}
 	plan.Add(hazards)
 	return plan
@@ -46,8 +47,14 @@ func describeHazards(commands string) string {
 	return strings.Join(view.HazardWarnings(commands, view.UnknownHazard), " ")
 }
 
-// countRun is countSelected for the devices to which a definition would now send its commands.
-func (s *site) countRun(r *http.Request, d *definitions.Review) *int64 {
+// findRun is findSelected for the devices to which a definition would now send its commands. It soon gives up unless mustWait
+// is set, which a token requires.
+func (s *site) findRun(r *http.Request, d *definitions.Review, mustWait bool) *api.Selection {
+	if !mustWait {
+		ctx, cancel := context.WithTimeout(r.Context(), briefCheck)
+		defer cancel()
+		r = r.WithContext(ctx)
+	}
 	group, _ := ids.ParseObject(d.Group) // the definition has been validated, and 0 stands for no group
-	return s.countSelected(r, platform.BulkSelection{Group: group, Filter: d.Filter, IncludeUnknown: d.IncludeUnknown})
+	return s.findSelected(r, actionSearch(platform.BulkSelection{Group: group, Filter: d.Filter, IncludeUnknown: d.IncludeUnknown}))
 }

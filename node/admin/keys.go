@@ -120,7 +120,7 @@ func (h keyHandlers) rotate(w http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, err
 	}
 	plan, rotate, err := h.of(callerOf(r).Tenant).PlanRotation(r.Context(), request)
-	return h.planAnswer(r, request.RotationPage, plan, rotate, err)
+	return h.planAnswer(r, request.RotationPage, credentials.Rotating, plan, rotate, err)
 }
 
 func (h keyHandlers) retire(w http.ResponseWriter, r *http.Request) (answer, error) {
@@ -130,7 +130,7 @@ func (h keyHandlers) retire(w http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, err
 	}
 	plan, retire, err := h.of(callerOf(r).Tenant).PlanRetirement(r.Context(), request)
-	return h.planAnswer(r, request.RotationPage, plan, retire, err)
+	return h.planAnswer(r, request.RotationPage, credentials.Retiring, plan, retire, err)
 }
 
 func (h keyHandlers) permit(w http.ResponseWriter, r *http.Request) (answer, error) {
@@ -140,15 +140,20 @@ func (h keyHandlers) permit(w http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, err
 	}
 	plan, permit, err := h.of(callerOf(r).Tenant).PlanPermit(r.Context(), request)
-	return h.planAnswer(r, request.RotationPage, plan, permit, err)
+	return h.planAnswer(r, request.RotationPage, credentials.Permitting, plan, permit, err)
 }
 
-// planAnswer returns the plan for a page together with the doubts about its filter, unless err is set.
-func (h keyHandlers) planAnswer(r *http.Request, page credentials.RotationPage, plan api.Plan, apply credentials.ApplyToKeys, err error) (answer, error) {
+// planAnswer returns the plan for a page together with the doubts about its filter, unless err is set. The plan of a
+// first page is bound to the devices of all pages.
+func (h keyHandlers) planAnswer(r *http.Request, page credentials.RotationPage, change credentials.KeyChange, plan api.Plan,
+	apply credentials.ApplyToKeys, err error) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
 	plan.Effects = append(h.doubts(r, page), plan.Effects...)
+	if page.After == 0 && page.Filter != "" && isPlanSeen(r, &plan) {
+		plan.Selected = api.NewSelection(h.of(callerOf(r).Tenant).DigestTargets(r.Context(), page.RotationSelection, change))
+	}
 	return planned(plan, func(consent api.Consent) (answer, error) {
 		outcome, err := apply(consent)
 		return h.outcomeAnswer(r, page, outcome, err)

@@ -35,6 +35,10 @@ func (noKeys) PlanPermit(_ context.Context, r credentials.Permit) (api.Plan, cre
 	return planNothing(r.RotationPage)
 }
 
+func (noKeys) DigestTargets(context.Context, credentials.RotationSelection, credentials.KeyChange) (api.DeviceDigest, error) {
+	return api.DeviceDigest{}, nil
+}
+
 func init() {
 	routes := admin.KeyRoutes(func(string) credentials.RotationService { return noKeys{} })
 	features["KeyRoutes"] = feature{

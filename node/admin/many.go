@@ -13,6 +13,9 @@ import (
 // manyTimeout limits the total time of a request that changes any number of items.
 const manyTimeout = time.Hour
 
+// selectionTimeout is the further time that a request gets to determine the devices to which a token is bound.
+const selectionTimeout = 2 * time.Minute
+
 // withTimeout returns the context that limits the duration of a request to Options.Timeout. For a request that changes
 // many items, that limit applies to each batch of items instead. A streamed table has no such limit.
 // An audited change of one item continues if its client disconnects, because it could otherwise be committed after its
@@ -22,11 +25,16 @@ func (s *site) withTimeout(res resource, w http.ResponseWriter, r *http.Request)
 	if m != nil && m.streamsTable(r) {
 		return context.WithCancel(r.Context())
 	}
+	limit := s.Timeout
+	if m != nil && m.plans && mayBindToken(r) {
+		limit += selectionTimeout
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(limit + writeTimeout)) // where it can be set
+	}
 	if m != nil && m.audit != "" && !m.changesMany {
-		return context.WithTimeout(context.WithoutCancel(r.Context()), s.Timeout)
+		return context.WithTimeout(context.WithoutCancel(r.Context()), limit)
 	}
 	if m == nil || !m.changesMany {
-		return context.WithTimeout(r.Context(), s.Timeout)
+		return context.WithTimeout(r.Context(), limit)
 	}
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(manyTimeout + writeTimeout)) // where it can be set
 	ctx, cancelTotal := context.WithTimeout(r.Context(), manyTimeout)

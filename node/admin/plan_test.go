@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
 )
@@ -139,33 +140,55 @@ func TestARouteWithoutAPlanRejectsAPreview(t *testing.T) {
 	}
 }
 
-func TestATokenCoversASelectionUntilItHasGrownByATenth(t *testing.T) {
-	for _, c := range []struct {
-		shown, now *int64
+func selectionOf(devices ...ids.Object) *api.Selection {
+	var digest api.DeviceDigest
+	digest.Add(devices...)
+	return api.NewSelection(digest, nil)
+}
+
+func TestATokenCoversOnlyTheSelectedDevices(t *testing.T) {
+	for name, c := range map[string]struct {
+		shown, now *api.Selection
 		isApplied  bool
 	}{
-		{new(int64(5)), new(int64(5)), true},
-		{new(int64(5)), new(int64(1)), true},
-		{new(int64(5)), new(int64(6)), false},
-		{new(int64(0)), new(int64(1)), false},
-		{new(int64(1000)), new(int64(1100)), true},
-		{new(int64(1000)), new(int64(1101)), false},
-		{new(int64(1000)), nil, false},
-		{nil, new(int64(1000)), true},
+		"another order":    {selectionOf(1, 2, 3), selectionOf(3, 1, 2), true},
+		"fewer devices":    {selectionOf(1, 2, 3), selectionOf(1, 2), false},
+		"one more in ten":  {selectionOf(1, 2, 3, 4, 5, 6, 7, 8, 9, 10), selectionOf(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11), false},
+		"swapped devices":  {selectionOf(1, 4), selectionOf(2, 3), false},
+		"unknown at first": {&api.Selection{Err: api.ErrBusy}, selectionOf(), false},
 	} {
 		s := newLampShop(t)
 		s.plan.Selected = c.shown
 		token := s.token(t, "/smash")
 		s.plan.Selected = c.now
 		w := s.post("/smash", "{}", platform.ConfirmHeader, token)
-		if isApplied := len(s.applied) > 0; isApplied != c.isApplied {
-			t.Errorf("the token %s gets %d %s", token, w.Code, w.Body)
+		isApplied := len(s.applied) > 0
+		if isApplied != c.isApplied || !isApplied && !strings.Contains(w.Body.String(), "into a group") {
+			t.Fatalf("%s: the token gets %d %s", name, w.Code, w.Body)
 		}
 		if !c.isApplied {
 			s.post("/smash", "{}", platform.ConfirmHeader, token+","+platform.ParsePlan(w.Body.Bytes()).Token)
 		}
 		if len(s.applied) != 1 {
-			t.Errorf("after the token %s and any second question, the request has been applied %d times", token, len(s.applied))
+			t.Errorf("%s: after any second question, the request has been applied %d times", name, len(s.applied))
+		}
+	}
+}
+
+func TestNoTokenCoversDevicesThatCannotBeDetermined(t *testing.T) {
+	unknown := &api.Selection{Err: api.ErrBusy}
+	for _, shown := range []*api.Selection{unknown, selectionOf(1)} {
+		s := newLampShop(t)
+		s.plan.Selected = shown
+		token := s.token(t, "/smash")
+		s.plan.Selected = unknown
+		w := s.post("/smash", "{}", platform.ConfirmHeader, token)
+		if len(s.applied) > 0 || !strings.Contains(w.Body.String(), "could not be determined") {
+			t.Errorf("the token %s gets %d %s", token, w.Code, w.Body)
+		}
+		w = s.post("/smash", "{}", platform.ConfirmHeader, platform.ConfirmationOf(s.plan.Effects))
+		if len(s.applied) != 1 {
+			t.Errorf("the codes get %d %s", w.Code, w.Body)
 		}
 	}
 }

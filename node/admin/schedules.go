@@ -6,6 +6,7 @@ import (
 
 	"dormouse/node/api"
 	"dormouse/node/service/schedules"
+	"dormouse/node/view"
 )
 
 // scheduleHandlers holds the HTTP handlers of the routes for the runs of schedules.
@@ -68,11 +69,12 @@ func (h scheduleHandlers) runNow(_ http.ResponseWriter, r *http.Request) (answer
 		Summary:  fmt.Sprintf("This cancels the waiting commands of the previous run, and sends “%s” to all selected devices.", commandOf(&p.Review)),
 		Versions: map[string]string{"schedule/" + name: p.Version},
 	}
-	hazards := h.site.planHazards(r, &p.Review)
-	if hazards.Summary == "" && isPlanSeen(r, &plan) {
-		selected := h.site.countRun(r, &p.Review)
+	hazards := h.site.planHazards(r, &p.Review, mayBindToken(r))
+	if hazards.Summary == "" && mayBindToken(r) {
+		isBound := !view.OnlyReads(p.Review.Operation)
+		selected := h.site.findRun(r, &p.Review, isBound)
 		plan.Summary += " " + describeSelected("a run", selected)
-		if !onlyReads(p.Review.Operation) {
+		if isBound {
 			plan.Selected = selected
 		}
 	}

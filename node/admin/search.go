@@ -23,7 +23,7 @@ func (s *site) searchRoutes() []route {
 		{id: "findDevices", method: "GET", path: platform.DevicesPath, serve: need(access.InventoryRead, s.findDevices), scope: filtered, selects: byQ,
 			summary: "Find and sort devices with a search filter; by default, late devices come " +
 				"first, followed by the others in order of their next check-in", query: "q pageSize cursor withGroups",
-			parameters: []parameter{valuesParameter, withAttributesParameter, strictParameter, forActionParameter, includeUnknownParameter, looseParameter},
+			parameters: []parameter{valuesParameter, withAttributesParameter, strictParameter, forActionParameter, withDigestParameter, includeUnknownParameter, looseParameter},
 			answer:     foundDevicesSchema},
 		{id: "countDevices", method: "GET", path: platform.DevicesPath + "/count", serve: need(access.InventoryRead, s.countDevices), scope: filtered, selects: byQ,
 			summary: "Count devices by state, type, firmware, hardware, cell and group", query: "q", answer: deviceCountSchema},
@@ -42,6 +42,9 @@ var (
 	forActionParameter = parameter{name: "forAction", schema: tree{"type": "boolean"},
 		description: "Works like strict, but rejects a doubtful filter with 409 unless the request confirms it. Use it if " +
 			"you are going to change the devices that are found, or to export their keys."}
+	withDigestParameter = parameter{name: "withDigest", schema: tree{"type": "boolean"},
+		description: "Adds the field digest, which changes whenever the set of all matching devices does. The request fails " +
+			"if that set cannot be determined. It cannot be combined with loose."}
 	includeUnknownParameter = parameter{name: "includeUnknown", schema: tree{"type": "boolean"},
 		description: includeUnknownNote + " To preview an action in a search without forAction, set it to false."}
 	looseParameter = parameter{name: "loose", schema: tree{"type": "boolean"},
@@ -108,6 +111,10 @@ func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, erro
 	if parsed.Loose && isStrict {
 		q.fault("the query parameters \"loose\" and \"strict\" cannot be combined")
 	}
+	withDigest := q.bool("withDigest")
+	if parsed.Loose && withDigest {
+		q.fault("the query parameters \"loose\" and \"withDigest\" cannot be combined")
+	}
 	size := q.integer("pageSize", defaultDevicePageSize, 1, math.MaxInt64)
 	page := api.Page{Size: int(min(size, platform.MaxPageSize)), Cursor: q.text("cursor")}
 	if len(page.Cursor) > api.MaxSearchCursor {
@@ -119,11 +126,20 @@ func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, erro
 	if readsValues := len(parsed.WithValues) > 0 || parsed.Order.Ascending() == search.ByValue; readsValues && !callerOf(r).Permissions.Has(access.DataRead) {
 		return answer{}, api.Refuse(api.ErrForbidden, "Showing or sorting by the resource values of devices requires the permission %s.", access.DataRead)
 	}
+	var digest string
+	if withDigest {
+		selected := s.findSelected(r, parsed)
+		if selected.Err != nil {
+			return answer{}, selected.Err
+		}
+		digest = selected.Devices.String()
+	}
 	found, err := s.in(r).Find(r.Context(), parsed, page)
+	found.Digest = digest
 	switch {
 	case err != nil || page.Cursor != "":
 	case isForAction:
-		found.Warnings, err = s.confirmSelection(r, q.text("q"))
+		found.Warnings, err = s.confirmSelection(r, q.text("q"), q.bool("includeUnknown"))
 	case isStrict && found.None():
 		found.Warnings = s.reviewSelection(r, q.text("q")).Warnings
 	}

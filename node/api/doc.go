@@ -29,7 +29,7 @@
 //     that header before its handler runs.
 //   - If an effect lacks consent, it responds with status 409, the whole plan and a token. The token is a digest of the
 //     tenant, the request with its body or file, the targets, the versions, and the codes and devices of the effects.
-//     It also carries the size of a selection that is evaluated later, such as that of a bulk operation.
+//     It also covers the IDs of the devices of a [Selection], such as that of a bulk operation.
 //     Nothing is stored. A request with an outdated token gets a new 409, even if its plan has no effects.
 //   - Otherwise it calls the function, which must touch only the plan's targets. There is no transaction across shards,
 //     so its steps must be safe to repeat.

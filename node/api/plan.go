@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"dormouse/codec/ids"
@@ -20,11 +19,11 @@ type Plan struct {
 	Summary string
 	// Targets has everything that the request deletes, changes or acts on, in any order.
 	Targets []platform.Target
-	// MoreTargets is the number of further targets, which are too many to list. A digest of them must be among the Versions.
+	// MoreTargets is the number of further targets, which are too many to list. The Versions or Selected must cover them.
 	MoreTargets int
-	// Selected, if it is set, is the number of devices of a selection that is evaluated only when the request is carried out.
-	// Its devices may come and go all the time, so a token stays valid until the selection [HasOutgrown] the number that was shown.
-	Selected *int64
+	// Selected, if it is set, has the devices of a selection that the request evaluates again when it is carried out. A token
+	// is valid only for exactly these devices.
+	Selected *Selection
 	// Versions has a text for each stored definition that the request runs or changes. The text changes whenever the
 	// definition does. The keys are any names, such as "schedule/nightly".
 	Versions map[string]string
@@ -37,9 +36,6 @@ type Plan struct {
 	// Notices are shown with the plan. If the sender has not seen the plan, they are the response's Warning headers.
 	Notices []string
 }
-
-// HasOutgrown reports whether a selection has grown by more than a tenth since a user has seen the number of its devices.
-func HasOutgrown(shown, now int64) bool { return now-shown > shown/10 }
 
 // DeviceKind is the kind of a target that is a device.
 const DeviceKind = "device"
@@ -90,24 +86,13 @@ func (r PlanRequest) tokenPrefix() string {
 	return tokenMark + hex.EncodeToString(sum[:8]) + "-"
 }
 
-// token returns the request's own token if that is still valid, and otherwise a new one. The number of selected devices
-// follows the digest. A token without it was given although the devices could not be counted, so it covers any number.
-func (p *Plan) token(r PlanRequest) string {
-	digest := p.digest(r)
-	if p.Selected == nil || r.Consent.Covers(digest) {
-		return digest
-	}
-	for _, value := range r.Consent {
-		number, hasDigest := strings.CutPrefix(value, digest+"-")
-		shown, err := strconv.ParseInt(number, 10, 64)
-		if hasDigest && err == nil && shown >= 0 && !HasOutgrown(shown, *p.Selected) {
-			return value
-		}
-	}
-	return fmt.Sprint(digest, "-", *p.Selected)
+// hasTokenEndingIn reports whether the sender has accepted a plan of this request whose token has the suffix, which may be empty.
+func (r PlanRequest) hasTokenEndingIn(suffix string) bool {
+	prefix := r.tokenPrefix()
+	return slices.ContainsFunc(r.Consent, func(value string) bool { return strings.HasPrefix(value, prefix) && strings.HasSuffix(value, suffix) })
 }
 
-func (p *Plan) digest(r PlanRequest) string {
+func (p *Plan) token(r PlanRequest) string {
 	lines := []string{fmt.Sprintf("request %q %q", r.Identity, r.File)}
 	for _, t := range p.Targets {
 		lines = append(lines, fmt.Sprintf("target %q %q", t.Kind, t.ID))
@@ -126,7 +111,7 @@ func (p *Plan) digest(r PlanRequest) string {
 	for _, line := range slices.Compact(lines) {
 		fmt.Fprintln(digest, line)
 	}
-	return r.tokenPrefix() + hex.EncodeToString(digest.Sum(nil)[:12])
+	return r.tokenPrefix() + hex.EncodeToString(digest.Sum(nil)[:12]) + p.Selected.tokenSuffix()
 }
 
 // These limit the lists in a response. The token covers the whole lists.
@@ -142,7 +127,7 @@ func (p *Plan) Show(r PlanRequest) *platform.Plan {
 		Targets: p.Targets[:min(len(p.Targets), maxShownTargets)], TargetCount: len(p.Targets) + p.MoreTargets,
 	}
 	if p.Selected != nil {
-		shown.TargetCount = max(shown.TargetCount, int(*p.Selected))
+		shown.TargetCount = max(shown.TargetCount, int(p.Selected.Shown))
 	}
 	for _, e := range p.Effects {
 		if len(e.Devices) > 0 {
@@ -153,8 +138,10 @@ func (p *Plan) Show(r PlanRequest) *platform.Plan {
 		}
 		shown.Effects = append(shown.Effects, e)
 	}
-	hasToken := slices.ContainsFunc(r.Consent, func(value string) bool { return strings.HasPrefix(value, r.tokenPrefix()) })
-	shown.IsChanged = hasToken && !r.Consent.Covers(shown.Token)
+	shown.IsChanged = r.hasTokenEndingIn("") && !r.Consent.Covers(shown.Token)
+	if shown.IsChanged && !r.hasTokenEndingIn(p.Selected.tokenSuffix()) {
+		shown.Notices = append(slices.Clone(shown.Notices), ChangedSelection)
+	}
 	return shown
 }
 
@@ -163,6 +150,9 @@ func (p *Plan) Show(r PlanRequest) *platform.Plan {
 func (p *Plan) Approve(r PlanRequest) (consent Consent, wasShown bool, err error) {
 	if len(p.Effects) == 0 && len(r.Consent) == 0 {
 		return nil, false, nil
+	}
+	if p.Selected != nil && p.Selected.Err != nil && r.hasTokenEndingIn("") {
+		return nil, false, p.Selected.refusal()
 	}
 	shown := p.Show(r)
 	wasShown = r.Consent.Covers(shown.Token)

@@ -37,6 +37,9 @@ type Found struct {
 	// satisfy all terms which do not depend on these Reads. Such devices may be missing from the result.
 	Unread int64 `json:"unread,omitempty"`
 
+	// Digest identifies the set of all matching devices. It is only present if the request asks for it.
+	Digest string `json:"digest,omitempty"`
+
 	// Spared is the number of devices that the search of an action leaves out, because an exclusion may cover them.
 	// SparedEndpoints names the first of them. Only the first page has these fields.
 	Spared          int64    `json:"spared,omitempty"`

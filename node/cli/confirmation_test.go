@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -10,6 +11,7 @@ import (
 	"testing"
 
 	"dormouse/codec/platform"
+	"dormouse/node/service/credentials"
 	"dormouse/node/service/recovery"
 )
 
@@ -85,5 +87,19 @@ func TestARecoveryAsksAgainIfItHasGrown(t *testing.T) {
 		if err != nil || questions != want || !slices.Contains(c.api.confirmed, recovery.ConfirmRecovery) {
 			t.Errorf("from 5 to %d devices: %d questions, the codes %q and %v", later, questions, c.api.confirmed, err)
 		}
+	}
+}
+
+func TestConsentToALockoutIsBoundToItsPlan(t *testing.T) {
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		json.NewEncoder(w).Encode(platform.Plan{Token: "plan-3"})
+	}))
+	defer node.Close()
+	k := &keysCommand{invocation: new(invocation)}
+	k.api = &nodeAPI{base: node.URL, token: "token", askUser: func(*platform.Plan) bool { return true }}
+	c := credentials.RotationClient{API: k.api.client(), Selections: []credentials.RotationSelection{{Filter: "*"}}}
+	err := k.askAboutLockout(c, 3)
+	if err != nil || !slices.Equal(k.api.confirmed, []string{"plan-3"}) {
+		t.Errorf("the confirmations are %q, with %v", k.api.confirmed, err)
 	}
 }

@@ -50,9 +50,7 @@ func (inv *invocation) announce(text, pending, method, path string, body any) er
 	if hazards != nil && inv.api.askUser != nil {
 		var err error
 		plan, err = inv.api.client().Preview(context.Background(), method, path, body)
-		status := client.StatusCode(err)
-		lacksPreviews := status == http.StatusBadRequest || status == http.StatusNotAcceptable
-		if err != nil && !lacksPreviews {
+		if err != nil && !lacksPreviews(err) {
 			return inv.api.explain(err)
 		}
 	}
@@ -70,6 +68,12 @@ func (inv *invocation) announce(text, pending, method, path string, body any) er
 	}
 	inv.api.confirmed = append(inv.api.confirmed, plan.Token)
 	return nil
+}
+
+// lacksPreviews reports whether a preview has failed because the node's release has none.
+func lacksPreviews(err error) bool {
+	status := client.StatusCode(err)
+	return status == http.StatusBadRequest || status == http.StatusNotAcceptable
 }
 
 // printWarnings prints those warnings that the command has not printed yet.

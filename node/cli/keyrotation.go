@@ -245,9 +245,7 @@ func (k *keysCommand) retire() error {
 	}
 	allowsLockout := k.yes || slices.Contains(k.api.confirmed, credentials.LockOutCode)
 	if status.Harms() > 0 && !allowsLockout {
-		lockout := &platform.Plan{Effects: []platform.Effect{{Code: credentials.LockOutCode, Message: fmt.Sprintf("An older key is still needed by %s. "+
-			"The filter key:oldBootstrap selects only the devices that have finished.", human.Count(status.Harms(), "device"))}}}
-		if err := k.api.askToAccept(lockout); err != nil {
+		if err := k.askAboutLockout(c, status.Harms()); err != nil {
 			return fmt.Errorf("no key was ended. %w", err)
 		}
 		allowsLockout = true
@@ -262,6 +260,29 @@ func (k *keysCommand) retire() error {
 	}
 	_ = k.say("The older keys of %s have been ended.", human.Count(outcome.Changed, "device"))
 	return k.reportRejected(outcome)
+}
+
+// askAboutLockout returns an error unless the user at the terminal accepts that devices are locked out. It binds the retirement
+// to the devices that are selected when it asks.
+func (k *keysCommand) askAboutLockout(c credentials.RotationClient, harmed int64) error {
+	plan := new(platform.Plan)
+	if k.api.askUser != nil {
+		previewed, err := c.PreviewRetirement(context.Background(), true)
+		if err != nil && !lacksPreviews(err) {
+			return k.api.explain(err)
+		}
+		plan = cmp.Or(previewed, plan)
+	}
+	plan.Effects = append(slices.DeleteFunc(plan.Effects, k.api.isConfirmed), platform.Effect{
+		Code: credentials.LockOutCode,
+		Message: fmt.Sprintf("An older key is still needed by %s. The filter key:oldBootstrap selects only the devices that have finished.",
+			human.Count(harmed, "device")),
+	})
+	if err := k.api.askToAccept(plan); err != nil {
+		return err
+	}
+	k.api.confirmed = append(k.api.confirmed, plan.Token)
+	return nil
 }
 
 func (k *keysCommand) allowBootstrap() error {

@@ -2,6 +2,7 @@ package campaigns
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"dormouse/codec/ids"
@@ -59,9 +60,11 @@ func (c Campaigns) CountExclusion(ctx context.Context, id int64, filter string) 
 func (s *driver) countExclusion(ctx context.Context, at owner.Here, a *countExclusionArgs) (n exclusionChunk, err error) {
 	err = s.withUpdatedTargets(ctx, at, a.Job, func(ctx context.Context, p campaignShard) error {
 		var devices []ids.Object
+		remaining := map[ids.Object]bool{}
 		err := p.eachParticipant(a.After, func(t rollout.Target) bool {
+			devices = append(devices, t.Device)
 			if t.IsOpen() && !t.Excluded {
-				devices = append(devices, t.Device)
+				remaining[t.Device] = true
 			}
 			if len(devices) == Chunk {
 				n.Last = t.Device
@@ -72,7 +75,9 @@ func (s *driver) countExclusion(ctx context.Context, at owner.Here, a *countExcl
 			return err
 		}
 		matching, err := p.findExcluded(ctx, devices, &a.Bindings, a.Filter)
-		n.Add(rollout.ExclusionCount{Excluded: int64(len(matching)), Remaining: int64(len(devices)), Examples: matching})
+		n.Matching.Add(matching...)
+		excluded := slices.DeleteFunc(matching, func(id ids.Object) bool { return !remaining[id] })
+		n.Add(rollout.ExclusionCount{Excluded: int64(len(excluded)), Remaining: int64(len(remaining)), Examples: excluded})
 		return err
 	})
 	return n, err

@@ -74,14 +74,6 @@ func (r FilterResult) Redacted() (redacted FilterResult) {
 	return redacted
 }
 
-// Selected returns the number of devices that [FilterResult.SelectingOnce] has counted, or nil.
-func (r FilterResult) Selected() *int64 {
-	if r.devices == 0 {
-		return nil
-	}
-	return &r.devices
-}
-
 // Effects returns what an action with the filters must confirm.
 func (r FilterResult) Effects() (list []platform.Effect) {
 	warnings := map[string][]string{}

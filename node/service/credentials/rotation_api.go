@@ -108,7 +108,19 @@ type RotationService interface {
 	PlanRotation(context.Context, Rotation) (api.Plan, ApplyToKeys, error)
 	PlanRetirement(context.Context, Retirement) (api.Plan, ApplyToKeys, error)
 	PlanPermit(context.Context, Permit) (api.Plan, ApplyToKeys, error)
+	// DigestTargets identifies the devices of all pages of a change.
+	DigestTargets(context.Context, RotationSelection, KeyChange) (api.DeviceDigest, error)
 }
+
+// KeyChange is a kind of change. Each kind applies to other devices of a selection.
+type KeyChange int
+
+// The values of KeyChange.
+const (
+	Rotating KeyChange = iota
+	Retiring
+	Permitting
+)
 
 // ApplyToKeys carries out the plan for one page of devices.
 type ApplyToKeys func(api.Consent) (RotationOutcome, error)

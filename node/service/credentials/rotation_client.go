@@ -60,13 +60,22 @@ func (c RotationClient) Rotate(ctx context.Context, r Rotation) (RotationOutcome
 	return c.changeAll(ctx, RotatePath, c.isStable(), func(p RotationPage) any { return Rotation{p, r.BootstrapKey, r.WithoutBackup} })
 }
 
-// PreviewRotation returns the harmful effects of [RotationClient.Rotate], with the confirmation for all its requests.
+// PreviewRotation returns the harmful effects of [RotationClient.Rotate] and the number of its devices, with the confirmation
+// for all its requests.
 func (c RotationClient) PreviewRotation(ctx context.Context, r Rotation) (*platform.Plan, error) {
+	return c.previewAll(ctx, RotatePath, func(p RotationPage) any { return Rotation{p, r.BootstrapKey, r.WithoutBackup} })
+}
+
+// PreviewRetirement is PreviewRotation for [RotationClient.Retire].
+func (c RotationClient) PreviewRetirement(ctx context.Context, allowLockout bool) (*platform.Plan, error) {
+	return c.previewAll(ctx, RetirePath, func(p RotationPage) any { return Retirement{p, allowLockout} })
+}
+
+func (c RotationClient) previewAll(ctx context.Context, path string, request func(RotationPage) any) (*platform.Plan, error) {
 	all := new(platform.Plan)
 	var tokens []string
 	for _, s := range c.Selections {
-		r.RotationPage = RotationPage{RotationSelection: s}
-		plan, err := c.API.Preview(ctx, http.MethodPost, RotatePath, r)
+		plan, err := c.API.Preview(ctx, http.MethodPost, path, request(RotationPage{RotationSelection: s}))
 		if err != nil {
 			return nil, err
 		}
@@ -75,7 +84,8 @@ func (c RotationClient) PreviewRotation(ctx context.Context, r Rotation) (*platf
 				all.Effects = append(all.Effects, e)
 			}
 		}
-		if len(plan.Effects) > 0 {
+		all.TargetCount += plan.TargetCount
+		if len(plan.Effects) > 0 || s.Filter != "" {
 			tokens = append(tokens, plan.Token)
 		}
 	}

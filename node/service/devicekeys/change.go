@@ -48,14 +48,11 @@ var changeKeys = owner.New("changeKeys", owner.Again, (*Service).changeKeys)
 
 // PlanRotation implements credentials.RotationService.
 func (s *Service) PlanRotation(ctx context.Context, r credentials.Rotation) (api.Plan, credentials.ApplyToKeys, error) {
-	found, plan, err := s.planPage(ctx, r.RotationPage, Query{})
+	found, plan, err := s.planPage(ctx, r.RotationPage, credentials.Rotating)
 	if err != nil {
 		return api.Plan{}, nil, err
 	}
-	selected := int64(len(found.Devices))
-	if plan.Selected != nil {
-		selected = *plan.Selected
-	}
+	selected := int64(len(plan.Targets) + plan.MoreTargets)
 	plan.Effects, err = s.rotationEffects(ctx, r, found.Devices, selected)
 	rotate := func(consent api.Consent) (credentials.RotationOutcome, error) {
 		return s.changePageOfKeys(ctx, r.RotationPage, found, keyChangeArgs{
@@ -67,9 +64,36 @@ func (s *Service) PlanRotation(ctx context.Context, r credentials.Rotation) (api
 	return plan, rotate, err
 }
 
+// targetQueries select the devices to which each kind of change applies.
+var targetQueries = map[credentials.KeyChange]Query{
+	credentials.Rotating:   {},
+	credentials.Retiring:   {Terms: "key:old"},
+	credentials.Permitting: {IsForPlain: true},
+}
+
+// digestPageSize keeps a page with the longest endpoint names within one message between nodes.
+const digestPageSize = 10_000
+
+// DigestTargets implements credentials.RotationService.
+func (s *Service) DigestTargets(ctx context.Context, selection credentials.RotationSelection, change credentials.KeyChange) (digest api.DeviceDigest, err error) {
+	q := targetQueries[change]
+	q.Limit = digestPageSize
+	for {
+		found, err := s.findKeys(ctx, selection, q)
+		for _, d := range found.Devices {
+			digest.Add(d.ID)
+			q.After = d.ID
+		}
+		if err != nil || len(found.Devices) < q.Limit {
+			return digest, err
+		}
+	}
+}
+
 // planPage finds the devices of a page, which are the targets of its plan. Only the first page asks for consent, so its plan
 // also counts the devices of the later pages.
-func (s *Service) planPage(ctx context.Context, page credentials.RotationPage, q Query) (found Result, plan api.Plan, err error) {
+func (s *Service) planPage(ctx context.Context, page credentials.RotationPage, change credentials.KeyChange) (found Result, plan api.Plan, err error) {
+	q := targetQueries[change]
 	q.After = page.After
 	q.Limit = credentials.RotationPageSize
 	found, err = s.findKeys(ctx, page.RotationSelection, q)
@@ -84,10 +108,11 @@ func (s *Service) planPage(ctx context.Context, page credentials.RotationPage, q
 	}
 	q.Limit = 0
 	all, err := s.findKeys(ctx, page.RotationSelection, q)
-	plan.Selected = &all.Status.Devices
+	total := all.Status.Devices
 	if q.IsForPlain {
-		plan.Selected = &all.Status.PlainBootstrap
+		total = all.Status.PlainBootstrap
 	}
+	plan.MoreTargets = max(int(total)-len(plan.Targets), 0)
 	return found, plan, err
 }
 
@@ -135,7 +160,7 @@ func (s *Service) hasAnyBootstrapKey(devices []Holder) (bool, error) {
 
 // PlanRetirement implements credentials.RotationService.
 func (s *Service) PlanRetirement(ctx context.Context, r credentials.Retirement) (api.Plan, credentials.ApplyToKeys, error) {
-	found, plan, err := s.planPage(ctx, r.RotationPage, Query{Terms: "key:old"})
+	found, plan, err := s.planPage(ctx, r.RotationPage, credentials.Retiring)
 	retire := func(consent api.Consent) (credentials.RotationOutcome, error) {
 		allowsLockout := r.AllowLockout || consent.Covers(credentials.LockOutCode)
 		return s.changePageOfKeys(ctx, r.RotationPage, found, keyChangeArgs{Retires: true, AllowLockout: allowsLockout}, consent)

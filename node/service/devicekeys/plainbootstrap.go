@@ -19,7 +19,7 @@ func (s *Service) PlanPermit(ctx context.Context, r credentials.Permit) (plan ap
 	if !slices.Contains([]keyring.PlainPermission{keyring.PlainOnce, keyring.PlainAlways, keyring.PlainUnused, keyring.PlainNone}, r.Allow) {
 		return plan, nil, api.Refuse(api.ErrUnprocessable, "allow: must be once, always, unused or none.")
 	}
-	found, plan, err := s.planPage(ctx, r.RotationPage, Query{IsForPlain: true})
+	found, plan, err := s.planPage(ctx, r.RotationPage, credentials.Permitting)
 	if err != nil {
 		return plan, nil, err
 	}

@@ -30,33 +30,51 @@ func (f *Fleet) SelectDevices(ctx context.Context, s search.Search) (*api.Device
 
 // SelectAllDevices is like SelectDevices for any number of devices.
 func (f *Fleet) SelectAllDevices(ctx context.Context, s search.Search) (*api.DeviceSet, error) {
-	selected, err := f.selectInParts(ctx, s, listing.ShardRange(0, ids.Shard(f.env.Shards)), api.MaxSelected)
+	var selected []ids.Object
+	err := f.selectInParts(ctx, s, f.allShards(), f.partLimit(), func(part ...ids.Object) { selected = append(selected, part...) })
 	return api.NewDeviceSet(selected), err
 }
 
-// selectInParts halves the list of shards until no search finds more than limit devices. It reads a single shard with more
-// devices in pages.
-func (f *Fleet) selectInParts(ctx context.Context, s search.Search, shards []ids.Shard, limit int64) ([]ids.Object, error) {
+// DigestDevices implements groups.TableSource. It holds the IDs of only one part of the shards at a time.
+func (f *Fleet) DigestDevices(ctx context.Context, s search.Search) (digest api.DeviceDigest, err error) {
+	err = f.selectInParts(ctx, s, f.allShards(), f.partLimit(), digest.Add)
+	return digest, err
+}
+
+func (f *Fleet) allShards() []ids.Shard { return listing.ShardRange(0, ids.Shard(f.env.Shards)) }
+
+// partLimit returns the number of devices that one part of a large selection may have. Each page scans all devices of its
+// shards, so a part that is read in pages must be small.
+func (f *Fleet) partLimit() int64 {
+	if f.requestForIDs().WithIDs {
+		return api.MaxSelected
+	}
+	return 10 * platform.MaxPageSize
+}
+
+// selectInParts halves the list of shards until no search finds more than limit devices, and passes the devices of each search
+// to take. It reads a single shard with more devices in pages.
+func (f *Fleet) selectInParts(ctx context.Context, s search.Search, shards []ids.Shard, limit int64, take func(...ids.Object)) error {
 	request := f.requestForIDs()
 	request.Shards = shards
 	selected, total, err := f.selectIDs(ctx, s, request, limit)
 	if err != nil || total <= limit {
-		return selected, err
+		take(selected...)
+		return err
 	}
 	if len(shards) == 1 {
 		request = requestForPages
 		request.Shards = shards
 		selected, _, err = f.selectIDs(ctx, s, request, math.MaxInt64)
-		return selected, err
+		take(selected...)
+		return err
 	}
 	for half := range slices.Chunk(shards, (len(shards)+1)/2) {
-		some, err := f.selectInParts(ctx, s, half, limit)
-		if err != nil {
-			return nil, err
+		if err := f.selectInParts(ctx, s, half, limit, take); err != nil {
+			return err
 		}
-		selected = append(selected, some...)
 	}
-	return selected, nil
+	return nil
 }
 
 var requestForPages = searchRequest{Limit: platform.MaxPageSize, NamesOnly: true}

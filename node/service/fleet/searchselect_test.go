@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/node/api"
-	"dormouse/node/core/listing"
 )
 
 func TestASelectionOfAnySizeIsReadInParts(t *testing.T) {
@@ -20,9 +20,19 @@ func TestASelectionOfAnySizeIsReadInParts(t *testing.T) {
 	slices.Sort(want)
 	n.useTables()
 	for _, limit := range []int64{1, 25, 60} {
-		found, err := n.selectInParts(t.Context(), mustParseSearch(t, "meter"), listing.ShardRange(0, ids.Shard(n.env.Shards)), limit)
+		var found []ids.Object
+		err := n.selectInParts(t.Context(), mustParseSearch(t, "meter"), n.allShards(), limit, func(part ...ids.Object) { found = append(found, part...) })
 		if err != nil || len(found) != len(want) || !slices.Equal(api.NewDeviceSet(found).IDs, want) {
 			t.Errorf("with the limit %d, the selection has %d devices: %v", limit, len(found), err)
+		}
+	}
+	var digest api.DeviceDigest
+	digest.Add(want...)
+	for _, level := range []format.Level{format.Eighth, format.Ninth} {
+		n.env.Level = func() format.Level { return level }
+		got, err := n.DigestDevices(t.Context(), mustParseSearch(t, "meter"))
+		if err != nil || got != digest {
+			t.Errorf("at format level %d, the digest is %+v: %v", level, got, err)
 		}
 	}
 }

@@ -30,6 +30,8 @@ type TableSource interface {
 	GroupTree(ctx context.Context) (Tree, error)
 	// RejectDynamicGroups returns api.ErrUnprocessable if one of the values, which the tree lacks, names a dynamic group.
 	RejectDynamicGroups(ctx context.Context, missing ...search.Value) error
+	// DigestDevices identifies all matching devices, however many they are. It fails if a shard does not respond.
+	DigestDevices(ctx context.Context, s search.Search) (api.DeviceDigest, error)
 	api.DeviceSelector
 }
 

@@ -245,6 +245,9 @@ func confirmCampaignStart(v *web.Visit) (web.View, error) {
 	}
 	var preview rollout.Preview
 	if web.StreamOf(v.Request) == nil {
+		p.Plan, err = planOfStart(v)
+	}
+	if p.Plan != nil {
 		preview, err = previewDraft(v, c)
 	}
 	if err != nil {
@@ -252,9 +255,6 @@ func confirmCampaignStart(v *web.Visit) (web.View, error) {
 	}
 	inputs := append(web.ConfirmInputs(preview.Fit, planWarning(&c.Plan)),
 		web.HiddenInput("previewed", digestOfDraft(c)))
-	if web.StreamOf(v.Request) == nil {
-		p.Plan = planOfStart(v)
-	}
 	if p.Plan != nil {
 		inputs = append(inputs, p.Plan.Input())
 	}
@@ -264,30 +264,19 @@ func confirmCampaignStart(v *web.Visit) (web.View, error) {
 	return web.View{Template: "campaign-step", Title: p.Heading, Section: "campaigns", Data: p}, nil
 }
 
-// planOfStart returns the effects of starting a draft, so that the user is asked only once. It returns nil if there are none.
-func planOfStart(v *web.Visit) *web.ShownPlan {
+// planOfStart returns the effects of starting a draft, so that the user is asked only once. Its token binds the form to the
+// devices that are selected now.
+func planOfStart(v *web.Visit) (*web.ShownPlan, error) {
 	plan, err := v.API().Preview(v.Context(), http.MethodPost, campaignPath(v)+"/start", nil)
-	if err != nil || len(plan.Effects) == 0 { // the request itself reports an error
-		return nil
+	if err != nil {
+		return nil, err
 	}
-	return web.ShowPlan(v, &platform.Plan{Token: plan.Token, Effects: plan.Effects}) // the page has the rest
+	return web.ShowPlan(v, &platform.Plan{Token: plan.Token, Effects: plan.Effects}), nil // the page has the rest
 }
 
 func previewDraft(v *web.Visit, c *rollout.Campaign) (preview rollout.Preview, err error) {
 	err = v.Do(http.MethodPost, rollout.Path+"/preview?draft="+strconv.FormatInt(c.ID, 10), planToPreview(c), &preview)
 	return preview, err
-}
-
-// checkDraftSize returns an error if a draft has outgrown the number of devices that its preview has shown.
-func checkDraftSize(v *web.Visit, c *rollout.Campaign) error {
-	if c.State != rollout.Draft {
-		return nil
-	}
-	preview, err := previewDraft(v, c)
-	if err != nil {
-		return err
-	}
-	return web.CheckShownCount(v, preview.Fit)
 }
 
 // planToPreview returns the plan of a draft in a form that the API can preview. The API would reject a
@@ -333,9 +322,6 @@ var startDraft = web.ChangeAction(func(v *web.Visit) (web.APIChange, error) {
 		err = web.NewError(http.StatusConflict,
 			"The campaign was not started, because the draft has changed since you previewed it. "+
 				"Check the new preview, and start it again.")
-	}
-	if err == nil {
-		err = checkDraftSize(v, c)
 	}
 	if err == nil {
 		err = web.CheckTypedCount(v, planWarning(&c.Plan))

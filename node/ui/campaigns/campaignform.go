@@ -8,10 +8,13 @@ import (
 	"strings"
 
 	"dormouse/actors/campaign"
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/profile"
+	"dormouse/node/api"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/ui/parts/campaignview"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/view"
@@ -78,11 +81,7 @@ func startNewCampaign(v *web.Visit) (string, error) {
 			"The campaign was not started, because you changed the plan after the preview. "+
 				"Check the new preview, and start it again.")
 	}
-	var preview rollout.Preview
-	if err := v.Do(http.MethodPost, rollout.Path+"/preview", body, &preview); err != nil {
-		return "", err
-	}
-	if err := web.CheckShownCount(v, preview.Fit); err != nil {
+	if err := boundDevices(&plan).Check(v); err != nil {
 		return "", err
 	}
 	if err := web.CheckTypedCount(v, planWarning(&plan)); err != nil {
@@ -104,6 +103,14 @@ func startNewCampaign(v *web.Visit) (string, error) {
 		return "", &refusal
 	}
 	return address, nil
+}
+
+// boundDevices returns the selection to which the preview of a new campaign binds its start. A campaign that only reads has none.
+func boundDevices(p *rollout.Plan) deviceview.Filtered {
+	if view.OnlyReads(p.Prototype) {
+		return deviceview.Filtered{}
+	}
+	return deviceview.Filtered{Filter: api.JoinSelection(nil, ids.Object(p.Targets.Group), p.Targets.Filter), IncludeUnknown: p.IncludeUnknown}
 }
 
 // campaignFormPage is the form that creates or changes a campaign.
@@ -232,6 +239,8 @@ func (p *campaignFormPage) addPreview(v *web.Visit, d *campaignDraft) *rollout.P
 	var preview rollout.Preview
 	body, err := d.body()
 	if err == nil {
+		typed, _ := rollout.ParsePlan(platform.Encode(body)) // the preview reports an invalid plan
+		p.Hidden = append(p.Hidden, boundDevices(&typed).Input(v))
 		err = v.Do(http.MethodPost, rollout.Path+"/preview", body, &preview)
 	}
 	if err != nil {

@@ -44,6 +44,7 @@ func showBulkForm(v *web.Visit) (web.View, error) {
 		Effect: "One operation is created for each device. A sleeping device receives its operation at its " +
 			"next check-in.",
 	}
+	shownDevices := deviceview.FilteredByURL(v).Input(v)
 	if err := p.Read(v, deviceview.MaxNamed); err != nil {
 		return web.View{}, err
 	}
@@ -84,7 +85,7 @@ func showBulkForm(v *web.Visit) (web.View, error) {
 		p.NoPackages = len(packages) == 0
 	}
 	if p.Count > 0 && len(p.Missing) == 0 && !p.NoPackages {
-		p.Form = web.NewChangeForm(v, "start", "Send to "+devices, "main", bulkInputs(v, mainInput, p.Count)...)
+		p.Form = web.NewChangeForm(v, "start", "Send to "+devices, "main", append(bulkInputs(v, mainInput, p.Count), shownDevices)...)
 		p.addEffects(v)
 	}
 	return web.View{Template: "bulk-new", Title: p.Sentence, Section: "devices", Data: p}, nil
@@ -204,11 +205,9 @@ func startBulk(v *web.Visit) (web.APIChange, error) {
 	if err != nil {
 		return c, err
 	}
-	now := deviceview.Selection{Count: shown}
-	if !v.URL.Query().Has("device") {
-		err = now.Read(v, deviceview.MaxNamed)
+	if !view.OnlyReads(platform.Encode(bulkPrototype(v))) {
+		err = deviceview.FilteredByURL(v).Check(v)
 	}
-	err = cmp.Or(err, web.CheckShownCount(v, now.Count))
 	if err != nil || web.WantsCommand(v) {
 		return c, err
 	}
@@ -216,7 +215,7 @@ func startBulk(v *web.Visit) (web.APIChange, error) {
 	typed, _ := web.ParseNumber(v, "confirm")
 	needsNumber := warning != "" || shown >= web.MinCountToConfirm
 	if needsNumber && typed != shown || warning != "" && web.MustWarn(v, view.UnknownHazard) {
-		return c, web.AskForCount(warning, now.Count) // the form is shown again with the present number
+		return c, web.AskForCount(warning, shown)
 	}
 	return c, nil
 }

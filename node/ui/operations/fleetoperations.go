@@ -306,7 +306,17 @@ func confirmCancelAll(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	n := reason.Count(o.Operations)
+	var plan *web.ShownPlan
+	if o.Gaps.None() && web.StreamOf(v.Request) == nil {
+		request := api.CancelRequest{Q: "state:" + reason.States, Before: v.Clock.Now.UTC()} // the time is the form's field "before"
+		planned, err := v.API().Preview(v.Context(), http.MethodPost, api.CancelOperationsPath, request)
+		if err != nil {
+			return web.View{}, err
+		}
+		plan = &web.ShownPlan{Confirmation: planned.Token}
+	}
 	return web.ConfirmationView(v, access.OperationCreate, "operations", web.Confirmation{
+		Plan:     plan,
 		Question: "Cancel " + words.Count(n, "operation") + " " + reason.Title + "?",
 		Button:   "Cancel " + words.Number(n),
 		Count:    n,
@@ -331,13 +341,6 @@ func cancelAllOperations(v *web.Visit) (string, error) {
 	wanted.Before, err = time.Parse(time.RFC3339Nano, v.PostFormValue("before"))
 	if err != nil {
 		return "", web.InvalidInput("The form is incomplete. Reload the page, and try again.")
-	}
-	o, err := operationCounts(v)
-	if err == nil {
-		err = web.CheckShownCount(v, reason.Count(o.Operations))
-	}
-	if err != nil {
-		return "", err
 	}
 	err = v.Do(http.MethodPost, api.CancelOperationsPath, wanted, &done)
 	if err == nil && done.More {

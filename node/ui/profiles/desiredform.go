@@ -38,6 +38,7 @@ type desiredForm struct {
 	Preview         *desiredPreview
 
 	selectionErr error
+	shownDevices web.Input // binds a preview to its devices
 	reportOnly   bool
 }
 
@@ -54,7 +55,7 @@ func (p *desiredPlan) digest() string {
 }
 
 // readDesiredForm reads the posted form, or fills a new one from the URL.
-func readDesiredForm(v *web.Visit) (*desiredForm, error) {
+func readDesiredForm(v *web.Visit, hasPreview bool) (*desiredForm, error) {
 	if err := v.User.Must(campaignview.KeepPermissions); err != nil {
 		return nil, err
 	}
@@ -65,6 +66,9 @@ func readDesiredForm(v *web.Visit) (*desiredForm, error) {
 		v.URL.RawQuery = params.Encode()
 	}
 	f := &desiredForm{Ticked: params.Has("device"), OnlyOne: len(params["device"]) == 1, Source: params.Get("profile")}
+	if hasPreview {
+		f.shownDevices = deviceview.FilteredByURL(v).Input(v)
+	}
 	f.selectionErr = cmp.Or(groupErr, f.Selection.Read(v, deviceview.MaxNamed))
 	f.Editor = newProfileEditor(v, f.Selection.IDs)
 	if v.Method != http.MethodPost {
@@ -263,7 +267,7 @@ func (f *desiredForm) nameProfile(v *web.Visit, p *desiredPlan) error {
 // idempotent, so the form can safely be submitted again. For several devices, the action "waves" only
 // saves the profile and redirects to the form for a new campaign.
 func setDesiredState(v *web.Visit) (string, error) {
-	f, err := readDesiredForm(v)
+	f, err := readDesiredForm(v, false)
 	if err != nil {
 		return "", err
 	}
@@ -276,7 +280,10 @@ func setDesiredState(v *web.Visit) (string, error) {
 			"Check the new preview, and confirm again.")
 	}
 	inWaves := v.FormText("do") == "waves"
-	if err := cmp.Or(web.CheckShownCount(v, f.Selection.Count), web.CheckTypedCount(v, "")); err != nil && !inWaves {
+	if !inWaves {
+		err = cmp.Or(deviceview.FilteredByURL(v).Check(v), web.CheckTypedCount(v, ""))
+	}
+	if err != nil {
 		return "", err
 	}
 	if !p.stored {

@@ -41,12 +41,13 @@ const onlyPresentDevices = "Only the devices that match now get the profile. To 
 // or the URL has the parameter "preview".
 func showDesiredForm(v *web.Visit) (web.View, error) {
 	v.SetRefreshPause(web.MaxRefreshPause) // the page has no content that updates live
-	f, err := readDesiredForm(v)
+	hasPreview := v.Method == http.MethodPost || v.URL.Query().Has("preview")
+	f, err := readDesiredForm(v, hasPreview)
 	if err != nil {
 		return web.View{}, err
 	}
 	f.Hidden = []web.Input{web.HiddenInput("form", cmp.Or(v.FormText("form"), rand.Text()))}
-	if v.Method == http.MethodPost || v.URL.Query().Has("preview") {
+	if hasPreview {
 		if err := f.addPreview(v); err != nil {
 			v.FormError = cmp.Or(v.FormError, web.AsError(err))
 		}
@@ -132,7 +133,8 @@ func (f *desiredForm) addPreview(v *web.Visit) error {
 	if unchecked > 0 {
 		p.Unchecked = words.Count(unchecked, "more device")
 	}
-	f.Preview, f.Hidden = p, append(f.Hidden, web.HiddenInput("previewed", plan.digest()))
+	f.Preview = p
+	f.Hidden = append(f.Hidden, web.HiddenInput("previewed", plan.digest()), f.shownDevices)
 	for _, in := range web.ConfirmInputs(f.Selection.Count, "") {
 		if in.Type == "hidden" {
 			f.Hidden = append(f.Hidden, in)

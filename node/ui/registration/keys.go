@@ -163,17 +163,18 @@ func showRotation(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
+	plan, err := p.client(v).PreviewRotation(v.Context(), requestedRotation(v))
+	if err != nil {
+		return web.View{}, err
+	}
+	count := int64(plan.TargetCount)
 	c := web.Confirmation{
-		Question: "Rotate the keys of " + words.Count(p.Status.Devices, "device") + "?", Count: p.Status.Devices, Button: "Rotate the keys",
+		Question: "Rotate the keys of " + words.Count(count, "device") + "?", Count: count, Button: "Rotate the keys", Plan: web.ShowPlan(v, plan),
 		Effect: "A device's old key stays valid until the device uses the new one.",
 	}
 	if lacking := p.Status.Devices - p.Status.WithBootstrap; lacking > 0 {
 		c.Warnings = []string{"No key can be delivered to " + words.Count(lacking, "device") + " without bootstrap. " +
 			"You must install the new key on such a device yourself."}
-	}
-	plan, err := p.client(v).PreviewRotation(v.Context(), requestedRotation(v))
-	if err == nil && len(plan.Effects) > 0 { // after an error, the rotation itself asks or fails
-		c.Plan = web.ShowPlan(v, plan)
 	}
 	if p.Status.WithBootstrap == 0 {
 		return p.confirm(v, "rotate", c)
@@ -199,9 +200,6 @@ func rotateKeys(v *web.Visit) (string, error) {
 	}
 	if len(p.selections) == 0 {
 		return "", web.InvalidInput(noSuchKey)
-	}
-	if err := web.CheckShownCount(v, p.Status.Devices); err != nil {
-		return "", err
 	}
 	c := p.client(v)
 	outcome, err := c.Rotate(v.Context(), requestedRotation(v))
@@ -236,9 +234,14 @@ func showRetirement(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
+	plan, err := p.client(v).PreviewRetirement(v.Context(), p.Status.Harms() > 0)
+	if err != nil {
+		return web.View{}, err
+	}
 	p.addRows(v)
+	count := int64(plan.TargetCount)
 	return p.confirm(v, "retire", web.Confirmation{
-		Question: "Retire the older keys of " + words.Count(p.Status.Old, "device") + "?", Count: p.Status.Old, Button: "Retire the keys",
+		Question: "Retire the older keys of " + words.Count(count, "device") + "?", Count: count, Button: "Retire the keys", Plan: web.ShowPlan(v, plan),
 		Effect: strings.Join(p.Status.Consequences(), " "), Warnings: append(p.nameHarmedDevices(), p.Status.Remarks()...),
 		Digest: strconv.FormatInt(p.Status.Harms(), 10),
 	})
@@ -252,9 +255,6 @@ func retireKeys(v *web.Visit) (string, error) {
 	accepted, _ := strconv.ParseInt(v.PostFormValue("digest"), 10, 64) // without it, no lockout is accepted
 	if p.Status.Harms() > accepted {
 		return "", &web.Error{Status: http.StatusConflict, Message: "No key was ended, because more devices would be locked out than the page said."}
-	}
-	if err := web.CheckShownCount(v, p.Status.Old); err != nil {
-		return "", err
 	}
 	outcome, err := p.client(v).Retire(v.Context(), accepted > 0)
 	v.Warnings = rejectionsOf(outcome)

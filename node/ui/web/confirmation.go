@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/ui/web/words"
 )
@@ -83,17 +82,6 @@ func CheckTypedCount(v *Visit, warning string) error {
 func AskForCount(warning string, count int64) error {
 	return InvalidInput("%s To confirm, type the number of devices (%s).",
 		strings.TrimSpace("Nothing has been sent yet. "+warning), words.Number(count))
-}
-
-// CheckShownCount returns an error if a form would now concern considerably more items than its page has shown. The page
-// then shows the present number.
-func CheckShownCount(v *Visit, now int64) error {
-	shown, err := ParseNumber(v, "count")
-	if err != nil || WantsCommand(v) || !api.HasOutgrown(shown, now) {
-		return err
-	}
-	return NewError(http.StatusConflict, "Nothing was changed, because the selection has grown from "+words.Number(shown)+" to "+
-		words.Number(now)+" since it was shown. Check it, and confirm again.")
 }
 
 // DigestOf returns a hash of a request body, such as a campaign's plan. A form compares the hashes to detect that the

@@ -20,6 +20,8 @@ type ExclusionCount struct {
 	IsIncomplete bool  `json:"-"`         // some devices could not be counted, or have not been selected yet
 
 	Examples []ids.Object `json:"examples,omitempty"` // the excluded devices with the lowest IDs
+	// Matching has all devices of the campaign that the filter matches, including those that the campaign has finished.
+	Matching api.DeviceDigest `json:"matching"`
 }
 
 const maxExamples = 10
@@ -28,6 +30,7 @@ const maxExamples = 10
 func (n *ExclusionCount) Add(more ExclusionCount) {
 	n.Excluded += more.Excluded
 	n.Remaining += more.Remaining
+	n.Matching.Merge(more.Matching)
 	n.Examples = append(n.Examples, more.Examples...)
 	slices.Sort(n.Examples)
 	n.Examples = n.Examples[:min(len(n.Examples), maxExamples)]
@@ -35,10 +38,11 @@ func (n *ExclusionCount) Add(more ExclusionCount) {
 
 // Plan describes the exclusion. Sparing a part of the devices is the usual response to failures, and needs no consent. A filter
 // that takes out more than half of them, and more than one, is likely to be wider than was meant. The argument names lists the devices.
-// The campaign finishes devices all the time, so the plan is bound only to their number.
+// The campaign finishes devices all the time, so the plan is bound to the matching devices in any state. If the count is
+// incomplete, the caller must bind the plan.
 func (n *ExclusionCount) Plan(names string) (plan api.Plan) {
 	if !n.IsIncomplete {
-		plan.Selected = new(n.Excluded)
+		plan.Selected = &api.Selection{Devices: n.Matching, Shown: n.Excluded}
 	}
 	var warning string
 	switch {
