@@ -47,15 +47,20 @@ func ParseMeasurement(c *Change) (k series.Key, shape series.Shape, row series.R
 	return k, shape, row, err
 }
 
+// RememberEventArrival notes in the new event e that it stems from data which arrived earlier.
+func (s *Subject) RememberEventArrival(e *series.Event) {
+	e.Arrived = cmp.Or(s.datedArrival(), e.Arrived)
+}
+
 // LogEvent logs the state of an event after the given action. For a deletion, it logs only the ID and
 // the type of the event.
 func (s *Subject) LogEvent(b *wire.Batch, action Action, k series.Key, e *series.Event) {
 	switch {
 	case !s.Wants(Events):
 	case action == Deleted:
-		s.logDatedDeletion(b, Events, Deletion{ID: k.ID(), Type: e.Type}, e.Created)
+		s.logDatedDeletion(b, Events, Deletion{ID: k.ID(), Type: e.Type}, e.Arrival())
 	default:
-		shown := series.Event{Report: e.Report, File: e.File} // omit Cause, which is a hash of a value
+		shown := series.Event{Report: e.Report, File: e.File, Arrived: e.Arrived} // omit Cause, which is a hash of a value
 		shown.Text, shown.Other = BlankURLs(e.Text), BlankURLsOfJSON(e.Other)
 		s.Append(b, Events, action, shown.Append(wire.AppendText(appendKey(nil, k.Time, k.N), s.sourceName())))
 	}

@@ -105,7 +105,7 @@ func TestARetriedPayloadKeepsItsArrival(t *testing.T) {
 
 	m.handle(&Decoded{At: m.placeOfJob(1), Answer: answer(series.Minor, "first"), Reply: m.expectNoError})
 	_, _, event, err := changelog.ParseEvent(&m.logged[0])
-	if err != nil || !event.Created.Equal(first) {
+	if err != nil || !event.Arrival().Equal(first) || event.Created.Before(third) {
 		t.Errorf("the event is %+v: %v", event, err)
 	}
 	m.wantDated("events+ alarms+", first)

@@ -261,7 +261,6 @@ func (e *Endpoint) storeDecodedReports(now time.Time, r *history.Recorder, a *de
 	for i := range a.Events {
 		x := &a.Events[i]
 		event := &series.Event{Report: reportOf(now, x.Type, x.Text, x.Other)}
-		event.Created = e.shard.earlierArrival // decides who is told of later changes
 		if _, _, err := r.Happened(x.Time, false, event, b); isFailure(err) {
 			return err
 		}

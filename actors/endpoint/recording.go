@@ -1,7 +1,6 @@
 package endpoint
 
 import (
-	"cmp"
 	"hash/fnv"
 	"slices"
 	"sync"
@@ -99,7 +98,7 @@ func (e *Endpoint) recordAt(now, at time.Time, out *devicetype.MappingResult, se
 		x := &out.Events[i]
 		event := history.Event{
 			Event: series.Event{Report: series.Report{
-				Type: x.Type, Text: x.Text, Created: cmp.Or(e.shard.earlierArrival, at), Updated: at,
+				Type: x.Type, Text: x.Text, Created: at, Updated: at,
 				Other: e.extraFields(x.Time, x.Path, x.Position, x.Members...),
 			}},
 			Time: x.At, Stamped: x.Stamped, Device: x.Device, Unproven: x.Unproven, Fresh: x.Fresh,

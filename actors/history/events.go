@@ -65,6 +65,7 @@ func (r *Recorder) RecordEvent(m *Message, e *Event, b *wire.Batch) (k series.Ke
 		return k, false, err
 	}
 	k = series.Key{Device: r.place.Device, Time: ms, N: uint16(free)}
+	r.log.RememberEventArrival(&e.Event)
 	key := k.Append(r.scratch[:0], r.place.Tenant)
 	r.scratch = e.Event.Append(key)
 	r.pending.put(b, wire.ClassReport, key, r.scratch[len(key):])
@@ -85,7 +86,7 @@ func (r *Recorder) matchEvent(m *Message, e *Event) (at position, repeated bool,
 	case !e.Stamped && e.Device.UnixMilli() <= m.newest:
 		err = r.searchEvents(m, ms)
 	case e.Stamped && m.Mixed && e.Cause != 0 && ms <= m.newest:
-		err = r.searchEvents(m, max(e.Created.UnixMilli(), e.Updated.UnixMilli()))
+		err = r.searchEvents(m, e.Created.UnixMilli())
 	}
 	if !e.Stamped {
 		ms = -1

@@ -54,3 +54,15 @@ func TestRecurredSection(t *testing.T) {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }
+
+func TestAnEventKeepsItsArrivalApartFromItsCreation(t *testing.T) {
+	e := &Event{Report: Report{Created: time.UnixMilli(5000)}}
+	if !e.Arrival().Equal(e.Created) {
+		t.Errorf("an event that has not waited arrived at %v", e.Arrival())
+	}
+	e.Arrived = time.UnixMilli(1000)
+	got, _, _, err := ParseReport(Key{}, e.Append(nil))
+	if err != nil || !got.Arrival().Equal(e.Arrived) || !got.Created.Equal(e.Created) {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}

@@ -25,7 +25,13 @@ type Event struct {
 	// Cause is a hash of the resource value that caused the event, including its path and device
 	// timestamp, or 0 if there is none.
 	Cause uint64
+	// Arrived is when the event's data arrived, if it had to wait before it was stored. It decides which subscriptions the
+	// event belongs to, so it is set only while the change log keeps the former facts of devices.
+	Arrived time.Time
 }
+
+// Arrival returns when the event's data reached the server.
+func (e *Event) Arrival() time.Time { return cmp.Or(e.Arrived, e.Created) }
 
 // File holds the metadata of the file attached to an event.
 type File struct {
@@ -125,7 +131,7 @@ const (
 	tagCause
 	tagAnnounced
 	tagEarliest
-	tagRecurred
+	tagArrival
 )
 
 func (r *Report) append(dst []byte) []byte {
@@ -153,7 +159,14 @@ func (e *Event) Append(dst []byte) []byte {
 	if start := len(dst); e.Cause != 0 {
 		dst = wire.CloseSection(binary.BigEndian.AppendUint64(dst, e.Cause), start, tagCause)
 	}
-	return dst
+	return appendArrival(dst, e.Arrived)
+}
+
+func appendArrival(dst []byte, at time.Time) []byte {
+	if at.IsZero() {
+		return dst
+	}
+	return wire.CloseSection(wire.AppendTime(dst, at), len(dst), tagArrival)
 }
 
 // Append appends the stored encoding of the alarm to dst.
@@ -166,10 +179,7 @@ func (a *Alarm) Append(dst []byte) []byte {
 	if a.Earliest != 0 {
 		dst = wire.CloseSection(binary.AppendUvarint(dst, uint64(a.Earliest)), len(dst), tagEarliest)
 	}
-	if !a.Recurred.IsZero() {
-		dst = wire.CloseSection(wire.AppendTime(dst, a.Recurred), len(dst), tagRecurred)
-	}
-	return dst
+	return appendArrival(dst, a.Recurred)
 }
 
 // AppendMoved appends a redirect record that points to the given key. An alarm's ID is the key of its first
@@ -234,7 +244,9 @@ func ParseReport(device Key, b []byte) (e *Event, a *Alarm, moved *Key, err erro
 			a.Announced.parse(&body)
 		case tag == tagEarliest && a != nil:
 			a.Earliest = int64(body.Uvarint())
-		case tag == tagRecurred && a != nil:
+		case tag == tagArrival && e != nil:
+			e.Arrived = body.Time()
+		case tag == tagArrival && a != nil:
 			a.Recurred = body.Time()
 		}
 		if body.Err() != nil {

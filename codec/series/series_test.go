@@ -313,7 +313,7 @@ func BenchmarkChunk(b *testing.B) {
 func TestReports(t *testing.T) {
 	at := Key{ids.Object(9), 1700000000000, 3}
 	r := Report{"c8y_Smoke", "smoke, again", at.At(), at.At().Add(1000000), []byte(`{"where":"kitchen"}`)}
-	event := Event{r, &File{"a.jpg", "image/jpeg", 123456, 7}, 9}
+	event := Event{r, &File{"a.jpg", "image/jpeg", 123456, 7}, 9, time.Time{}}
 	alarm := Alarm{r, Major, Acknowledged, 12, at, at.Time + 5000, Announced{}, 0, time.Time{}}
 	for name, c := range map[string]struct {
 		stored []byte

@@ -174,7 +174,7 @@ func (m *Message) appendEvent(dst []byte, c *changelog.Change, base string) ([]b
 	}
 	e, err := present.Event(key, stored)
 	e.Name = name
-	m.ItemTime = e.Created
+	m.ItemTime = stored.Arrival()
 	return platform.AppendEvent(dst, &e, base), err
 }
 
