@@ -20,6 +20,7 @@ import (
 //
 //	> HEX            a datagram that the client sent
 //	< HEX            a datagram that the node sent
+//	~ HEX            like <, but the node may leave it out; the client's response in the next step is then skipped
 //	C tcp            the client opens a TCP connection; from here on, > and < are frames (RFC 8323) on it
 //	! COMMAND        a command posted for the device (as JSON text if it has several lines)
 //	= STATUS JSON    how the oldest command that is open ended, with its results
@@ -37,7 +38,7 @@ type step struct {
 	kind byte
 	text string        // behind the kind; status or path stand in name
 	name string        // = and ? only
-	coap *coap.Message // > and < only; nil for a signal
+	coap *coap.Message // >, < and ~ only; nil for a signal
 }
 
 // parseRecording reads all steps; remarks and empty lines are left out.
@@ -67,7 +68,7 @@ func parseStep(line string, isStream bool) (step, error) {
 	}
 	s := step{kind: kind[0], text: text}
 	switch s.kind {
-	case '>', '<':
+	case '>', '<', '~':
 		if isStream {
 			return parseFrame(s)
 		}

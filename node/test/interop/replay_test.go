@@ -83,6 +83,8 @@ type player struct {
 	// before it is told to: whether it was asleep is a matter of milliseconds.
 	sleepy bool
 	early  []*coap.Message
+
+	isLeftOut bool // the node has not sent the request to which the next step responds
 }
 
 func newPlayer(t *testing.T) *player {
@@ -99,9 +101,15 @@ func newPlayer(t *testing.T) *player {
 }
 
 func (p *player) play(s step) error {
+	if p.isLeftOut {
+		p.isLeftOut = false
+		return nil
+	}
 	switch s.kind {
 	case 'C':
 		return p.connect()
+	case '~':
+		return p.expectOrSkip(s.coap)
 	case '>':
 		if s.coap == nil {
 			return p.sendSignal(s.text)
@@ -324,4 +332,18 @@ func show(m *coap.Message) string {
 		text += fmt.Sprintf(" %d:%q", o.ID, o.Value)
 	}
 	return fmt.Sprintf("%s payload %q", text, m.Payload)
+}
+
+// expectOrSkip is expect for a request that the node may leave out. Any other message is kept for the following steps.
+func (p *player) expectOrSkip(want *coap.Message) error {
+	m, err := p.listen()
+	if err != nil {
+		return err
+	}
+	if p.same(want, m) == nil {
+		return p.learn(want, m)
+	}
+	p.early = append(p.early, m)
+	p.isLeftOut = true
+	return nil
 }
