@@ -70,7 +70,7 @@ func (inv *invocation) announce(text, pending, method, path string, body any) er
 	return nil
 }
 
-// lacksPreviews reports whether a preview has failed because the node's release has none.
+// lacksPreviews reports whether a preview has failed because the node runs an older release, which does not support previews.
 func lacksPreviews(err error) bool {
 	status := client.StatusCode(err)
 	return status == http.StatusBadRequest || status == http.StatusNotAcceptable

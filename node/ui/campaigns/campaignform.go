@@ -105,7 +105,8 @@ func startNewCampaign(v *web.Visit) (string, error) {
 	return address, nil
 }
 
-// boundDevices returns the selection to which the preview of a new campaign binds its start. A campaign that only reads has none.
+// boundDevices returns the selection whose devices must not change between the preview of a new campaign and its start. The
+// result is empty for a campaign that only reads, because such a campaign may start with other devices.
 func boundDevices(p *rollout.Plan) deviceview.Filtered {
 	if view.OnlyReads(p.Prototype) {
 		return deviceview.Filtered{}
