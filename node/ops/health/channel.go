@@ -106,8 +106,10 @@ const (
 	lossWindow = 80
 )
 
-// IsLossy takes the connection's present counts of sent segments and of the retransmissions among them.
+// IsLossy takes the connection's present counts of sent segments and of the retransmissions among them. The loss must
+// have continued since the last call. Otherwise, one timeout that repeats a whole window would fail several probes.
 func (m *LossMeter) IsLossy(sent, repeated uint32) bool {
+	continues := repeated != m.lastRepeated
 	if sent >= m.lastSent && repeated >= m.lastRepeated { // otherwise the connection is a new one
 		m.sent += float64(sent - m.lastSent)
 		m.repeated += float64(repeated - m.lastRepeated)
@@ -117,5 +119,5 @@ func (m *LossMeter) IsLossy(sent, repeated uint32) bool {
 	if m.sent > lossWindow {
 		m.sent, m.repeated = lossWindow, m.repeated*lossWindow/m.sent
 	}
-	return m.repeated >= max(lossyFrom, lossyShare*m.sent)
+	return continues && m.repeated >= max(lossyFrom, lossyShare*m.sent)
 }

@@ -135,6 +135,17 @@ func TestTheUnreachableNodeIsBlamed(t *testing.T) {
 	}
 }
 
+func TestOneBurstOfRetransmissionsBreaksNoChannel(t *testing.T) {
+	var meter LossMeter
+	var state ChannelState
+	for probe := range uint32(20) {
+		state.Observe(!meter.IsLossy(100+3*probe, 60))
+		if state.IsAvoided() {
+			t.Fatalf("the channel is avoided after %d probes", probe+1)
+		}
+	}
+}
+
 func TestRetransmissions(t *testing.T) {
 	for _, c := range []struct {
 		percent, probes int
