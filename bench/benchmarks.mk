@@ -1,4 +1,4 @@
-# The Makefile in the top folder includes these targets, so run them from there. docs/figures.md has their methods and results.
+# The Makefile in the top folder includes these targets, so run them from there. docs/internals/benchmarks.md has their methods.
 
 ### Benchmarks of messages
 .PHONY: bench bench-nodes bench-stages bench-million bench-five-million bench-dataout report pulls scenario profile

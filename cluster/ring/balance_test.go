@@ -94,7 +94,7 @@ func least(old *Topology, nodes []Node) (replicas, leaders int) {
 	return replicas, max(leaders, led[p.nobody])
 }
 
-// TestBalanceAndMovement prints the figures of docs/figures.md.
+// TestBalanceAndMovement prints the figures of docs/internals/benchmarks.md.
 // Zones of different sizes are there for the rules of check alone: they go
 // before balance.
 func TestBalanceAndMovement(t *testing.T) {

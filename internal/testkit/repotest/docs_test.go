@@ -108,8 +108,8 @@ func TestFiguresStandOnOnePage(t *testing.T) {
 func TestUserPagesDescribeThisRelease(t *testing.T) {
 	t.Chdir(root)
 	history := regexp.MustCompile(`(?i)\breleases? (before )?0\.\d|\bearlier releases?\b|format level(\]\([^)]*\))? \d`)
-	// The settings explain --migrate, and the figures are no user page.
-	exempt := []string{"docs/upgrading.md", "docs/settings.md", "docs/command-line.md", "docs/figures.md"}
+	// The settings explain --migrate.
+	exempt := []string{"docs/upgrading.md", "docs/settings.md", "docs/command-line.md"}
 	for _, page := range allPages() {
 		if path.Dir(page) != "docs" || slices.Contains(exempt, page) {
 			continue

@@ -136,7 +136,7 @@ func startProfile(b *testing.B, n node) (wait func()) {
 	return func() { must(b, <-saved) }
 }
 
-// BenchmarkHistory is run by `make bench-history`. docs/figures.md has the method.
+// BenchmarkHistory is run by `make bench-history`.
 func BenchmarkHistory(b *testing.B) {
 	if *program == "" {
 		b.Skip("make bench-history runs this")

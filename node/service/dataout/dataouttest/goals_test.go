@@ -22,8 +22,8 @@ import (
 // fullDuration is that of the goals. A shorter run also has a smaller backlog.
 const fullDuration = time.Minute
 
-// BenchmarkGoals measures data out against its goals; `make bench-dataout` runs it. docs/figures.md
-// has the method. A missed goal is printed, and only a wrong delivery fails the benchmark.
+// BenchmarkGoals measures data out against its goals; `make bench-dataout` runs it.
+// docs/internals/benchmarks.md has the method. A missed goal is printed, and only a wrong delivery fails the benchmark.
 func BenchmarkGoals(b *testing.B) {
 	benchProgram(b)
 	duration, err := time.ParseDuration(cmp.Or(os.Getenv("DATAOUT_FOR"), fullDuration.String()))

@@ -30,7 +30,7 @@ func TestEveryPageIsInOneChapter(t *testing.T) {
 func TestChapterOf(t *testing.T) {
 	for name, want := range map[string]string{
 		Index: "", "backup": "Operate", "commands": "Devices",
-		"formats/backup": development, "decisions/backup": development, "figures": development,
+		"formats/backup": development, "decisions/backup": development, "internals/benchmarks": development,
 	} {
 		if got := ChapterOf(name); got != want {
 			t.Errorf("%s is in %q, want %q", name, got, want)
