@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -99,14 +100,22 @@ func TestDemo(t *testing.T) {
 		}
 		w.picture("demo-" + label)
 	}
-	// command runs dormouse, and checks how often its output has a text. Runs of spaces count as one.
-	command := func(text string, times int, args ...string) {
+	dormouse := func(args ...string) string {
 		t.Helper()
 		c := exec.Command(prefix+"/bin/dormouse", args...)
 		c.Env = []string{"DORMOUSE_API=" + w.base, "DORMOUSE_USER=" + d.printed["Name"], "DORMOUSE_PASSWORD=" + d.printed["Password"]}
 		output, err := c.CombinedOutput()
-		if err != nil || strings.Count(strings.Join(strings.Fields(string(output)), " "), text) != times {
-			t.Errorf("dormouse %v: %v; want %q %d times in:\n%s", args, err, text, times, output)
+		if err != nil {
+			t.Errorf("dormouse %v: %v: %s", args, err, output)
+		}
+		return string(output)
+	}
+	// command runs dormouse, and checks how often its output has a text. Runs of spaces count as one.
+	command := func(text string, times int, args ...string) {
+		t.Helper()
+		output := dormouse(args...)
+		if strings.Count(strings.Join(strings.Fields(output), " "), text) != times {
+			t.Errorf("dormouse %v: want %q %d times in:\n%s", args, text, times, output)
 		}
 	}
 
@@ -143,8 +152,18 @@ func TestDemo(t *testing.T) {
 	w.see("Possible leak")
 	w.lacks("c8y_")
 	w.lacks("dormouse_")
-	w.see("9 open alarms")                 // the leak, six batteries, the silent meter and the campaign
-	command(" 200 0 ", 2, "rules", "list") // both rules can evaluate all meters
+	w.see("9 open alarms") // the leak, six batteries, the silent meter and the campaign
+
+	// Both rules suit all meters. Depending on the moment, the value of a silent or restarted meter may be out of date.
+	isExpected := regexp.MustCompile(`^ID |is older than|is dated before`).MatchString
+	for _, rule := range []string{"battery", "leak"} {
+		command(rule+" 200 ", 1, "rules", "list")
+		for line := range strings.Lines(dormouse("rules", "blind", rule)) {
+			if !isExpected(line) {
+				t.Errorf("the rule %s cannot evaluate %s", rule, line)
+			}
+		}
+	}
 
 	// On a phone, the first alarm begins in the upper part of the screen, and the controls are one tap away.
 	w.resize(phone)
