@@ -69,7 +69,7 @@ func TestComposeFile(t *testing.T) {
 			}
 		}
 	}
-	environment, help := file.Services["dormouse"].Environment, run(t, nil, dormouse(t), "--help")
+	environment, help := file.Services["dormouse"].Environment, run(t, nil, dormouse(t), "flags")
 	for name := range environment {
 		contains(t, help, "("+name+",")
 	}

@@ -195,7 +195,7 @@ func TestThreeNodesScript(t *testing.T) {
 			t.Errorf("bash -n: %v\n%s", err, out)
 		}
 	}
-	help, err := exec.Command(dormouse(t), "--help").Output()
+	help, err := exec.Command(dormouse(t), "flags").Output()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -29,6 +29,7 @@ does not affect any other server.`,
 
 func defineDemo(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error {
 	program := flags.String("program", "", "path of the program dormouse (default: next to dormouse-bench, or else in the PATH)")
+	port := flags.Uint16("port", 0, "the `PORT` of the web interface and the API (default: a free port)")
 	return func(ctx context.Context, stdout io.Writer) error {
 		path, err := findServer(*program)
 		if err != nil {
@@ -42,7 +43,7 @@ func defineDemo(flags *cmdtree.FlagSet) func(context.Context, io.Writer) error {
 		ctx, stop := signal.NotifyContext(ctx, endings...)
 		defer stop()
 		signal.Ignore(syscall.SIGPIPE) // a write to a closed pipe returns an error instead
-		return demo.Run(ctx, path, stdout)
+		return demo.Run(ctx, path, *port, stdout)
 	}
 }
 

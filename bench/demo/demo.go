@@ -26,8 +26,9 @@ const (
 )
 
 // Run runs the demo until the context ends, the node exits, or a write to out fails. It then stops everything
-// that it has started, and deletes its folder. The argument program is the absolute path of dormouse.
-func Run(ctx context.Context, program string, out io.Writer) error {
+// that it has started, and deletes its folder. The argument program is the absolute path of dormouse,
+// and port is the port of the web interface, or 0 for a free one.
+func Run(ctx context.Context, program string, port uint16, out io.Writer) error {
 	folder, err := makeFolder(os.TempDir(), neededSpace)
 	if err != nil && os.Getenv("TMPDIR") == "" {
 		// On many systems, /tmp is a small file system in memory.
@@ -39,7 +40,7 @@ func Run(ctx context.Context, program string, out io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("cannot create the demo's folder: %w; set TMPDIR to another folder", err)
 	}
-	err = runIn(ctx, program, folder, out)
+	err = runIn(ctx, program, folder, port, out)
 	if ctx.Err() != nil {
 		err = nil // the user has interrupted whichever step was running
 	}
@@ -67,7 +68,7 @@ func makeFolder(parent string, needed uint64) (string, error) {
 }
 
 // runIn runs the node and the meters. When both have stopped, it returns the first reason to stop.
-func runIn(ctx context.Context, program, folder string, out io.Writer) (err error) {
+func runIn(ctx context.Context, program, folder string, port uint16, out io.Writer) (err error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	say := func(format string, args ...any) {
@@ -83,7 +84,7 @@ func runIn(ctx context.Context, program, folder string, out io.Writer) (err erro
 	}
 	defer stopTiles()
 	say("Serving the streets for its map on %s.", strings.TrimPrefix(tiles, "http://"))
-	n, err := startNode(ctx, program, folder, tileFlags(tiles))
+	n, err := startNode(ctx, program, folder, port, tileFlags(tiles))
 	if err != nil {
 		fail(err)
 		return context.Cause(ctx)

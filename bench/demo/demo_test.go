@@ -2,6 +2,9 @@ package demo
 
 import (
 	"math"
+	"net"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -100,8 +103,14 @@ func TestFailedStartLeavesNothing(t *testing.T) {
 		t.Errorf("on a small disk: %v", err)
 	}
 	t.Setenv("TMPDIR", parent)
-	if err := Run(t.Context(), filepath.Join(parent, "missing"), new(strings.Builder)); err == nil {
+	if err := Run(t.Context(), filepath.Join(parent, "missing"), 0, new(strings.Builder)); err == nil {
 		t.Error("the demo has run without a server")
+	}
+	other := httptest.NewServer(http.NotFoundHandler())
+	defer other.Close()
+	taken := other.Listener.Addr().(*net.TCPAddr).AddrPort().Port()
+	if err := Run(t.Context(), filepath.Join(parent, "missing"), taken, new(strings.Builder)); err == nil || !strings.Contains(err.Error(), "--port") {
+		t.Errorf("on a port that is taken: %v", err)
 	}
 	if left, err := os.ReadDir(parent); err != nil || len(left) > 0 {
 		t.Errorf("left behind: %v, %v", left, err)

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -39,16 +40,29 @@ type node struct {
 }
 
 // startNode starts a node with additional flags. The node keeps all of its files in folder. The caller must call stop.
-func startNode(ctx context.Context, program, folder string, flags []string) (n *node, err error) {
+func startNode(ctx context.Context, program, folder string, port uint16, flags []string) (n *node, err error) {
+	err = checkPortIsFree(port)
+	if err != nil {
+		return nil, err
+	}
 	n = &node{program: program, folder: folder, password: strings.ToLower(rand.Text()[:16])}
 	n.Process, err = server.Start(ctx, server.Options{
-		Program: program, Flags: slices.Concat(nodeFlags, flags), Data: filepath.Join(folder, "data"), Bootstrap: true,
+		Program: program, Flags: slices.Concat(nodeFlags, flags), Data: filepath.Join(folder, "data"), Bootstrap: true, APIPort: port,
 		Begin: func(c *exec.Cmd) error {
 			n.isolate(c, "DORMOUSE_ADMIN_PASSWORD="+n.password)
 			return c.Start()
 		},
 	})
 	return n, err
+}
+
+// checkPortIsFree keeps the demo from mistaking another server on its port for its own node.
+func checkPortIsFree(port uint16) error {
+	listener, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
+	if err != nil {
+		return fmt.Errorf("cannot use the port of --port: %w", err)
+	}
+	return listener.Close()
 }
 
 // stop kills the node. An orderly shutdown would only save data that is about to be deleted.

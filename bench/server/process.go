@@ -37,7 +37,7 @@ type Options struct {
 	Host  netip.Addr            // where it is to listen; the zero one: 127.0.0.1
 	Begin func(*exec.Cmd) error // starts its process each time; nil: as it is
 
-	// APIPort is the port of the HTTP API, for a server that has its Host to itself. 0 selects a free port.
+	// APIPort is the port of the HTTP API. 0 selects a free port.
 	APIPort uint16
 
 	Data string    // its directory; "": one that is made in Dir, and removed by Close

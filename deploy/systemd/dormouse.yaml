@@ -1,4 +1,4 @@
-# Settings of dormouse.service. Every flag that `dormouse --help` lists can be used as a key in this file.
+# Settings of dormouse.service. Every flag that `dormouse flags` lists can be used as a key in this file.
 # Check this file with: dormouse config --config /etc/dormouse/dormouse.yaml
 # Then run `systemctl reload dormouse`; the log tells you if a change requires a restart.
 

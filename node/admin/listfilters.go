@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -13,6 +14,7 @@ import (
 // an owner and are never devices.
 func (p *parameters) userFilter() func(*access.User) bool {
 	namePrefix := strings.ToLower(p.text("username"))
+	texts := p.list("contains")
 	owner := p.text("owner")
 	onlyDevices := p.bool("onlyDevices")
 	var roles access.Roles
@@ -25,12 +27,19 @@ func (p *parameters) userFilter() func(*access.User) bool {
 		}
 		roles |= 1 << (n - 1) // group ID n corresponds to the nth role bit
 	}
-	if namePrefix == "" && owner == "" && !onlyDevices && groups == nil {
+	if namePrefix == "" && texts == nil && owner == "" && !onlyDevices && groups == nil {
 		return nil
 	}
 	return func(u *access.User) bool {
-		return owner == "" && !onlyDevices && strings.HasPrefix(u.Name, namePrefix) && (groups == nil || u.Roles&roles != 0)
+		return owner == "" && !onlyDevices && strings.HasPrefix(u.Name, namePrefix) && (groups == nil || u.Roles&roles != 0) &&
+			(texts == nil || slices.ContainsFunc(texts, func(text string) bool { return describesUser(text, u) }))
 	}
+}
+
+// describesUser reports whether each word of a text occurs in the user's names or email address, ignoring case.
+func describesUser(text string, u *access.User) bool {
+	whole := strings.ToLower(strings.Join([]string{u.Name, u.FirstName, u.LastName, u.Email}, " "))
+	return !slices.ContainsFunc(strings.Fields(strings.ToLower(text)), func(word string) bool { return !strings.Contains(whole, word) })
 }
 
 // tenantFilter returns a predicate that selects tenants according to the query parameters company,

@@ -35,6 +35,8 @@ func LoginRoutes(service login.Factors) RouteSet {
 				summary: "Show whether a user has a second factor", answer: factorSchema},
 			{id: "resetSecondFactor", method: "DELETE", path: ofUser, serve: need(access.UserAdmin, withInput(s.actingFor, h.reset)), scope: denied,
 				summary: "Remove the second factor of another user, and end that user's sessions"},
+			{id: "getSignIns", method: "GET", path: "/user/{tenant}/signIns", serve: need(access.AuditRead, withInput(s.actingFor, h.showSignIns)), scope: denied,
+				summary: "Show when each user has last begun a session, as far as the audit log reaches", answer: signInsSchema},
 			{id: "getLoginPolicy", method: "GET", path: ofTenant, serve: need(access.TenantRead, withInput(s.actingFor, h.showPolicy)), scope: denied,
 				summary: "Show the login policy of a tenant", answer: policySchema},
 			{id: "updateLoginPolicy", method: "PUT", path: ofTenant, serve: need(access.TenantAdmin, withInput(s.actingFor, h.changePolicy)), scope: denied,
@@ -55,6 +57,7 @@ var (
 		"required":    "Whether the tenant's login policy requires it.",
 		"lockedUntil": "Present while wrong passwords or codes block the user, at least from one address.",
 	})
+	signInsSchema       = schemaOf[login.SignIns]("SignIns", notes{"lastSignIns": "The time of the last sign-in, by user name."})
 	enrolmentSchema     = schemaOf[login.Enrolment]("SecondFactorSecret", notes{"uri": "The content of the QR code for an authenticator app."})
 	factorProofSchema   = schemaOf[login.FactorConfirmation]("SecondFactorConfirmation", nil)
 	recoveryCodesSchema = schemaOf[login.RecoveryCodes]("RecoveryCodes", notes{"recoveryCodes": "Each works once. They are not shown again."})
@@ -92,6 +95,11 @@ func (h loginHandlers) remove(_ http.ResponseWriter, r *http.Request, c login.Fa
 
 func (h loginHandlers) reset(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
 	return answer{}, h.service.ResetFactor(r.Context(), by, r.PathValue("id"))
+}
+
+func (h loginHandlers) showSignIns(_ http.ResponseWriter, _ *http.Request, by *access.Principal) (answer, error) {
+	signIns, err := h.service.SignIns(by)
+	return jsonAnswer("", signIns, err)
 }
 
 func (h loginHandlers) showPolicy(_ http.ResponseWriter, _ *http.Request, by *access.Principal) (answer, error) {

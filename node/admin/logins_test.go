@@ -3,6 +3,7 @@ package admin_test
 import (
 	"context"
 	"testing"
+	"time"
 
 	"dormouse/node/admin"
 	"dormouse/node/api/access"
@@ -15,6 +16,10 @@ type anyCode struct{ policy *login.Policy }
 
 func (anyCode) Factor(*access.Principal, string) (login.FactorStatus, error) {
 	return login.FactorStatus{}, nil
+}
+
+func (anyCode) SignIns(*access.Principal) (login.SignIns, error) {
+	return login.SignIns{Last: map[string]time.Time{}}, nil
 }
 
 func (anyCode) BeginEnrolment(_ context.Context, by *access.Principal) (login.Enrolment, error) {

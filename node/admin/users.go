@@ -27,7 +27,7 @@ func (s *site) userRoutes() []route {
 		{id: "getUserByName", method: "GET", path: "/user/{tenant}/userByName/{id}", serve: need(access.UserRead, withInput(s.actingFor, s.getUser)), scope: denied,
 			summary: "Show a user by name", answer: shared("User")},
 		{id: "listUsers", method: "GET", path: "/user/{tenant}/users", serve: need(access.UserRead, withInput(s.actingFor, s.listUsers)), scope: denied,
-			summary: "List users", query: pagingParams + "username groups owner onlyDevices", answer: pageSchema("users", shared("User"))},
+			summary: "List users", query: pagingParams + "username contains groups owner onlyDevices", answer: pageSchema("users", shared("User"))},
 		{id: "createUser", method: "POST", path: "/user/{tenant}/users", serve: need(access.UserAdmin, withInput(s.actingFor, s.createUser)), scope: denied,
 			summary: "Create a user with the roles listed in accessRoles", body: shared("UserChange"),
 			example: `{"userName":"ann","password":"a word that nobody guesses","accessRoles":["reader"]}`, status: http.StatusCreated,

@@ -124,7 +124,7 @@ func TestDevicesThatCameByThemselves(t *testing.T) {
 	if out, _ := run(cli.Done, "", "devices", "list", "der", "--state", "active", "--silent", "1h"); strings.Contains(out, "wanderer") {
 		t.Errorf("it was heard just now:\n%s", out)
 	}
-	if out, _ := run(cli.Done, "", "devices", "show", "wanderer"); !strings.Contains(out, `endpointId: "wanderer"`) || !strings.Contains(out, `"registered":true`) {
+	if out, _ := run(cli.Done, "", "devices", "show", "wanderer"); !strings.Contains(out, `endpointId: "wanderer"`) || !strings.Contains(out, "\n  registered: true\n") {
 		t.Error(out)
 	}
 	run(cli.Done, "", "devices", "remove", "wanderer")

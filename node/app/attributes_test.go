@@ -96,8 +96,8 @@ func TestAttributesAreImportedFoundAndExported(t *testing.T) {
 	}
 	shown := n.runCommand(t, "devices", "show", "n1") + n.runCommand(t, "devices", "find", "attr.customer:*")
 	for _, want := range []string{
-		`dormouse_Attributes: {"address":"Hafenstraße 12","customer":"004711"}`,
-		`c8y_Position: {"lat":53.5438,"lng":9.9661}`, "ATTR.CUSTOMER", " 009\n",
+		"dormouse_Attributes:\n  address: \"Hafenstraße 12\"\n  customer: \"004711\"\n",
+		"c8y_Position:\n  lat: 53.5438\n  lng: 9.9661\n", "ATTR.CUSTOMER", " 009\n",
 	} {
 		if !strings.Contains(shown, want) {
 			t.Errorf("the commands do not print %s: %s", want, shown)

@@ -90,6 +90,7 @@ func (p *people) openAPI() (err error) {
 	if err != nil {
 		return err
 	}
+	p.api.actIn(p.tenant)
 	p.api.confirmed = p.confirmed
 	p.api.askUser = p.askAboutEffects()
 	return nil

@@ -23,7 +23,6 @@ func auditExport(inv *invocation) command {
 		Flags: func(f *flagSet) {
 			f.StringVar(&a.from, "from", "", "begin at this `TIME`: a date in UTC, a timestamp, or an age such as 7d")
 			f.StringVar(&a.to, "to", "", "end before this `TIME`; a date stands for the beginning of that day")
-			f.StringVar(&a.tenant, "tenant", "", "the `ID` of the tenant; only a platform-admin may specify another tenant")
 			f.StringVar(&a.format, "format", "csv", "write CSV or JSON Lines: `csv|jsonl`")
 		},
 	}
@@ -54,7 +53,12 @@ func (a *auditCommand) export() error {
 	if err != nil {
 		return err
 	}
-	a.api.tenant = a.tenant
+	if a.json && a.flags.Changed("format") {
+		return wrong("--json cannot be combined with --format")
+	}
+	if a.json {
+		return printJSONArray(a.Out, listed[json.RawMessage](a.api, platform.AuditPath, query, platform.AuditRecordsList, all))
+	}
 	switch a.format {
 	case "csv":
 		return a.exportTable(query)

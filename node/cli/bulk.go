@@ -25,7 +25,6 @@ type bulkCommand struct {
 	body     platform.BulkRequestJSON // the request body, which the flags fill in
 	selected selection
 	wait     time.Duration
-	json     bool
 	expires  expiryFlag
 	wake     bool
 }
@@ -66,7 +65,7 @@ It runs in the cluster, so it continues after this command has exited.
 			{Use: "list", Short: "list the bulk operations, newest first", Run: b.list},
 			{Use: "show ID", Short: "show the progress of a bulk operation", Run: withID(b.show), Flags: b.resultFlags},
 			{Use: "devices ID [STATUS]", Short: "list the devices of a bulk operation, optionally only the devices with a STATUS such as failed",
-				Run: withID(b.listDevices)},
+				Run: withID(b.listDevices), Flags: b.jsonFlag},
 			{Use: "cancel ID", Short: "stop a bulk operation", Run: withID(b.cancel), Flags: b.resultFlags,
 				Long: "This cancels its operations that are still queued, and its firmware updates that have not begun to install."},
 		},

@@ -21,11 +21,11 @@ type campaignsCommand struct {
 	plan     planFlags
 	id       int64 // the campaign ID given as the first argument
 
-	json, csv, dryRun, start bool
-	states                   []string
-	reason, wave, cause      string
-	wait, rerun              bool
-	waitLimit                time.Duration // 0 means no limit
+	csv, dryRun, start  bool
+	states              []string
+	reason, wave, cause string
+	wait, rerun         bool
+	waitLimit           time.Duration // 0 means no limit
 
 }
 
@@ -86,10 +86,6 @@ With --wait, the exit status is 0 if the campaign completed and no device failed
 			{Use: "remove ID", Short: "remove a draft, or a campaign that has ended", Run: withID(c.remove)},
 		},
 	}
-}
-
-func (c *campaignsCommand) jsonFlag(f *flagSet) {
-	f.BoolVar(&c.json, "json", false, "print the API response as JSON")
 }
 
 func (c *campaignsCommand) actionFlags(f *flagSet) {

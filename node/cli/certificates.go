@@ -15,7 +15,6 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/codec/platform"
 	"dormouse/internal/util/cmdtree"
 	"dormouse/internal/util/pemfile"
 	"dormouse/node/service/pki"
@@ -24,8 +23,8 @@ import (
 // certificatesCommand holds the flags of `dormouse certificates`.
 type certificatesCommand struct {
 	*invocation
-	name, keyFile, file, tenant string
-	autoRegister, json          bool
+	name, keyFile, file string
+	autoRegister        bool
 
 	key crypto.Signer // the key from keyFile, cached once it has been read
 }
@@ -34,10 +33,6 @@ func init() { register(declareCertificates) }
 
 func declareCertificates(inv *invocation) command {
 	c := &certificatesCommand{invocation: inv}
-	asJSON := func(f *flagSet) { f.BoolVar(&c.json, "json", false, "print the API response as JSON") }
-	tenantFlag := func(f *flagSet) {
-		f.StringVar(&c.tenant, "tenant", "", "run the command for the tenant with this `ID`; requires the role platform-admin")
-	}
 	keyFlag := func(f *flagSet) {
 		f.StringVar(&c.keyFile, "key", "", "the `FILE` with the CA's private key; the key is used locally to sign the proof of "+
 			"possession, and is not sent to the server")
@@ -51,9 +46,9 @@ See docs/certificates.md for details.
   dormouse certificates add ca.pem
   dormouse devices add meter-1 securityMode=X509`,
 		Verbs: []command{
-			{Use: "list", Short: "list the tenant's trusted certificates", Run: c.list, Flags: func(f *flagSet) { asJSON(f); tenantFlag(f) }},
+			{Use: "list", Short: "list the tenant's trusted certificates", Run: c.list},
 			{Use: "show CA", Short: "show a trusted certificate as JSON, including the verification code for proving that you have its " +
-				"private key", Run: c.onCA(c.show), Flags: tenantFlag},
+				"private key", Run: c.onCA(c.show)},
 			{Use: "add FILE", Short: "trust the CA certificates in a PEM or DER file", Run: c.add, Flags: func(f *flagSet) {
 				f.StringVar(&c.name, "name", "", "the `NAME` under which the CA is listed; the default is the certificate's common name")
 				f.BoolVar(&c.autoRegister, "auto-register", false, "automatically register unknown devices that have a certificate from this CA, once you have proven "+
@@ -68,7 +63,7 @@ See docs/certificates.md for details.
 				"automatically", Run: c.setAutoRegistration},
 			{Use: "prove CA", Short: "prove that you have the private key of a CA", Run: c.onCA(c.prove), Flags: keyFlag},
 			{Use: "approve CA", Short: "approve a CA for a tenant that cannot prove possession of the CA's private key; requires the " +
-				"role platform-admin", Run: c.onCA(c.approve), Flags: tenantFlag},
+				"role platform-admin", Run: c.onCA(c.approve)},
 			{Use: "remove CA", Short: "stop trusting a CA, and end the sessions of the devices that use its certificates", Run: c.onCA(c.remove)},
 			{Use: "revoke [SERIAL...]", Short: "revoke certificates permanently, and end the sessions that use them", Run: c.revoke,
 				Long: "SERIAL is a serial number in hexadecimal, and is revoked for every CA of the tenant. If you pass a certificate " +
@@ -78,7 +73,7 @@ See docs/certificates.md for details.
 						"number per line")
 				}},
 			{Use: "revoked", Short: "list the revoked certificates", Run: c.listRevoked},
-			{Use: "ending", Short: "list the devices whose certificates expire soon", Run: c.listEnding, Flags: tenantFlag},
+			{Use: "ending", Short: "list the devices whose certificates expire soon", Run: c.listEnding},
 			{Use: "create-ca", Short: "create the tenant's own CA, which issues device certificates through EST (Enrollment over " +
 				"Secure Transport)", Run: c.changeOwnCA(pki.OwnCAPath)},
 			{Use: "renew-ca", Short: "extend the validity of the tenant's own CA without " +
@@ -89,12 +84,8 @@ See docs/certificates.md for details.
 }
 
 func (c *certificatesCommand) path() (string, error) {
-	if c.tenant != "" {
-		return pki.Path(c.tenant), nil
-	}
-	var current platform.CurrentTenant
-	err := c.ask(http.MethodGet, platform.CurrentTenantPath, nil, &current)
-	return pki.Path(current.Name), err
+	tenant, err := c.tenantID()
+	return pki.Path(tenant), err
 }
 
 // readAll returns the API path of the tenant's trusted certificates, and all certificates listed there.
@@ -137,9 +128,6 @@ func (c *certificatesCommand) list() error {
 	if err != nil {
 		return err
 	}
-	if c.json {
-		return json.NewEncoder(c.Out).Encode(append([]pki.Certificate{}, list...))
-	}
 	usage, err := c.readUsage(path)
 	if err != nil {
 		return err
@@ -149,7 +137,7 @@ func (c *certificatesCommand) list() error {
 		rows = append(rows, []string{ca.Fingerprint, shown(ca.Name), certificateStatus(&ca), ca.NotAfter.Format(time.DateOnly),
 			fmt.Sprint(usage.Devices(ca.Fingerprint)), registrationStatus(&ca), shown(ca.Subject)})
 	}
-	return c.printRows(rows)
+	return printList(c.invocation, list, rows)
 }
 
 func certificateStatus(ca *pki.Certificate) string {

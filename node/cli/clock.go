@@ -11,7 +11,7 @@ import (
 	"dormouse/persistence/archive"
 )
 
-func init() { register(declareClock) }
+func init() { registerWithoutTenant(declareClock) }
 
 func declareClock(p *people) command {
 	return command{
@@ -36,13 +36,16 @@ func requestClock(p *people, method, path string, body any) error {
 	if err := p.ask(method, path, body, &s); err != nil {
 		return err
 	}
-	fmt.Fprintf(p.Out, "Clock:            %s\nMaintenance time: %s\n", s.Time.Format(time.RFC3339), s.MaintenanceTime.Format(time.RFC3339))
+	err := p.printResult(s, func() error {
+		_, err := fmt.Fprintf(p.Out, "Clock:            %s\nMaintenance time: %s\n", s.Time.Format(time.RFC3339), s.MaintenanceTime.Format(time.RFC3339))
+		return err
+	})
 	if !s.Trusted {
 		expected := time.Unix(s.Time.Unix()-s.DifferenceSeconds, 0).UTC()
 		fmt.Fprintf(p.Err, "The node expected its clock to show %s. If the clock is wrong, correct it. If it is right, run: dormouse clock confirm DATE\n",
 			expected.Format(time.RFC3339))
 	}
-	return nil
+	return err
 }
 
 // warnOfClockAhead reports whether the backup that the node has just made may contain data that is dated in the future, and warns if so.

@@ -23,20 +23,15 @@ const (
 // clusterCommand is a command about nodes and shards.
 type clusterCommand struct {
 	*people
-	json  bool
 	every time.Duration // of drain --wait
 
 	acceptsLoss bool // --i-accept-data-loss
 }
 
 func init() {
-	register(declareMembers)
-	register(declareDrain)
-	register(declareShards)
-}
-
-func (c *clusterCommand) jsonFlag(f *flagSet) {
-	f.BoolVar(&c.json, "json", false, "print the API response as JSON")
+	registerWithoutTenant(declareMembers)
+	registerWithoutTenant(declareDrain)
+	registerWithoutTenant(declareShards)
 }
 
 func declareMembers(p *people) command {
@@ -46,7 +41,7 @@ func declareMembers(p *people) command {
 		Use: "members", Short: "list, drain and remove the nodes of a cluster", Topic: cmdtree.Cluster,
 		Long: "You can send these commands to any node of the cluster. NODE is the name or the ID of a node.",
 		Verbs: []command{
-			{Use: "list", Short: "list the nodes", Run: c.list, Flags: c.jsonFlag},
+			{Use: "list", Short: "list the nodes", Run: c.list},
 			{Use: "drain NODE", Short: "move all data from a node to the other nodes", Run: act("drain")},
 			{Use: "keep NODE", Short: "cancel the draining of a node, so that it holds data again", Run: act("keep")},
 			{Use: "stop NODE", Short: "stop a node's process, unless that would leave a shard without a majority of " +

@@ -37,12 +37,19 @@ func Run(name string, args []string, system System) int {
 	return cmdtree.Run(cmdtree.System(system), name, args)
 }
 
-// register adds a command that calls a node. The command gets the flags of the login, and p.api is
-// ready when a verb runs.
-func register(declare func(p *people) command) {
+// register adds a command that calls a node, and acts within a tenant. The command gets the flags of the login
+// and --tenant, and p.api is ready when a verb runs.
+func register(declare func(p *people) command) { registerCalling(declare, (*people).withTenantFlags) }
+
+// registerWithoutTenant is register for a command that concerns the whole cluster, or only the user's own login.
+func registerWithoutTenant(declare func(p *people) command) {
+	registerCalling(declare, (*people).withLoginFlags)
+}
+
+func registerCalling(declare func(p *people) command, withFlags func(*people, func(*flagSet)) func(*flagSet)) {
 	registerOffline(func(p *people) command {
 		c := declare(p)
-		c.Flags = p.withLoginFlags(c.Flags)
+		c.Flags = withFlags(p, c.Flags)
 		p.needsAPI = true
 		return c
 	})
@@ -54,6 +61,7 @@ func registerOffline(declare func(p *people) command) {
 	cmdtree.Register(func(s cmdtree.System) command {
 		p := &people{System: System{s.In, escaper{s.Out}, escaper{s.Err}, s.Getenv}}
 		c := declare(p)
+		p.addJSONFlags(c.Verbs)
 		c.Prepare = p.prepare
 		c.Finish = func() { p.api.close() }
 		c.Once += " device file filter group state status" // who repeats one of these means both values

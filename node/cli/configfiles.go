@@ -53,7 +53,7 @@ func declareDiff(inv *invocation) command {
 	return command{
 		Use: "diff DIR", Short: "show what applying a configuration would change", Topic: cmdtree.Devices, Run: c.diff,
 		Long: "The exit status is 0 if there is no difference, 1 if there is a difference, and 2 after an error.\n\n" + configurationContents,
-		Flags: inv.withLoginFlags(func(f *flagSet) {
+		Flags: inv.withTenantFlags(func(f *flagSet) {
 			f.BoolVar(&c.prune, "prune", false, "also show the items that dormouse apply --prune would remove")
 		}),
 	}

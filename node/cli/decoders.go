@@ -28,14 +28,13 @@ type decodersCommand struct {
 	scriptFile, outputFile   string
 	builtin, port, keepDays  string
 	from, to                 string
-	replace, json, noWait    bool
+	replace, noWait          bool
 }
 
 func init() { register(declareDecoders) }
 
 func declareDecoders(inv *invocation) command {
 	d := &decodersCommand{invocation: inv}
-	jsonFlag := func(f *flagSet) { f.BoolVar(&d.json, "json", false, "print the API response as JSON") }
 	return command{
 		Use: "decoders", Short: "manage the scripts and services that decode payloads", Topic: cmdtree.Devices, Once: "script output",
 		Long: `A decoder turns a packed payload from a device into data such as measurements and events. To use a decoder, name it in the
@@ -67,9 +66,9 @@ See docs/decoders.md for details.
 				f.BoolVar(&d.replace, "replace", false, "change the existing decoder with this name; settings that you do not specify "+
 					"keep their values")
 			}},
-			{Use: "show NAME", Short: "show a decoder and its most recent calls", Run: d.show, Flags: jsonFlag},
+			{Use: "show NAME", Short: "show a decoder and its most recent calls", Run: d.show},
 			{Use: "script NAME", Short: "print the script of a decoder", Run: d.printScript},
-			{Use: "dead NAME", Short: "list the values that could not be decoded", Run: d.listDeadLetters, Flags: jsonFlag},
+			{Use: "dead NAME", Short: "list the values that could not be decoded", Run: d.listDeadLetters, Flags: d.jsonFlag},
 			{Use: "retry NAME [ID...]", Short: "send values that could not be decoded to the decoder again, either all of them or only " +
 				"the values with the specified IDs", Run: d.retry},
 			{Use: "try NAME [HEX...]", Short: "test a decoder with a payload in hexadecimal or with a device's last payload, without " +
@@ -81,7 +80,7 @@ See docs/decoders.md for details.
 					f.StringVar(&d.device, "device", "", "without HEX, decode the last payload of this `DEVICE`; with HEX, the device "+
 						"ID to include in the request to the decoder")
 					d.scriptFlags(f)
-					jsonFlag(f)
+					d.jsonFlag(f)
 				}},
 			{Use: "redecode NAME", Short: "decode the stored payloads again, and replace the measurements and events that were " +
 				"created from them", Run: d.redecode, Flags: d.redecodeFlags,

@@ -3,11 +3,8 @@ package cli
 import (
 	"fmt"
 	"io"
-	"net/http"
 
-	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/checkin"
 	"dormouse/node/api"
 	"dormouse/node/view"
 )
@@ -15,22 +12,6 @@ import (
 // fullHandshakeAdvice follows a statement that devices make full handshakes on most of their wake-ups.
 const fullHandshakeAdvice = "Full handshakes drain batteries. A DTLS device avoids them by keeping its session while it " +
 	"sleeps, with a Connection ID or session resumption (see docs/cellular.md), and a TLS device by staying connected."
-
-// showConnection prints how a device connects. It prints nothing for a device that has never connected.
-func (inv *invocation) showConnection(id ids.Object) error {
-	var rhythm platform.Rhythm
-	err := inv.ask(http.MethodGet, platform.DeviceAddress(id.String(), "rhythm"), nil, &rhythm)
-	if err != nil && statusOf(err) != http.StatusNotFound {
-		return err
-	}
-	if rhythm.State == string(checkin.NotResponding) {
-		fmt.Fprintf(inv.Out, "state: %q\n", stateWords[rhythm.State])
-	}
-	if rhythm.Connection != nil {
-		printConnection(inv.Out, rhythm.Connection)
-	}
-	return nil
-}
 
 func printConnection(out io.Writer, c *platform.Connection) {
 	fmt.Fprintf(out, "transport: %q\n", view.DescribeTransport(c))

@@ -11,7 +11,6 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/attributes"
 	"dormouse/internal/domain/filter"
 	"dormouse/internal/domain/provision"
 	"dormouse/node/api"
@@ -230,60 +229,6 @@ func (m *securityModes) lookUp(d *listedDevice) string {
 // isAbsentOrForbidden reports whether a part of a device's description does not exist, or may not be read by the user.
 func isAbsentOrForbidden(err error) bool {
 	return statusOf(err) == http.StatusNotFound || statusOf(err) == http.StatusForbidden
-}
-
-// showDevice prints the configuration that an operator entered for a device, if there is one, followed
-// by the device's attributes, position, connection state and automatic observations. For a gateway, it finally lists the end
-// devices.
-func (inv *invocation) showDevice() error {
-	t, err := inv.findDevice(inv.arguments[0])
-	if err != nil {
-		return err
-	}
-	d, err := inv.fetchObject(t.id)
-	if err != nil {
-		return err
-	}
-	fields := platform.Fragments{{Name: "id", Raw: d.Members["id"]}, {Name: "endpointId", Raw: d.Members["lwm2mEndpoint"]}, {Name: "name", Raw: d.Members["name"]}}
-	switch body, err := inv.api.do(http.MethodGet, platform.RegistrationAddress(t.id.String()), nil); {
-	case err == nil:
-		if fields, err = platform.ParseFragments(body); err != nil {
-			return fmt.Errorf("cannot read the server's response: %w", err)
-		}
-	case !isAbsentOrForbidden(err): // 404 means that no operator has configured the device
-		return err
-	}
-	for _, name := range []string{attributes.Fragment, attributes.PositionFragment, "c8y_Availability", "c8y_Connection", "c8y_LwM2MRegistration"} {
-		if raw := d.Members[name]; raw != nil {
-			fields = fields.With(name, raw)
-		}
-	}
-	for _, member := range fields {
-		fmt.Fprintf(inv.Out, "%s: %s\n", member.Name, member.Raw)
-	}
-	if x := d.EndDevice; x != nil {
-		fmt.Fprintf(inv.Out, "gateway: %q\ndeviceId: %q\n", strings.TrimSuffix(d.Endpoint, "/"+x.DeviceID), x.DeviceID)
-		if x.Prefix == "" {
-			fmt.Fprintln(inv.Out, "prefix: none, it has left its gateway")
-		} else {
-			fmt.Fprintf(inv.Out, "prefix: %q\n", x.Prefix)
-		}
-	}
-	if err := inv.showReplacement(t.id, &d); err != nil {
-		return err
-	}
-	inv.printKeyState(d.Endpoint)
-	if err := inv.showConnection(t.id); err != nil {
-		return err
-	}
-	var objects api.DeviceObjectsJSON
-	if err := inv.ask(http.MethodGet, platform.DeviceAddress(t.id.String(), "objects"), nil, &objects); err != nil && !isAbsentOrForbidden(err) {
-		return err
-	}
-	for _, marked := range objects.AutoObserved {
-		fmt.Fprintf(inv.Out, "%s: %q\n", marked.Path, marked.Text)
-	}
-	return inv.showEndDevices(t.id)
 }
 
 // removeDevice deletes a device with all of its data, whether or not an operator has configured the

@@ -42,7 +42,6 @@ func recoverVerbs(inv *invocation) []command {
 		Flags: func(f *flagSet) {
 			f.StringArrayVar(&c.selection.Groups, "group", nil, "recover the `GROUP` with its subgroups and devices, as the backup has them")
 			f.BoolVar(&c.selection.IsAll, "all", false, "recover all devices that the tenant has in the backup")
-			f.StringVar(&inv.tenant, "tenant", "", "recover the devices of the tenant with this `ID`")
 			f.StringVar(&c.keyFile, "seal-key-file", "", "the `FILE` with the seal key of the backup; the default is DORMOUSE_SEAL_KEY_FILE or DORMOUSE_SEAL_KEY")
 			f.BoolVar(&c.job.FillsExisting, "fill-history", false, "also give the selected devices that exist the history that they lack")
 			f.BoolVar(&c.job.WithoutUnverifiedKeys, "without-unverified-keys", false, "leave out the keys that may have been replaced after the "+
@@ -59,7 +58,6 @@ func (c *recoverCommand) run() error {
 	if isNarrowed == c.selection.IsAll {
 		return wrong("select the devices either with DEVICE arguments and --group, or with --all")
 	}
-	c.api.tenant = c.tenant
 	var current platform.CurrentTenant
 	err := c.ask(http.MethodGet, platform.CurrentTenantPath, nil, &current)
 	if err != nil {

@@ -24,7 +24,7 @@ func declareDevices(p *people) command {
 	var fromArchive bool
 	var selected selection
 	return command{
-		Use: "devices", Short: "list, add, import, export and remove devices", Topic: cmdtree.Devices,
+		Use: "devices", Short: "list, add, change, import, export and remove devices", Topic: cmdtree.Devices,
 		Long: `DEVICE is the endpoint name or the ID of a device. A device behind an LwM2M gateway (an end device) has the endpoint name
 GATEWAY/DEVICE-ID, where DEVICE-ID is the Device ID that the gateway reports for it.
 All commands also accept the Device ID alone, provided that no other end device has the same Device ID.`,
@@ -51,6 +51,7 @@ To read a certificate or key from a file, write @FILE as the value, for example 
 					f.StringVar(&psk, "psk", "", "the PSK `IDENTITY` that the device uses in DTLS")
 					p.generateFlag(f, "16-byte key for each PSK identity")
 				}},
+			changeVerb(p),
 			p.withSelection(devicechange.Move, command{Use: "move [DEVICE] TENANT", Short: "move devices to another tenant", Run: p.moveDevice,
 				Long: "The device's measurements, events and alarms move with it. Its queued operations fail, and it is removed from " +
 					"its groups. If the device is a gateway, its end devices are moved too. The retention rules of the new tenant " +
@@ -100,21 +101,9 @@ func (p *people) addDevice(psk string) error {
 	given, serverMakesKey, certificate := map[string]bool{}, false, ""
 	body, settings := appendDetails(body, p.arguments[1:])
 	for _, text := range settings {
-		name, value, ok := strings.Cut(text, "=")
-		file, isFile := strings.CutPrefix(value, "@")
-		switch {
-		case !ok || !slices.ContainsFunc(provision.Fields(), func(f provision.Field) bool { return f.Name == name }):
-			return wrong("%q is not valid: the argument must have the form FIELD=VALUE, with a field that is listed in "+
-				"docs/device-fields.md, or with attr.NAME, latitude or longitude", name)
-		case strings.HasSuffix(name, "PskKey"):
-			return wrong("%s cannot be passed as an argument: the key is read from standard input", name)
-		case isFile && slices.Contains(fileFields, name):
-			var err error
-			if value, err = p.readPEMFile(file); err != nil {
-				return err
-			}
-		case name == "x509ClientPrivateKey":
-			return wrong("%s must be read from a file: use %s=@FILE", name, name)
+		name, value, err := p.parseSetting(text)
+		if err != nil {
+			return err
 		}
 		if name == "x509ClientCertificate" {
 			certificate = value
@@ -158,6 +147,24 @@ func (p *people) addDevice(psk string) error {
 	}
 	p.warnOfDates(certificate)
 	return p.say("%s was added, and can now register.", shown(p.arguments[0]))
+}
+
+// parseSetting parses the argument FIELD=VALUE or FIELD=@FILE.
+func (p *people) parseSetting(text string) (name, value string, err error) {
+	name, value, ok := strings.Cut(text, "=")
+	file, isFile := strings.CutPrefix(value, "@")
+	switch {
+	case !ok || !slices.ContainsFunc(provision.Fields(), func(f provision.Field) bool { return f.Name == name }):
+		return "", "", wrong("%q is not valid: the argument must have the form FIELD=VALUE, with a field that is listed in "+
+			"docs/device-fields.md, or with attr.NAME, latitude or longitude", name)
+	case strings.HasSuffix(name, "PskKey"):
+		return "", "", wrong("%s cannot be passed as an argument: the key is read from standard input", name)
+	case isFile && slices.Contains(fileFields, name):
+		value, err = p.readPEMFile(file)
+	case name == "x509ClientPrivateKey":
+		return "", "", wrong("%s must be read from a file: use %s=@FILE", name, name)
+	}
+	return name, value, err
 }
 
 // fileFields are the fields of a registration whose value may be @FILE.

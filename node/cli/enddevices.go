@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -68,29 +67,6 @@ func (inv *invocation) resolveEndDeviceName(text string) (string, error) {
 func (inv *invocation) deviceAddress(part string) (string, error) {
 	name, err := inv.resolveEndDeviceName(inv.arguments[0])
 	return platform.DeviceAddress(name, part), err
-}
-
-// showEndDevices prints a table of the end devices behind a gateway. It prints nothing for a device
-// that has no end devices.
-func (inv *invocation) showEndDevices(gateway ids.Object) error {
-	path, query := client.EndDevicesRequest(gateway.String())
-	out := columns{out: inv.Out}
-	first := true
-	for r, err := range listed[platform.ReferenceTo[client.Device]](inv.api, path, query, platform.ReferencesList, all) {
-		d := &r.Object
-		if err == nil && first {
-			fmt.Fprintln(inv.Out)
-			first = false
-			err = out.row("END DEVICE", "ID", "PREFIX", "STATUS", "LAST CONTACT")
-		}
-		if err == nil && d.EndDevice != nil {
-			err = out.row(shown(d.EndDevice.DeviceID), d.ID, cmp.Or(d.EndDevice.Prefix, "(left)"), strings.ToLower(d.Availability.Status), lastContact(d.Availability))
-		}
-		if err != nil {
-			return out.end(err)
-		}
-	}
-	return out.end(nil)
 }
 
 // describeEndDevices returns a sentence to append to the message that a gateway was deleted or moved, such as

@@ -18,7 +18,7 @@ import (
 	"dormouse/node/service/devicechange"
 )
 
-func init() { register(declareErasures) }
+func init() { registerWithoutTenant(declareErasures) }
 
 // erasurePoll is the pause between two requests that ask whether a long erasure has finished.
 const erasurePoll = time.Second

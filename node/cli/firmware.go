@@ -21,7 +21,7 @@ type firmwareCommand struct {
 	repository      repository
 	deviceType      string
 	versionResource string
-	force, json     bool
+	force           bool
 	wait            time.Duration
 
 	runs string // the version that the device currently runs, if it was fetched

@@ -83,7 +83,7 @@ func (f *firmwareCommand) list() error {
 				strconv.FormatInt(v.Updates, 10), orNone(source)})
 		}
 	}
-	return f.printRows(rows)
+	return printList(f.invocation, packages, rows)
 }
 
 // findPackage returns the package with the given name. The result has an empty ID if there is no such

@@ -154,7 +154,8 @@ func (p *people) sendPart(method string, f files, sent part, failed *failedLines
 		if answer, err = p.api.do(http.MethodGet, platform.OperationsPath+"/"+op.ID.String(), nil); err == nil {
 			op, err = platform.ParseOperation(answer)
 		}
-		if err == nil && op.Result != last {
+		hasEnded := op.Status == platform.Successful || op.Status == platform.Failed
+		if err == nil && op.Result != last && (hasEnded || p.IsErrTerminal()) { // a log gets no running totals
 			last = op.Result
 			_ = p.say("%s", last)
 		}

@@ -248,8 +248,6 @@ func (inv *invocation) assignDevices() error {
 	return inv.say("%s assigned to %s.", human.Count(int64(len(requests)), "device"), shown(group.Path))
 }
 
-// unassignDevices changes nothing if a device is only in a subgroup, because that device would stay in the group's
-// lists. It skips a device that is not in the group at all, so that the command can be repeated.
 func (inv *invocation) unassignDevices() error {
 	tree, group, err := inv.loadGroup(inv.arguments[0])
 	if err != nil {
@@ -259,19 +257,29 @@ func (inv *invocation) unassignDevices() error {
 	if err != nil {
 		return err
 	}
+	requests, err := inv.planUnassignment(tree, group, devices)
+	if err := inv.changeGroups(requests, err); err != nil {
+		return err
+	}
+	return inv.say("%s unassigned from %s.", human.Count(int64(len(requests)), "device"), shown(group.Path))
+}
+
+// planUnassignment fails if a device is only in a subgroup, because that device would stay in the group's
+// lists. It skips a device that is not in the group at all, so that the command can be repeated.
+func (inv *invocation) planUnassignment(tree groupedit.Tree, group groups.Location, devices []target) ([]groupedit.Request, error) {
 	var deviceIDs []string
 	for _, d := range devices {
 		deviceIDs = append(deviceIDs, d.id.String())
 	}
 	memberships, err := tree.ReadMemberships(context.Background(), inv.api.client(), group.ID, deviceIDs)
 	if err != nil {
-		return inv.api.explain(err)
+		return nil, inv.api.explain(err)
 	}
 	var requests []groupedit.Request
 	for _, d := range devices {
 		switch m := memberships[d.id.String()]; {
 		case !m.Direct && m.Subgroup != "":
-			return fmt.Errorf("nothing was changed, because %s is assigned to the subgroup %s: unassign it from "+
+			return nil, fmt.Errorf("nothing was changed, because %s is assigned to the subgroup %s: unassign it from "+
 				"that group instead", shown(d.endpoint), shown(m.Subgroup))
 		case !m.Direct:
 			_ = inv.say("%s is not in %s.", shown(d.endpoint), shown(group.Path))
@@ -281,8 +289,5 @@ func (inv *invocation) unassignDevices() error {
 		}
 		requests = append(requests, groupedit.Unassign(group.ID, d.id.String()))
 	}
-	if err := inv.changeGroups(requests, nil); err != nil {
-		return err
-	}
-	return inv.say("%s unassigned from %s.", human.Count(int64(len(requests)), "device"), shown(group.Path))
+	return requests, nil
 }

@@ -17,7 +17,6 @@ import (
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/human"
 	"dormouse/internal/util/jsonobject"
-	"dormouse/node/api"
 	"dormouse/node/client"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/service/credentials"
@@ -344,14 +343,5 @@ func (inv *invocation) warnOfMissingKeys(filter string) {
 	if err == nil && status.Harms() > 0 {
 		inv.printWarnings([]string{fmt.Sprintf("The export has only the newest keys, but %s may still need an older key. "+
 			"See dormouse credentials status.", human.Count(status.Harms(), "device"))})
-	}
-}
-
-// printKeyState adds a line to `dormouse devices show` if a key has changed, and the user may know that.
-func (inv *invocation) printKeyState(endpoint string) {
-	var c api.ShownCredentials
-	err := inv.ask(http.MethodGet, platform.CredentialsAddress(endpoint), nil, &c)
-	if err == nil && c.Rotation != nil && c.Rotation.Text != "" {
-		fmt.Fprintf(inv.Out, "key: %q\n", c.Rotation.Text)
 	}
 }

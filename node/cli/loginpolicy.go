@@ -24,9 +24,6 @@ func declareLoginPolicy(inv *invocation) command {
 	c := &policyCommand{invocation: inv}
 	return command{
 		Use: "login-policy", Short: "set a tenant's rules for second factors, passwords and sessions", Topic: cmdtree.Access,
-		Flags: func(f *flagSet) {
-			f.StringVar(&inv.tenant, "tenant", "", "the `ID` of the tenant; only a platform-admin may specify another tenant")
-		},
 		Verbs: []command{
 			{Use: "show", Short: "show the policy", Run: c.show},
 			{Use: "set", Short: "change the rules for which you give a flag", Run: c.set, Flags: c.setFlags},
@@ -47,19 +44,22 @@ func (c *policyCommand) setFlags(f *flagSet) {
 }
 
 func (c *policyCommand) read() (p login.Policy, err error) {
-	_, err = c.users() // it finds the tenant
+	tenant, err := c.tenantID()
 	if err == nil {
-		err = c.ask(http.MethodGet, login.PolicyPath(c.tenant), nil, &p)
+		err = c.ask(http.MethodGet, login.PolicyPath(tenant), nil, &p)
 	}
 	return p, err
 }
 
 func (c *policyCommand) show() error {
 	p, err := c.read()
-	if err == nil {
-		c.print(p)
+	if err != nil {
+		return err
 	}
-	return err
+	return c.printResult(p, func() error {
+		c.print(p)
+		return nil
+	})
 }
 
 func (c *policyCommand) print(p login.Policy) {

@@ -20,7 +20,8 @@ type people struct {
 	confirmed     []string // the values of --confirm
 	arguments     []string
 	flags         *flagSet
-	tenant        string // of the users: "" is one's own
+	tenant        string // the value of --tenant; see tenantID
+	json          bool   // the value of --json
 	generate      bool
 	yes           bool // the value of --yes
 
@@ -69,13 +70,16 @@ func (p *people) fetch(path string, query url.Values, result any) error {
 	return p.ask(http.MethodGet, path+"?"+query.Encode(), nil, result)
 }
 
-// printTable prints a list of which each item is a row.
+// printTable prints a list of which each item is a row, or with --json an element of an array.
 func printTable[T any](p *people, path, list, head string, most int, row func(T) []string) error {
 	return filteredTable(p, path, nil, list, head, most, row)
 }
 
 // filteredTable is table for a list with parameters.
 func filteredTable[T any](p *people, path string, query url.Values, list, head string, most int, row func(T) []string) error {
+	if p.json {
+		return printJSONArray(p.Out, listed[json.RawMessage](p.api, path, query, list, most))
+	}
 	out := columns{out: p.Out}
 	err := out.row(strings.Split(head, "\t")...)
 	for item, failed := range listed[T](p.api, path, query, list, most) {

@@ -41,11 +41,13 @@ func (inv *invocation) showPostOperations() error {
 	if err := inv.ask(http.MethodGet, platform.PostOperationsPath, nil, &stored); err != nil {
 		return err
 	}
-	if *stored.Text == "" {
-		return inv.say("No commands are configured to run after a registration.")
-	}
-	_, err := inv.Out.Write([]byte(strings.TrimRight(*stored.Text, "\r\n") + "\n"))
-	return err
+	return inv.printResult(stored, func() error {
+		if *stored.Text == "" {
+			return inv.say("No commands are configured to run after a registration.")
+		}
+		_, err := inv.Out.Write([]byte(strings.TrimRight(*stored.Text, "\r\n") + "\n"))
+		return err
+	})
 }
 
 func (inv *invocation) setPostOperations(text string) error {

@@ -57,7 +57,7 @@ func (inv *invocation) showProfile() error {
 	for _, v := range f.Values {
 		rows = append(rows, []string{v.Path.String(), v.Value.Kind().String(), shown(v.Value.String())})
 	}
-	return inv.printRows(rows)
+	return inv.printResult(f, func() error { return inv.printRows(rows) })
 }
 
 func (inv *invocation) removeProfile() error {

@@ -13,8 +13,8 @@ import (
 )
 
 func init() {
-	register(declareUnsafeRecover)
-	register(declareReload)
+	registerWithoutTenant(declareUnsafeRecover)
+	registerWithoutTenant(declareReload)
 }
 
 func declareUnsafeRecover(p *people) command {

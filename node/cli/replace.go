@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"strings"
 	"time"
@@ -12,7 +11,6 @@ import (
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
-	"dormouse/node/client"
 )
 
 // replaceCommand holds the flags of the commands that replace a device.
@@ -150,20 +148,4 @@ func (c *replaceCommand) undo() error {
 	}
 	c.printWarnings(warnings)
 	return c.say("The replacement is undone. Cancelled operations stay cancelled.")
-}
-
-// showReplacement prints the lines of `dormouse devices show` for a device that takes part in a replacement.
-func (inv *invocation) showReplacement(id ids.Object, d *client.Device) error {
-	if d.Registration.InServiceSince.IsZero() && d.Registration.ReplacedAt.IsZero() {
-		return nil
-	}
-	body, err := inv.api.do(http.MethodGet, replacementAddress(id), nil)
-	if err != nil {
-		return err
-	}
-	fields, err := platform.ParseFragments(body)
-	for _, f := range fields {
-		fmt.Fprintf(inv.Out, "%s: %s\n", f.Name, f.Raw)
-	}
-	return err
 }

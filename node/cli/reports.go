@@ -18,7 +18,6 @@ type reportsCommand struct {
 	*invocation
 	definition mail.ReportDefinition
 	period     string
-	json       bool
 	selected   selection
 }
 
@@ -38,9 +37,7 @@ The nodes must have been started with a mail server. See docs/mail.md for detail
 			{Use: "list", Short: "list the reports with their last and next periods", Run: r.list},
 			{Use: "add NAME", Short: "add a report; the latest period that is due is sent soon afterwards",
 				Run: r.add, Flags: r.declareDefinitionFlags},
-			{Use: "show NAME", Short: "show a report and the state of its delivery", Run: r.show, Flags: func(f *flagSet) {
-				f.BoolVar(&r.json, "json", false, "print the API response as JSON")
-			}},
+			{Use: "show NAME", Short: "show a report and the state of its delivery", Run: r.show},
 			{Use: "change NAME", Short: "change a report; omitted flags keep their values",
 				Run: r.change, Flags: r.declareDefinitionFlags},
 			{Use: "send NAME", Short: "send a report now, in addition to its schedule", Run: r.send, Flags: func(f *flagSet) {

@@ -17,7 +17,6 @@ type schedulesCommand struct {
 	*invocation
 	change schedules.Change // the request body, which the flags fill in
 	paused bool
-	json   bool
 	limit  int
 
 	selected selection
@@ -42,11 +41,12 @@ cancels the waiting commands of the previous run. See docs/schedules.md for deta
 				s.declareDefinitionFlags(f)
 				f.BoolVar(&s.paused, "paused", false, "start no run until the schedule is resumed")
 			}},
-			{Use: "show NAME", Short: "show a schedule with its next runs and the results of its last ones", Run: s.show, Flags: func(f *flagSet) {
-				f.BoolVar(&s.json, "json", false, "print the API response as JSON")
-			}},
+			{Use: "show NAME", Short: "show a schedule with its next runs and the results of its last ones", Run: s.show},
 			{Use: "runs NAME", Short: "list the runs of a schedule, newest first", Run: func() error { return s.listRuns(s.limit) },
-				Flags: func(f *flagSet) { f.IntVar(&s.limit, "limit", 30, "list at most this `NUMBER` of runs") }},
+				Flags: func(f *flagSet) {
+					f.IntVar(&s.limit, "limit", 30, "list at most this `NUMBER` of runs")
+					s.jsonFlag(f)
+				}},
 			{Use: "change NAME [COMMAND...]", Short: "change a schedule, which then runs with your rights; omitted flags keep their values",
 				Run: s.save, Flags: s.declareDefinitionFlags},
 			{Use: "run NAME", Short: "start a run now, and print the ID of its bulk operation", Run: s.runNow, Flags: s.yesFlag},

@@ -15,8 +15,8 @@ import (
 )
 
 func init() {
-	register(declareScrub)
-	register(declareDiscardReplica)
+	registerWithoutTenant(declareScrub)
+	registerWithoutTenant(declareDiscardReplica)
 }
 
 const (

@@ -14,7 +14,7 @@ import (
 	"dormouse/node/service/login"
 )
 
-func init() { register(declareSecondFactor) }
+func init() { registerWithoutTenant(declareSecondFactor) }
 
 func declareSecondFactor(inv *invocation) command {
 	return command{
@@ -25,7 +25,7 @@ func declareSecondFactor(inv *invocation) command {
 			{Use: "enrol", Short: "generate a secret for the app, and print it", Run: inv.enrolFactor},
 			{Use: "confirm CODE", Short: "put the secret into effect, and print your recovery codes", Run: inv.confirmFactor},
 			{Use: "show", Short: "show whether you have a second factor", Run: inv.showFactor},
-			{Use: "list", Short: "show which users of your tenant have one", Run: inv.listFactors},
+			{Use: "list", Short: "show which users of your tenant have one", Run: inv.listFactors, Flags: inv.tenantFlag},
 			{Use: "remove", Short: "remove your second factor", Run: inv.removeFactor},
 		},
 	}
@@ -76,15 +76,18 @@ func (inv *invocation) confirmFactor() error {
 func (inv *invocation) showFactor() error {
 	var status login.FactorStatus
 	err := inv.ask(http.MethodGet, login.FactorPath, nil, &status)
-	switch {
-	case err != nil:
-	case status.Enrolled:
-		fmt.Fprintf(inv.Out, "You have had a second factor since %s, and have %s.\n",
-			status.Since.UTC().Format(time.DateOnly), human.Count(int64(status.RecoveryCodes), "unused recovery code"))
-	default:
-		fmt.Fprintln(inv.Out, "You have no second factor.")
+	if err != nil {
+		return err
 	}
-	return err
+	text := "You have no second factor."
+	if status.Enrolled {
+		text = fmt.Sprintf("You have had a second factor since %s, and have %s.",
+			status.Since.UTC().Format(time.DateOnly), human.Count(int64(status.RecoveryCodes), "unused recovery code"))
+	}
+	return inv.printResult(status, func() error {
+		_, err := fmt.Fprintln(inv.Out, text)
+		return err
+	})
 }
 
 func (inv *invocation) listFactors() error {
@@ -92,6 +95,12 @@ func (inv *invocation) listFactors() error {
 	if err != nil {
 		return err
 	}
+	type userFactor struct {
+		User         string             `json:"userName"`
+		SingleSignOn bool               `json:"singleSignOn"`
+		Factor       login.FactorStatus `json:"secondFactor"`
+	}
+	var factors []userFactor
 	rows := [][]string{{"USER", "SECOND FACTOR"}}
 	for u, err := range listed[platform.User](inv.api, path, url.Values{}, platform.UsersList, all) {
 		var status login.FactorStatus
@@ -108,9 +117,10 @@ func (inv *invocation) listFactors() error {
 		if status.Enrolled {
 			since = "since " + status.Since.UTC().Format(time.DateOnly)
 		}
+		factors = append(factors, userFactor{u.Name, u.SingleSignOn != nil, status})
 		rows = append(rows, []string{shown(u.Name), since})
 	}
-	return inv.printRows(rows)
+	return printList(inv, factors, rows)
 }
 
 func (inv *invocation) removeFactor() error {

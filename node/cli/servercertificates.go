@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -18,12 +17,12 @@ import (
 // serverCertificatesCommand holds the flags of `dormouse server-certificates`.
 type serverCertificatesCommand struct {
 	*invocation
-	bootstrap, isDefault, json bool
-	hosts                      []string
-	certificateFile, keyFile   string
+	bootstrap, isDefault     bool
+	hosts                    []string
+	certificateFile, keyFile string
 }
 
-func init() { register(declareServerCertificates) }
+func init() { registerWithoutTenant(declareServerCertificates) }
 
 func declareServerCertificates(inv *invocation) command {
 	s := &serverCertificatesCommand{invocation: inv}
@@ -37,9 +36,7 @@ See docs/certificates.md for details.
   dormouse server-certificates add plant --certificate chain.pem --key key.pem`,
 		Verbs: []command{
 			{Use: "list", Short: "list the server certificates with their host names and expiry dates", Run: s.list},
-			{Use: "show NAME", Short: "show a certificate, with the values for a device's Security object", Run: s.show, Flags: func(f *flagSet) {
-				f.BoolVar(&s.json, "json", false, "print the API response as JSON")
-			}},
+			{Use: "show NAME", Short: "show a certificate, with the values for a device's Security object", Run: s.show},
 			{Use: "export NAME PART", Short: "print one part of a server certificate; PART is one of " + strings.Join(pki.ServerFiles, ", "), Run: s.export},
 			{Use: "add NAME", Short: "add your own certificate, or let the cluster create a certificate for the host names that " +
 				"you specify", Run: s.add, Flags: func(f *flagSet) {
@@ -71,16 +68,13 @@ func (s *serverCertificatesCommand) list() error {
 		isDefault := map[bool]string{true: "yes", false: "no"}[v.Default]
 		rows = append(rows, []string{v.Name, string(v.Server), isDefault, v.NotAfter.Format(time.DateOnly), shown(strings.Join(v.Hosts, ",")), strings.Join(v.Warnings, " ")})
 	}
-	return s.printRows(rows)
+	return printList(s.invocation, answer.Items, rows)
 }
 
 func (s *serverCertificatesCommand) show() error {
 	var v pki.ServerView
 	if err := s.ask(http.MethodGet, s.path(), nil, &v); err != nil {
 		return err
-	}
-	if s.json {
-		return json.NewEncoder(s.Out).Encode(v)
 	}
 	facts := [][]string{
 		{"server", string(v.Server)}, {"hosts", strings.Join(v.Hosts, ", ")}, {"subject", v.Subject}, {"issuer", v.Issuer},
@@ -90,7 +84,7 @@ func (s *serverCertificatesCommand) show() error {
 	for _, fact := range facts {
 		fact[1] = shown(fact[1])
 	}
-	return s.printFacts(facts)
+	return s.printResult(v, func() error { return s.printFacts(facts) })
 }
 
 func (s *serverCertificatesCommand) export() error {

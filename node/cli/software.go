@@ -53,10 +53,11 @@ func (f *firmwareCommand) showSoftware(t target) error {
 		return err
 	}
 	rows := [][]string{{"NAME", "VERSION", "KIND", "INSTANCE"}}
-	for _, s := range platform.InstalledSoftwareOf(d.Members[platform.SoftwareListFragment]) {
+	installed := platform.InstalledSoftwareOf(d.Members[platform.SoftwareListFragment])
+	for _, s := range installed {
 		rows = append(rows, []string{printable(s.Name), orNone(printable(s.Version)), orNone(printable(s.Type)), orNone(printable(s.Path))})
 	}
-	return f.printRows(rows)
+	return printList(f.invocation, installed, rows)
 }
 
 func (f *firmwareCommand) updateSoftware(t target) error {

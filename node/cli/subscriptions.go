@@ -28,14 +28,13 @@ type subscriptionsCommand struct {
 	kinds, devices []string
 	filter         string
 	rateLimit      int
-	json, delete   bool
+	delete         bool
 }
 
 func init() { register(declareSubscriptions) }
 
 func declareSubscriptions(inv *invocation) command {
 	s := &subscriptionsCommand{invocation: inv}
-	jsonFlag := func(f *flagSet) { f.BoolVar(&s.json, "json", false, "print the API response as JSON") }
 	definitionFlags := func(f *flagSet) {
 		f.StringSliceVar(&s.kinds, "kinds", nil, "the comma-separated `KINDS` of changes to send: "+strings.Join(changelog.AllKinds.Names(), ", "))
 		f.StringVar(&s.filter, "filter", "", "send only messages that meet this `CONDITION`, such as \"severity eq 'MAJOR'\"")
@@ -57,7 +56,7 @@ To remove the selection, pass --select '*'.
 			{Use: "list", Short: "list the subscriptions with their state and lag", Run: s.list},
 			{Use: "add NAME [URL]", Short: "add a subscription; for a webhook, a signing secret is generated and printed once, unless " +
 				"you provide your own", Run: s.add, Flags: definitionFlags},
-			{Use: "show NAME", Short: "show a subscription, its status and its most recent messages", Run: s.show, Flags: jsonFlag},
+			{Use: "show NAME", Short: "show a subscription, its status and its most recent messages", Run: s.show},
 			{Use: "change NAME [URL]", Short: "change a subscription; if you change the target to a different server, you must provide " +
 				"the target's secrets again", Run: s.change, Flags: definitionFlags},
 			{Use: "pause NAME", Short: "pause the delivery of a subscription; new changes wait in the " +

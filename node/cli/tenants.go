@@ -19,7 +19,7 @@ import (
 )
 
 func init() {
-	register(declareTenants)
+	registerWithoutTenant(declareTenants)
 	register(declareAudit)
 }
 
@@ -195,7 +195,7 @@ func (p *people) removeTenant(fromArchive bool) error {
 
 func declareAudit(p *people) command {
 	return command{
-		Use: "audit [NUMBER]", Short: "show the audit log of who changed what", Topic: cmdtree.Access, Run: p.audit,
+		Use: "audit [NUMBER]", Short: "show the audit log of who changed what", Topic: cmdtree.Access, Run: p.audit, Flags: p.jsonFlag,
 		Long: "The command lists the most recent changes to the tenant's users, tokens, devices and settings, newest first. NUMBER is " +
 			"the number of changes to list, and is 50 by default.",
 		Verbs: []command{auditExport(p)},

@@ -53,7 +53,7 @@ the device to register, and runs the test cases. The server keeps its data in me
 The exit status is 0 if at least one test case passed and none failed, 1 if a test case failed, all were skipped or the node cannot be
 reached, 2 if the command line is invalid, 3 if the device does not register or respond, and 130 after Ctrl-C or SIGTERM.`,
 		Run: func() error { return t.run(inv) },
-		Flags: inv.withLoginFlags(func(f *flagSet) {
+		Flags: inv.withTenantFlags(func(f *flagSet) {
 			o := &t.options
 			f.BoolVar(&o.Write, "write", false, "also run the test cases that write and observe resources; these test cases undo their "+
 				"changes afterwards")
@@ -176,6 +176,7 @@ func (t *deviceTest) connectAndTest(ctx context.Context, inv *invocation) error 
 		}
 		return t.test(ctx, inv)
 	}
+	inv.warnUnused("with --serve", "tenant")
 	stop, err := t.server.start(inv)
 	if err != nil {
 		return err

@@ -14,7 +14,7 @@ import (
 
 const tokensPath = "/service/lwm2m-agent/tokens"
 
-func init() { register(declareTokens) }
+func init() { registerWithoutTenant(declareTokens) }
 
 func declareTokens(p *people) command {
 	var days int

@@ -21,9 +21,9 @@ import (
 // typesCommand holds the flags of `dormouse types`.
 type typesCommand struct {
 	*invocation
-	version               string
-	dryRun, replace, json bool
-	planned               []*model.Object // the objects of the files that a dry run has accepted so far
+	version         string
+	dryRun, replace bool
+	planned         []*model.Object // the objects of the files that a dry run has accepted so far
 }
 
 func init() { register(declareTypes) }

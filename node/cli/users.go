@@ -18,10 +18,6 @@ func declareUsers(p *people) command {
 		Long: `The roles, from least to most privileged, are reader, operator, device-admin, tenant-admin and platform-admin.
 Each role includes the permissions of the roles before it. The role platform-admin exists only in the management tenant.
 Commands that set a password read it from standard input.`,
-		Flags: func(f *flagSet) {
-			f.StringVar(&p.tenant, "tenant", "", "manage the users of the tenant with this `ID`; only a platform-admin may specify a "+
-				"tenant other than their own")
-		},
 		Verbs: []command{
 			{Use: "list", Short: "list the users and their roles", Run: p.listUsers},
 			{Use: "add NAME [ROLE...]", Short: "add a user", Run: func() error { return p.addUser(groups) }, Flags: func(f *flagSet) {
@@ -43,14 +39,8 @@ Commands that set a password read it from standard input.`,
 
 // users is their address.
 func (p *people) users() (string, error) {
-	if p.tenant == "" {
-		var current platform.CurrentTenant
-		if err := p.ask(http.MethodGet, platform.CurrentTenantPath, nil, &current); err != nil {
-			return "", err
-		}
-		p.tenant = current.Name
-	}
-	return platform.UsersAddress(p.tenant), nil
+	tenant, err := p.tenantID()
+	return platform.UsersAddress(tenant), err
 }
 
 // user is the address of the one that is named.

@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"dormouse/codec/platform"
-	"dormouse/node/client"
 	"dormouse/node/view/groupedit"
 )
 
@@ -56,43 +55,13 @@ func (p *people) scopeUser(groups []string, all, none bool) error {
 	return p.say("The user %s is limited to %s.", shown(user.Name), p.newGroupDescriber()(user.DeviceGroups))
 }
 
-// inTenant is a transport that makes its requests in the given tenant.
-type inTenant struct {
-	http.RoundTripper
-	tenant string
-}
-
-// RoundTrip implements http.RoundTripper.
-func (t inTenant) RoundTrip(request *http.Request) (*http.Response, error) {
-	request = request.Clone(request.Context())
-	request.Header.Set("X-Dormouse-Tenant", t.tenant)
-	return t.RoundTripper.RoundTrip(request)
-}
-
-// usersClient returns a client for the tenant whose users the command manages.
-func (p *people) usersClient() (*client.Client, error) {
-	return client.New(client.Config{URL: p.api.base, Transport: inTenant{p.api, p.tenant}})
-}
-
-// loadUsersGroups reads the device groups of the tenant whose users the command manages.
-func (p *people) loadUsersGroups() (groupedit.Tree, error) {
-	c, err := p.usersClient()
-	if err != nil {
-		return nil, err
-	}
-	return groupedit.Load(context.Background(), c)
-}
-
 // findGroupIDs returns the IDs of the device groups that command-line arguments name. The result is never nil.
 func (p *people) findGroupIDs(names []string) ([]string, error) {
 	list := []string{}
 	if len(names) == 0 {
 		return list, nil
 	}
-	c, err := p.usersClient()
-	if err != nil {
-		return nil, err
-	}
+	c := p.api.client()
 	tree, err := groupedit.Load(context.Background(), c)
 	if err != nil {
 		return nil, p.api.explain(err)
@@ -110,7 +79,7 @@ func (p *people) findGroupIDs(names []string) ([]string, error) {
 // newGroupDescriber returns a function that lists device groups by their paths. It reads the groups once, when
 // they are first needed. If that fails, it lists their IDs.
 func (p *people) newGroupDescriber() func(groups []string) string {
-	load := sync.OnceValues(p.loadUsersGroups)
+	load := sync.OnceValues(func() (groupedit.Tree, error) { return groupedit.Load(context.Background(), p.api.client()) })
 	return func(groups []string) string {
 		if len(groups) == 0 {
 			return "no group"

@@ -28,7 +28,6 @@ type wakingCommand struct {
 	headers     []string
 	secretFiles []string
 	caFile      string
-	json        bool
 }
 
 func init() { register(declareWaking) }
@@ -42,8 +41,7 @@ func declareWaking(inv *invocation) command {
 		Use: "waking", Short: "set the webhook that wakes sleeping devices, for example by SMS", Topic: cmdtree.Operations,
 		Long: "The server calls the webhook only for a command that is sent with --wake, and only if the device is asleep and has a number.",
 		Verbs: []command{
-			{Use: "show", Short: "show the webhook, its limits and today's number of calls", Run: func() error { return c.request(http.MethodGet, nil) },
-				Flags: func(f *flagSet) { f.BoolVar(&c.json, "json", false, "print the webhook as JSON") }},
+			{Use: "show", Short: "show the webhook, its limits and today's number of calls", Run: func() error { return c.request(http.MethodGet, nil) }},
 			{Use: "set", Short: "create the webhook, or change the fields for which you give a flag", Run: c.set, Flags: c.setFlags,
 				Long: `The URL's path and query, the headers and the body may have placeholders in double braces:
 secret.NAME, ` + strings.Join(waking.Fields(), ", ") + `.

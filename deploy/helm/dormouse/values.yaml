@@ -88,7 +88,7 @@ restore:
   flags: []
 
 # Settings for the nodes' YAML configuration file, such as public-host or accept-unknown
-# (see dormouse --help).
+# (see dormouse flags).
 settings: {}
 
 # The name of a Secret with admin-password, seal.key, cluster.key, ca.crt, tls.crt and tls.key.

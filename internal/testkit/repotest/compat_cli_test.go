@@ -50,7 +50,7 @@ func runnerOf(t *testing.T, b build, program string) func(args ...string) string
 // from the table that it reads them with.
 func listSettings(t *testing.T, b build) surface {
 	run, found := runnerOf(t, b, "dormouse"), surface{}
-	help := run("--help")
+	help := run("--help") + run("flags") // up to 0.7.0, --help listed the flags
 	for kind, names := range map[string][]string{
 		"flag":     findNames(definedFlag, help),
 		"variable": findNames(variableInHelp, help),

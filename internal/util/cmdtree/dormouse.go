@@ -27,7 +27,7 @@ func registered(system System) Tree {
 	tree := Tree{
 		Name:   "dormouse",
 		Usage:  []Entry{{"dormouse [FLAGS]", "run a node of the LwM2M server"}, {"dormouse COMMAND ...", ""}},
-		Hint:   "dormouse help COMMAND explains a command. dormouse --help also lists the flags of a node.",
+		Hint:   "dormouse help COMMAND explains a command. dormouse flags lists the flags of a node.",
 		Topics: []string{"Devices and their data", "Operations on devices", "Users and tenants", "Running a cluster", "This program"},
 	}
 	for _, declare := range declarations {

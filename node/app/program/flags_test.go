@@ -1,6 +1,7 @@
 package program
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 
@@ -13,7 +14,7 @@ import (
 type outline struct {
 	commands []string
 	verbs    []string                   // as "command verb"
-	synopses map[string]string          // by "command verb"
+	synopses map[string]string          // by "command" or "command verb"
 	flags    map[string][]cmdtree.Entry // by "command" or "command verb"
 	section  string
 }
@@ -35,8 +36,10 @@ func (o *outline) Heading(level int, title string) {
 
 func (o *outline) Code(lines []string) {
 	for _, line := range lines {
-		if words := strings.Fields(line); len(words) > 2 && o.synopses[words[1]+" "+words[2]] == "" {
-			o.synopses[words[1]+" "+words[2]] = strings.TrimPrefix(line, "dormouse ")
+		words := strings.Fields(line)
+		for n := 2; n <= min(3, len(words)); n++ {
+			name := strings.Join(words[1:n], " ")
+			o.synopses[name] = cmp.Or(o.synopses[name], strings.TrimPrefix(line, "dormouse "))
 		}
 	}
 }

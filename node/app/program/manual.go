@@ -14,6 +14,7 @@ import (
 func init() {
 	register(cmdtree.Command{Use: "manual", Short: "print the manual page", Long: `To read the manual page without installing it, run:
   dormouse manual | man -l -`}, withoutArguments(printManual))
+	register(cmdtree.Command{Use: "flags", Short: "list the flags of a node"}, withoutArguments(printNodeFlags))
 }
 
 //go:embed dormouse.1.in
@@ -28,11 +29,10 @@ func printManual(system cli.System) error {
 	return err
 }
 
-// printNodeHelp prints the list of commands, and then the flags of a node.
-func printNodeHelp(system cli.System) {
-	cmdtree.Run(cmdtree.System(system), "help", nil)
-	fmt.Fprint(system.Out, "\nEach of the following node flags can also be set as an environment variable or as a key in the YAML file.\n\n")
+func printNodeFlags(system cli.System) error {
+	_, err := fmt.Fprint(system.Out, "Each of the following node flags can also be set as an environment variable or as a key in the YAML file.\n\n")
 	writeSettings(&cmdtree.Text{Out: system.Out}, 1)
+	return err
 }
 
 // writeSettings writes the descriptions of a node's flags to page, with one heading of the given level

@@ -20,13 +20,14 @@ const (
 
 	settingsIntroduction = "# Settings of a node\n" + generatedNote +
 		"This page lists all flags of a node. Each flag can also be set as an environment variable, or as a key in the YAML file. The key is the name of the flag without its leading dashes.\n" +
-		"`dormouse --help` prints this list, and [configuration.md](configuration.md) explains how to configure a node.\n"
+		"`dormouse flags` prints this list, and [configuration.md](configuration.md) explains how to configure a node.\n"
 
 	commandsIntroduction = "# Command line reference\n" + generatedNote +
 		"`dormouse help COMMAND` prints the same texts. Without a command, `dormouse` runs a node with its [settings](settings.md).\n\n" +
 		"- Flags can appear anywhere after the command, and can begin with one dash or two. Everything after `--` is treated as an argument.\n" +
 		"- A subcommand rejects any flag that it does not support.\n" +
 		"- Data goes to standard output, and messages go to standard error.\n" +
+		"- Every `list` and `show` accepts `--json`, and then prints one JSON document. Where the flag's description says \"a line of JSON\", each item is a document of its own, so an empty list prints nothing.\n" +
 		"- The exit status is 0 for success, 1 for a failure, and 2 for a wrong command line, unless a command says otherwise.\n"
 )
 

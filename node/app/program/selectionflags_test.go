@@ -28,7 +28,7 @@ var withoutSelection = map[string][]string{
 	},
 	"Its arguments name one device, or a pair of devices.": {
 		"compare", "test-device", "credentials add", "credentials remove", "waking number",
-		"devices add", "devices desired", "devices replace", "devices show", "devices timeline", "devices undo-replace",
+		"devices add", "devices change", "devices desired", "devices replace", "devices show", "devices timeline", "devices undo-replace",
 	},
 	"It concerns one device; bulk and campaigns do the same for many.": {
 		"firmware cancel", "firmware history", "firmware status", "firmware update",

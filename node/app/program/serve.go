@@ -24,7 +24,7 @@ func runNode(args []string, system cli.System) error {
 	c, err := readSettings(args, logger)
 	switch {
 	case errors.Is(err, config.ErrHelp):
-		printNodeHelp(system)
+		cli.Run("help", nil, system)
 		return nil
 	case err != nil:
 		return err
@@ -40,7 +40,7 @@ func runNode(args []string, system cli.System) error {
 func init() {
 	register(cmdtree.Command{
 		Use: "config [FLAGS]", Short: "check and print the settings of a node", Flags: declareNodeFlags,
-		Long: "Accepts the same flags as a node (see dormouse --help) and prints the resulting settings as YAML. " +
+		Long: "Accepts the same flags as a node (see dormouse flags) and prints the resulting settings as YAML. " +
 			"A comment shows where each value comes from. The exit status is 1 if any setting is invalid.",
 	}, printConfig)
 }

@@ -83,6 +83,7 @@ type Factors interface {
 	ConfirmEnrolment(context.Context, *access.Principal, FactorConfirmation) (RecoveryCodes, error)
 	RemoveFactor(ctx context.Context, by *access.Principal, password string) error
 	ResetFactor(ctx context.Context, by *access.Principal, user string) error
+	SignIns(*access.Principal) (SignIns, error)
 	LoginPolicy(tenant string) (Policy, error)
 	SetLoginPolicy(context.Context, *access.Principal, PolicyChange, ...string) error
 }

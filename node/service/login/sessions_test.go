@@ -51,3 +51,28 @@ func TestSessions(t *testing.T) {
 	}
 	w.login(last)
 }
+
+func TestSignInsOutliveTheirSessions(t *testing.T) {
+	w := newWorld(t, 1, nil)
+	w.user("bob", access.RoleOperator)
+	w.user("eve", access.RoleTenantAdmin)
+	bob, eve := w.login("acme/bob:planted-bob"), w.login("acme/eve:planted-eve")
+	var last access.Token
+	for _, by := range []*access.Principal{&bob, &bob, &eve} { // eve only creates a token for a program
+		w.pass(time.Hour)
+		made, _, err := w.MakeToken(t.Context(), by, access.NewToken{Scope: by.Permissions, Expires: w.now().Add(time.Minute), Session: by == &bob})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if made.Session {
+			last = made
+		}
+	}
+	got, err := w.SignIns(&eve)
+	if err != nil || len(got.Last) != 1 || !got.Last["bob"].Equal(last.Created) {
+		t.Errorf("got %v, %v, want only bob at %v", got, err, last.Created)
+	}
+	if _, err := w.SignIns(&bob); err == nil {
+		t.Error("an operator may see the sign-ins")
+	}
+}

@@ -101,6 +101,19 @@ func TestBulkCommand(t *testing.T) {
 	w.see("1 of 3 devices done, 1 failed, 1 remaining")
 	w.within("members", "<b>water</b>")
 	w.within("reasons", "4.04")
+	const names = `[...document.querySelectorAll("#members .name")].map(a => a.textContent).join() === `
+	w.press("Device")
+	w.until("the devices by name", names+`"meter-1,meter-2,meter-3"`)
+	w.press("Device")
+	w.until("the reverse order", names+`"meter-3,meter-2,meter-1"`)
+	w.fill("Device, response or reason", "WATER")
+	w.press("Search")
+	w.until("the device with that response", names+`"meter-1"`)
+	w.picture("bulk-search")
+	file := reader(t, n).text(t, ask[string](w, `document.querySelector("a[href*='.csv']").getAttribute("href")`))
+	if strings.Count(file, "\n") != 2 || !strings.Contains(file, "<b>water</b>") {
+		t.Errorf("the export is %q", file)
+	}
 
 	lacking.Set(lwm2m.NewPath(3, 0, 17), lwm2m.String("gas"))
 	w.press("Try the failed ones again")

@@ -38,6 +38,8 @@ func TestDecoderScript(t *testing.T) {
 	w.press("Add a script")
 	w.see("New decoder script")
 	w.fill("Script", tankScript)
+	w.until("the numbers of its lines", `document.querySelector(".line-numbers").textContent === "1\n2\n3\n4\n5\n6\n7\n8"`)
+	w.picture("script-lines")
 	w.fill("Name", "tank")
 	w.fill("Port", "7")
 	w.fill("Bytes in hex", "0x00")

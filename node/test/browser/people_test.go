@@ -163,3 +163,20 @@ func TestTenantPages(t *testing.T) {
 	w.press("Delete acme")
 	w.see("1 tenant in this cluster")
 }
+
+func TestUserSearchAndStorageQuota(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	n.store(t, http.MethodPost, "/user/management/users", fields{"userName": "ann", "password": goodPassword, "email": "ann@harbour.example"})
+	r := reader(t, n)
+	for search, want := range map[string][2]string{"HARBOUR": {"none recorded", "users/admin"}, "dmi": {"users/admin", "none recorded"}} {
+		if page := r.text(t, "/ui/people?q="+search); !strings.Contains(page, want[0]) || strings.Contains(page, want[1]) {
+			t.Errorf("the search for %s must show %q, and not %q:\n%s", search, want[0], want[1], page)
+		}
+	}
+
+	const tenant = "/ui/tenants/management"
+	r.submit(t, tenant, r.openForm(t, tenant), http.StatusUnprocessableEntity, "a size such as", "do", "save", "storedBytes", "1,5 GB")
+	r.submit(t, tenant, r.openForm(t, tenant), http.StatusOK, "1.5 GB of stored data", "do", "save", "storedBytes", "1.5 GB")
+	r.await(t, tenant, `value="1500 MB"`)
+}

@@ -2,9 +2,12 @@ package consumption
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/dustin/go-humanize"
 
 	"dormouse/internal/domain/metering"
 	"dormouse/node/service/consumption"
@@ -12,23 +15,45 @@ import (
 	"dormouse/node/ui/web/words"
 )
 
-// bars is the chart of the total consumption in each period. Its coordinates run from 0 to 1000 and from 0 to 100.
+// bars is the chart of the total consumption in each period. Its coordinates are percentages.
 type bars struct {
 	Bars          []bar
+	Unit          string
 	ValueLabels   []string // from top to bottom
-	PeriodLabels  []string
-	LabelsEach    bool // there is a period label for each bar, rather than for the first and the last one
+	Ticks         []tick   // for the template time-axis
+	EndsNow       bool     // for the same template; always false
+	Density       string   // the CSS class that says how wide the chart must be to show the values of all bars
 	HasIncomplete bool
 }
 
 type bar struct {
 	X, Y, Width, Height string
+	Middle              string
 	Incomplete          bool
-	Title               string
+	Value, Title        string // the rounded value above the bar, and the period with the exact value
 }
 
-// maxLabelledBars is the highest number of bars whose labels fit side by side on a phone.
-const maxLabelledBars = 4
+// tick is the label of a period. A narrow chart omits the minor ones.
+type tick struct {
+	X, Label string
+	Minor    bool
+}
+
+// maxTicks is the highest number of period labels. Half of them fit side by side on a phone.
+const maxTicks = 8
+
+// densityOf returns the Density of a chart with that many periods. A chart without one shows a value only under the pointer.
+func densityOf(periods int) string {
+	switch {
+	case periods <= 7:
+		return "few"
+	case periods <= 16:
+		return "some"
+	case periods <= 31:
+		return "many"
+	}
+	return ""
+}
 
 // newBars returns the chart of the totals, or nil if no period has a value. A period without a value has no bar.
 //
@@ -45,19 +70,25 @@ func newBars(s settings, totals []consumption.Total) *bars {
 		return nil
 	}
 	scale := chart.ScaleFromZero(points)
-	b := &bars{LabelsEach: len(totals) <= maxLabelledBars}
+	b := &bars{Density: densityOf(len(totals))}
+	if s.Unit != consumption.NoUnit {
+		b.Unit = words.Unit(s.Unit)
+	}
 	for _, value := range scale.Labels() {
 		b.ValueLabels = append(b.ValueLabels, axisLabel(value, scale))
 	}
 	y := func(value float64) float64 { return 100 * (scale.High() - value) / (scale.High() - scale.Low) }
 	format := func(coordinate float64) string { return strconv.FormatFloat(coordinate, 'f', 2, 64) }
 	fewestMissing := slices.MinFunc(totals, func(a, b consumption.Total) int { return cmp.Compare(a.Missing, b.Missing) }).Missing
-	slot := 1000 / float64(len(totals))
-	width := min(0.8*slot, 120)
+	slot := 100 / float64(len(totals))
+	width := min(0.8*slot, 12)
+	tickStep := (len(totals) + maxTicks - 1) / maxTicks
 	for i, t := range totals {
-		label := periodLabel(s.Period, periodStart(s, t.Period))
-		if b.LabelsEach || i == 0 || i == len(totals)-1 {
-			b.PeriodLabels = append(b.PeriodLabels, label)
+		start := periodStart(s, t.Period)
+		middle := (float64(i) + 0.5) * slot
+		if i%tickStep == tickStep/2 { // this leaves room for half a label at the left edge
+			isMinor := len(totals) > maxTicks/2 && len(b.Ticks)%2 == 1
+			b.Ticks = append(b.Ticks, tick{format(middle), tickLabel(s.Period, start), isMinor})
 		}
 		if t.Value == nil {
 			continue
@@ -67,13 +98,35 @@ func newBars(s settings, totals []consumption.Total) *bars {
 		bottom := y(min(t.Value.Float64(), 0))
 		top = min(top, bottom-leastHeight)
 		one := bar{
-			X: format((float64(i)+0.5)*slot - width/2), Y: format(top), Width: format(width), Height: format(bottom - top),
-			Incomplete: t.Incomplete > 0 || t.Missing > fewestMissing, Title: label + ": " + quantity(s, t.Value),
+			Middle: format(middle), X: format(middle - width/2), Y: format(top), Width: format(width), Height: format(bottom - top),
+			Incomplete: t.Incomplete > 0 || t.Missing > fewestMissing,
+			Value:      barLabel(t.Value.Float64()), Title: periodLabel(s.Period, start) + ": " + quantity(s, t.Value),
 		}
 		b.Bars = append(b.Bars, one)
 		b.HasIncomplete = b.HasIncomplete || one.Incomplete
 	}
 	return b
+}
+
+// barLabel rounds a value to at most four digits, so that it fits above its bar.
+func barLabel(value float64) string {
+	suffix := ""
+	if math.Abs(value) >= 9999.5 {
+		value, suffix = humanize.ComputeSI(value)
+	}
+	if math.Abs(value) >= 100 {
+		return words.Decimal(math.Round(value)) + suffix
+	}
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(value, 'g', 3, 64), 64) // it parses what it has formatted
+	return words.Decimal(rounded) + suffix
+}
+
+// tickLabel is periodLabel without the year of a day, which the page's heading and table have.
+func tickLabel(period metering.CalendarUnit, t time.Time) string {
+	if period == metering.ByMonth {
+		return periodLabel(period, t)
+	}
+	return t.Format("2 Jan")
 }
 
 // axisLabel formats a value of the axis. Large values are abbreviated, so that they fit beside the chart.

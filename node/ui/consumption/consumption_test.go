@@ -76,10 +76,19 @@ func TestBars(t *testing.T) {
 	}
 	s, _ := settingsOf("unit=m3")
 	b := newBars(s, totals)
-	want := "[40k 20k 0] [{65.00 0.00 120.00 100.00 false 1 Oct 2026: 40\u202f000\u00a0m³} " +
-		"{565.00 99.20 120.00 0.80 true 3 Oct 2026: 0\u00a0m³} {815.00 50.00 120.00 50.00 true 4 Oct 2026: 20\u202f000\u00a0m³}]"
-	if got := fmt.Sprint(b.ValueLabels, b.Bars); got != want {
+	want := "m³[40k 20k 0] [{6.50 0.00 12.00 100.00 12.50 false 40k 1 Oct 2026: 40\u202f000\u00a0m³} " +
+		"{56.50 99.20 12.00 0.80 62.50 true 0 3 Oct 2026: 0\u00a0m³} {81.50 50.00 12.00 50.00 87.50 true 20k 4 Oct 2026: 20\u202f000\u00a0m³}] " +
+		"[{12.50 1 Oct false} {37.50 2 Oct false} {62.50 3 Oct false} {87.50 4 Oct false}]"
+	if got := fmt.Sprint(b.Unit, b.ValueLabels, b.Bars, b.Ticks); got != want {
 		t.Errorf("got  %q\nwant %q", got, want)
+	}
+}
+
+func TestBarLabelsAreShort(t *testing.T) {
+	for value, want := range map[float64]string{0: "0", 0.12345: "0.123", 12.345: "12.3", 1234.5: "1235", 12345: "12.3k", -123456: "−123k", 1234567: "1.23M"} {
+		if got := barLabel(value); got != want {
+			t.Errorf("barLabel(%v) = %q, want %q", value, got, want)
+		}
 	}
 }
 

@@ -218,6 +218,7 @@ func (p *page) loadPeriodsOfDevice(v *web.Visit, totals []consumption.Total) err
 			rows = rows[1:]
 		}
 	}
+	alignPeriods(p.Periods)
 	p.Device = web.DeviceURL(s.Source, "measurements")
 	if s.IsTotal() && !s.WithReadings {
 		p.Dials = s.address() + "&withReadings=true"

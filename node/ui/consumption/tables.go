@@ -159,7 +159,12 @@ func newPeriodRows(s settings, totals []consumption.Total) (rows []periodRow) {
 		}
 		rows = append(rows, r)
 	}
+	alignPeriods(rows)
 	return rows
+}
+
+func alignPeriods(rows []periodRow) {
+	words.AlignDecimals(rows, func(r *periodRow) *string { return &r.Value })
 }
 
 // newTable returns the page of the table that the URL asks for. One of the two lists of rows is empty. The rows with the
@@ -194,6 +199,12 @@ func newTable(v *web.Visit, s settings, devices []consumption.DeviceRow, groups 
 			continue
 		}
 		t.Rows = append(t.Rows, newNamedDeviceRow(s, &devices[i]))
+	}
+	words.AlignDecimals(t.Rows, func(r *namedRow) *string { return &r.Value })
+	if len(t.Rows) > 0 {
+		for i := range t.Rows[0].Dials {
+			words.AlignDecimals(t.Rows, func(r *namedRow) *string { return &r.Dials[i].Value })
+		}
 	}
 	return t
 }

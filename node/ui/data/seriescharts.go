@@ -165,5 +165,8 @@ func (l *chartLine) describe(unit string, w chart.Window, tableRows int, c words
 		l.Table = append(l.Table, tableRow{at, words.Decimal(p.Value), words.Decimal(p.Low), words.Decimal(p.High)})
 		l.Aggregated = l.Aggregated || p.Low != p.High
 	}
+	words.AlignDecimals(l.Table, func(r *tableRow) *string { return &r.Value })
+	words.AlignDecimals(l.Table, func(r *tableRow) *string { return &r.Low })
+	words.AlignDecimals(l.Table, func(r *tableRow) *string { return &r.High })
 	return l.Name + ", " + l.Range + ", last value " + strings.TrimSpace(l.Last+" "+unit) + ", " + c.At(last.At)
 }

@@ -1,7 +1,6 @@
 package devices
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
@@ -67,20 +66,11 @@ func loadGroupNavigation(
 		g.Below = append(g.Below, link)
 	}
 	slices.SortStableFunc(g.Below, func(a, b fleetview.GroupLink) int {
-		return strings.Compare(naturalSortKey(a.Name), naturalSortKey(b.Name))
+		return strings.Compare(words.NaturalSortKey(a.Name), words.NaturalSortKey(b.Name))
 	})
 	unfolded := min(len(g.Below), maxUnfoldedGroups)
 	g.Below, g.More = g.Below[:unfolded], g.Below[unfolded:]
 	return g, err
-}
-
-var digits = regexp.MustCompile(`[0-9]+`)
-
-// naturalSortKey pads the numbers in a name with zeros, so that "Hall 2" sorts before "Hall 10".
-func naturalSortKey(name string) string {
-	return digits.ReplaceAllStringFunc(name, func(n string) string {
-		return strings.Repeat("0", max(20-len(n), 0)) + n
-	})
 }
 
 // maxGroupDepth limits the ancestors of a group that are shown.

@@ -27,6 +27,7 @@ func Area() web.Area {
 					"cancel": web.ChangeAction(cancelBulk), "retry": web.ChangeAction(retryBulk),
 				},
 			},
+			"bulk/{bulk}/results.csv": {Send: web.Export(sendBulkResults)},
 			"bulk/new": {
 				Show: showBulkForm, Actions: map[string]web.FormAction{"start": web.ChangeAction(startBulk)},
 			},

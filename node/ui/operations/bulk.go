@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strings"
 
 	"dormouse/codec/platform"
 	"dormouse/internal/util/msgcode"
@@ -102,8 +101,7 @@ type bulkPage struct {
 	Source        web.Link // how the devices were selected
 	Tabs          []web.Tab
 	Reasons       []bulkReason
-	Devices       []bulkDeviceRow
-	Pager         web.Pager
+	Results       *bulkResults
 	Cancel, Retry *web.ChangeForm
 	Expiry        string   // empty if the operations do not expire
 	RetryWarnings []string // warnings about the hazardous commands that a retry would send
@@ -116,12 +114,6 @@ func (p *bulkPage) text() string {
 }
 
 type bulkReason struct{ Count, Text string }
-
-type bulkDeviceRow struct {
-	Device          web.Link
-	State           web.Look
-	Says, Operation string
-}
 
 // bulkStates holds the icon and label for each status of a device that has no operation in a bulk operation.
 var bulkStates = map[string]web.Look{
@@ -147,31 +139,18 @@ func bulkState(status string) web.Look {
 // showBulk shows a bulk operation, its commonest failure reasons, and one page of its devices.
 func showBulk(v *web.Visit) (web.View, error) {
 	b := new(platform.BulkOperation)
-	status := v.URL.Query().Get("status")
 	if err := v.Get(bulkPath(v), nil, b); err != nil {
 		return web.View{}, err
 	}
 	if b.Details.Campaign {
 		return web.View{Redirect: campaignview.Address(b.ID)}, nil
 	}
-	devices, pager, err := web.LoadPagedList[platform.BulkDevice](
-		v, bulkPath(v)+"/devices", url.Values{"status": {status}}, "devices")
+	results, err := loadBulkResults(v, b.ID)
 	p := &bulkPage{
 		bulkRow: newBulkRow(v, b),
 		Source:  deviceview.DescribeSource(v, b),
-		Tabs:    bulkTabs(b, status),
-		Pager:   pager,
-	}
-	for _, d := range devices {
-		row := bulkDeviceRow{
-			web.Link{Name: "Device " + d.ID}, bulkState(d.Status),
-			cmp.Or(d.Failure, d.Waiting, strings.ReplaceAll(d.Result, "\n", " · "), bulkStates[d.Status].Means),
-			d.Operation,
-		}
-		if d.Name != "" {
-			row.Device = web.Link{Name: d.Name, Address: web.DeviceURL(d.ID, "")}
-		}
-		p.Devices = append(p.Devices, row)
+		Tabs:    bulkTabs(v, b),
+		Results: results,
 	}
 	reasons := b.Details.Reasons
 	commonestFirst := func(a, b string) int { return cmp.Or(cmp.Compare(reasons[b], reasons[a]), cmp.Compare(a, b)) }
@@ -198,13 +177,15 @@ func showBulk(v *web.Visit) (web.View, error) {
 }
 
 // bulkTabs returns a tab for each status that has devices, and for the chosen one.
-func bulkTabs(b *platform.BulkOperation, chosen string) []web.Tab {
+func bulkTabs(v *web.Visit, b *platform.BulkOperation) []web.Tab {
+	chosen := v.URL.Query().Get("status")
+	address := func(status string) string { return v.AddressWith("status", status, "after", "", "skip", "") }
 	p := &b.Progress
 	d := &b.Details
 	list := []web.Tab{
 		{
 			Name:    "All",
-			Address: web.BulkURL(b.ID),
+			Address: address(""),
 			Count:   words.Number(p.All + d.Skipped + d.Removed),
 			Here:    chosen == "",
 		},
@@ -220,7 +201,7 @@ func bulkTabs(b *platform.BulkOperation, chosen string) []web.Tab {
 		if s.n > 0 || s.status == chosen {
 			list = append(list, web.Tab{
 				Name:    bulkState(s.status).Word,
-				Address: web.BulkURL(b.ID) + "?status=" + s.status,
+				Address: address(s.status),
 				Count:   words.Number(s.n),
 				Here:    s.status == chosen,
 			})

@@ -42,6 +42,7 @@ type user struct {
 	Address    string   // link to the user's page
 	GroupPaths []string // see nameGroups
 	Factor     login.FactorStatus
+	LastSignIn words.Moment // zero if the audit log has none, or may not be read
 }
 
 // IsLockedOut reports whether failed logins block the user at the moment.
@@ -50,10 +51,17 @@ func (u user) IsLockedOut() bool { return !u.Factor.LockedUntil.IsZero() }
 // describeUsers adds the link, the device groups and the state of the login to each user.
 func describeUsers(v *web.Visit, list ...platform.User) ([]user, error) {
 	_, prefix := usersAddresses(v)
+	var signIns login.SignIns
+	if v.Can(access.AuditRead) {
+		err := v.Get(login.SignInsPath(usersTenant(v)), nil, &signIns)
+		if err != nil {
+			return nil, err
+		}
+	}
 	users := make([]user, len(list))
 	for i := range list {
 		name := url.PathEscape(list[i].Name)
-		users[i] = user{User: list[i], Address: prefix + name}
+		users[i] = user{User: list[i], Address: prefix + name, LastSignIn: v.Clock.Moment(signIns.Last[list[i].Name])}
 		err := v.Get(usersPath(v)+"/"+name+"/secondFactor", nil, &users[i].Factor)
 		if err != nil {
 			return nil, err
@@ -117,20 +125,27 @@ func peopleTabs(v *web.Visit) []web.Tab {
 }
 
 type peoplePage struct {
-	Audit    string // link to the audit log
-	Sentence string
-	Tabs     []web.Tab
-	Users    []user
-	Pager    web.Pager
-	Add      *web.ChangeForm
+	Audit      string // link to the audit log
+	Sentence   string
+	Tabs       []web.Tab
+	Search     string
+	Users      []user
+	HasSignIns bool // the signed-in user may see when the others have signed in
+	Pager      web.Pager
+	Add        *web.ChangeForm
 }
 
 // showPeople lists one page of a tenant's users, and offers a form to add one.
 func showPeople(v *web.Visit) (web.View, error) {
 	p := peoplePage{
 		Tabs: peopleTabs(v), Audit: auditAddress(v), Sentence: "Users of " + usersTenant(v),
+		Search: strings.TrimSpace(v.URL.Query().Get("q")), HasSignIns: v.Can(access.AuditRead),
 	}
-	list, pager, err := web.LoadPagedList[platform.User](v, usersPath(v), nil, platform.UsersList)
+	query := url.Values{}
+	if p.Search != "" {
+		query.Set("contains", p.Search)
+	}
+	list, pager, err := web.LoadPagedList[platform.User](v, usersPath(v), query, platform.UsersList)
 	if err == nil {
 		p.Users, err = describeUsers(v, list...)
 	}
@@ -138,7 +153,7 @@ func showPeople(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	p.Pager = pager
-	if p.Pager == (web.Pager{}) {
+	if p.Pager == (web.Pager{}) && p.Search == "" {
 		p.Sentence = words.Count(int64(len(p.Users)), "user") + " in " + usersTenant(v)
 	}
 	if v.Can(access.UserAdmin) {

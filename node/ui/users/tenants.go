@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
+	"math"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/dustin/go-humanize"
 
 	"dormouse/codec/platform"
 	"dormouse/internal/util/human"
@@ -28,10 +31,64 @@ type quotaField struct {
 	value       *int64
 }
 
+// storageQuota names the quota whose value is a size.
+const storageQuota = "storedBytes"
+
+// describe returns the quota with its unit, such as "500 devices".
+func (q quotaField) describe() string {
+	if q.name == storageQuota {
+		return human.Bytes(*q.value) + " of " + strings.ToLower(q.label)
+	}
+	return words.Number(*q.value) + " " + strings.ToLower(q.label)
+}
+
+func (q quotaField) input() web.Input {
+	in := web.Input{Name: q.name, Label: q.label + ", at most", Type: "number"}
+	if *q.value > 0 {
+		in.Value = strconv.FormatInt(*q.value, 10)
+	}
+	if q.name != storageQuota {
+		return in
+	}
+	in.Type = ""
+	in.Hint = "A size such as 500 MB or 20 GB."
+	if *q.value > 0 {
+		in.Value = exactSize(*q.value)
+	}
+	return in
+}
+
+// parse sets the quota to the value in the posted form.
+func (q quotaField) parse(v *web.Visit) (err error) {
+	if q.name != storageQuota {
+		*q.value, err = web.ParseNumber(v, q.name)
+		return err
+	}
+	text := v.FormText(q.name)
+	size, err := humanize.ParseBytes(text)
+	// The library ignores commas, so it would read 1,5 GB as 15 GB. A size of 0 would remove the limit.
+	if err != nil || size > math.MaxInt64 || strings.Contains(text, ",") || size == 0 && text != "0" {
+		return web.InvalidField(q.name, "enter a size such as 500 MB or 1.5 GB.")
+	}
+	*q.value = int64(size)
+	return nil
+}
+
+// exactSize formats a size in the largest unit that divides it evenly, so that saving a form does not round it.
+func exactSize(bytes int64) string {
+	for _, unit := range []string{"TB", "TiB", "GB", "GiB", "MB", "MiB", "kB"} {
+		size, _ := humanize.ParseBytes("1" + unit) // the units are valid
+		if bytes%int64(size) == 0 {
+			return strconv.FormatInt(bytes/int64(size), 10) + " " + unit
+		}
+	}
+	return strconv.FormatInt(bytes, 10) + " B"
+}
+
 func quotaFields(q *access.Quotas) []quotaField {
 	return []quotaField{
 		{"devices", "Devices", &q.Devices}, {"operations", "Waiting operations", &q.Operations},
-		{"storedBytes", "Stored bytes", &q.Stored}, {"requestsPerSecond", "Requests per second", &q.Rate},
+		{storageQuota, "Stored data", &q.Stored}, {"requestsPerSecond", "Requests per second", &q.Rate},
 	}
 }
 
@@ -49,7 +106,7 @@ func (t tenant) Limits() string {
 	var list []string
 	for _, q := range t.quotas() {
 		if *q.value > 0 {
-			list = append(list, words.Number(*q.value)+" "+strings.ToLower(q.label))
+			list = append(list, q.describe())
 		}
 	}
 	return strings.Join(list, ", ")
@@ -141,11 +198,7 @@ func showTenant(v *web.Visit) (web.View, error) {
 	}
 	inputs := []web.Input{{Name: "company", Label: "Company", Value: p.Company}}
 	for _, q := range p.quotas() {
-		in := web.Input{Name: q.name, Label: q.label + ", at most", Type: "number"}
-		if *q.value > 0 {
-			in.Value = strconv.FormatInt(*q.value, 10)
-		}
-		inputs = append(inputs, in)
+		inputs = append(inputs, q.input())
 	}
 	p.Save = web.NewEditForm(v, "save", "Save", "main", inputs...)
 	if p.ID != access.Management {
@@ -168,7 +221,7 @@ func saveTenant(v *web.Visit) (c web.APIChange, err error) {
 		if v.FormText(q.name) == "" {
 			continue
 		}
-		*q.value, err = web.ParseNumber(v, q.name)
+		err = q.parse(v)
 		if err != nil {
 			return c, err
 		}

@@ -153,6 +153,7 @@ jobs:
   - {run: 'GET /ui/devices.csv?columns=attr.address', <<: *rowForEachDevice}
   - {run: GET /ui/people/audit.csv, export: true, count: "\n"}
   - {run: GET /ui/tenants/management/audit.csv, export: true, count: "\n"}
+  - {run: 'GET /ui/bulk/{{.bulk}}/results.csv', export: true, count: "\n", want: "{{add 1 (div .size 2)}}"}
   - {run: GET /ui/traffic.csv, export: true, count: "\n", want: "{{add 1 .size}}"}
   - {run: 'GET /alarm/alarms?format=csv', <<: &rowForEachAlarm {export: true, count: too_hot, want: "{{div .size 10}}"}}
   - {run: GET /ui/alarms.csv, <<: *rowForEachAlarm}

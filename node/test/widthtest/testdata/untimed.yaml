@@ -42,7 +42,8 @@ It concerns users, tenants or their logins, whose number does not depend on the 
   POST /user/{tenant}/groups/{group}/users, DELETE /user/{tenant}/groups/{group}/users/{id}, PUT /user/{tenant}/loginPolicy,
   GET /user/{tenant}/userByName/{id}, POST /user/{tenant}/users, DELETE /user/{tenant}/users/{id}, GET /user/{tenant}/users/{id},
   PUT /user/{tenant}/users/{id}, DELETE /user/{tenant}/users/{id}/lock, PUT /user/{tenant}/users/{id}/password,
-  DELETE /user/{tenant}/users/{id}/secondFactor, GET /user/{tenant}/users/{id}/secondFactor, PUT /~/preferences, POST /~/preferences/views,
+  DELETE /user/{tenant}/users/{id}/secondFactor, GET /user/{tenant}/users/{id}/secondFactor,
+  GET /user/{tenant}/signIns, PUT /~/preferences, POST /~/preferences/views,
   DELETE /~/preferences/views/{view}, PUT /~/preferences/views/{view}, POST /~/tokens, DELETE /~/tokens/{id}, dormouse login-policy set,
   dormouse login-policy show, dormouse second-factor confirm, dormouse second-factor enrol, dormouse second-factor list,
   dormouse second-factor remove, dormouse second-factor show, dormouse tenants add, dormouse tenants list, dormouse tenants quota,
@@ -68,7 +69,7 @@ It handles one device, or one of its records: >-
   POST /~/devices/{id}/release, DELETE /~/devices/{id}/replacement, PUT /~/devices/{id}/replacement, PUT /~/devices/{id}/suspension,
   POST /~/devices/{id}/update, PUT /~/shell/{tenant}/{id}/cancelFirmwareUpdate, dormouse compare, dormouse credentials add,
   dormouse credentials remove, dormouse devices add, dormouse devices desired,
-  dormouse devices replace, dormouse devices show,
+  dormouse devices change, dormouse devices replace, dormouse devices show,
   dormouse devices undo-replace, dormouse firmware cancel, dormouse firmware history, dormouse firmware status, dormouse firmware update,
   dormouse operations cancel, dormouse operations show, dormouse software cancel, dormouse software history, dormouse software show,
   dormouse software status, dormouse software uninstall, dormouse software update, dormouse test-device

@@ -314,6 +314,8 @@ func (f *Chart) addOutliers(c *fleetseries.Chart, span web.TimeRange, clock word
 		f.MoreOutliers = words.Number(int64(more)) + human.OneOrMany(int64(more), " more is", " more are") +
 			" not listed, because the table shows only the most extreme outliers."
 	}
+	words.AlignDecimals(f.Outliers, func(r *sensorValueView) *string { return &r.Value })
+	words.AlignDecimals(f.Outliers, func(r *sensorValueView) *string { return &r.Median })
 }
 
 // addTable summarizes the buckets in at most MaxSeriesRows rows, with the newest row first.
@@ -342,6 +344,12 @@ func (f *Chart) addTable(c *fleetseries.Chart, clock words.Clock) {
 		f.Table = append(f.Table, row)
 	}
 	slices.Reverse(f.Table)
+	words.AlignDecimals(f.Table, func(r *fleetTableRow) *string { return &r.Low })
+	words.AlignDecimals(f.Table, func(r *fleetTableRow) *string { return &r.Mean })
+	words.AlignDecimals(f.Table, func(r *fleetTableRow) *string { return &r.High })
+	for i := range c.Lines {
+		words.AlignDecimals(f.Table, func(r *fleetTableRow) *string { return &r.Lines[i] })
+	}
 }
 
 // meanBetween formats the mean of the buckets between two times, or returns "" if there are none.

@@ -19,8 +19,11 @@ type Chapter struct {
 // Link is an entry of the manual's navigation.
 type Link struct{ Text, Address string }
 
-// development is the title of the chapter for people who change the code.
-const development = "Development"
+// These are the titles of the chapters for looking things up, and for people who change the code.
+const (
+	reference   = "Reference"
+	development = "Development"
+)
 
 var linkInFirstColumn = regexp.MustCompile(`<tr>\s*<td><a href="([^"#]+)">(.*?)</a>`)
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"html"
 	"maps"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -31,9 +32,11 @@ const (
 // table row.
 type section struct {
 	Hit
-	lines    []string
-	forUsers bool // false in the chapter Development
+	lines   []string
+	chapter string
+	isFirst bool // the section is the beginning of its page
 
+	topic                searchable // the page's name, such as "schedules" for the page "Recurring commands"
 	title, heading, body searchable
 }
 
@@ -48,11 +51,11 @@ var sections = sync.OnceValue(func() (all []section) {
 	cache := stemCache{}
 	for _, name := range slices.Sorted(maps.Keys(pages())) {
 		page := Find(name)
-		forUsers := ChapterOf(name) != development
+		chapter := ChapterOf(name)
 		for i, part := range headingStart.Split(page.HTML, -1)[1:] {
 			anchor, part, _ := strings.Cut(part, `">`)
 			heading, body, _ := strings.Cut(part, "</h")
-			s := section{Hit: Hit{Title: page.Title, Address: Address(name)}, forUsers: forUsers}
+			s := section{Hit: Hit{Title: page.Title, Address: Address(name)}, chapter: chapter, isFirst: i == 0, topic: cache.prepare(path.Base(Address(name)))}
 			if i > 0 {
 				s.Heading = withoutTags(heading)
 				s.Address = s.Address + "#" + anchor
@@ -72,12 +75,12 @@ func withoutTags(text string) string { return html.UnescapeString(anyTag.Replace
 
 // Search returns up to MaxHits sections of the manual that contain every word of the query, best match first.
 // Matching ignores case, and includes parts of longer words, other forms of a word and its usual synonyms. Matches in a
-// heading score highest. The chapter Development is searched only if withDevelopment is set.
+// heading score highest, and guides rank above the chapter Reference. The chapter Development is searched only if withDevelopment is set.
 func Search(query string, withDevelopment bool) (hits []Hit) {
 	terms := parseTerms(query)
 	var found []section
 	for _, s := range sections() {
-		if !s.forUsers && !withDevelopment {
+		if s.chapter == development && !withDevelopment {
 			continue
 		}
 		s.score = s.rate(terms)
@@ -96,7 +99,7 @@ func Search(query string, withDevelopment bool) (hits []Hit) {
 // rate returns the section's relevance score for the terms, or 0 if any term does not occur.
 func (s *section) rate(terms []term) (score int) {
 	for _, t := range terms {
-		n := 10*s.heading.weigh(t, 1) + 3*s.title.weigh(t, 1) + s.body.weigh(t, 5)
+		n := 10*s.heading.weigh(t, 1) + 3*max(s.title.weigh(t, 1), s.topic.weigh(t, 1)) + s.body.weigh(t, 5)
 		if n == 0 {
 			return 0
 		}
@@ -104,6 +107,12 @@ func (s *section) rate(terms []term) (score int) {
 	}
 	if score > 0 && s.heading.consistsOf(terms) { // the section is about nothing else
 		score += 30
+	}
+	switch {
+	case score > 0 && s.isFirst && (s.topic.consistsOf(terms) || s.title.consistsOf(terms)): // so is the whole page
+		return score + 100
+	case s.chapter == reference || s.chapter == development:
+		return (score + 2) / 3
 	}
 	return score
 }

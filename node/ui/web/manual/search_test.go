@@ -41,6 +41,20 @@ func TestSearchUnderstandsEverydayWords(t *testing.T) {
 	}
 }
 
+func TestGuidesRankAboveReferences(t *testing.T) {
+	for query, want := range map[string]string{
+		"schedules": "/schedules", "backup": "/backup", "alarms": "/alarms", "groups": "/groups", "decoders": "/decoders",
+		"firmware": "/firmware", "consumption": "/consumption", "waking": "/waking", "certificates": "/certificates",
+		"campaigns": "/campaigns", "tenants": "/logins", "retention": "/data", "subscriptions": "/data-out",
+		"profiles": "/desired-state", "audit": "/logins", "command line": "/command-line",
+	} {
+		first := Search(query, false)[0].Address
+		if page, _, _ := strings.Cut(first, "#"); page != Root+want {
+			t.Errorf("%q finds %s first, want %s", query, first, want)
+		}
+	}
+}
+
 func TestDevelopmentIsSearchedOnlyOnRequest(t *testing.T) {
 	for query, prefix := range map[string]string{"golden bytes": "/formats/", "pebble": "/decisions/", "make bench": "/figures"} {
 		for _, asked := range []bool{false, true} {

@@ -108,7 +108,7 @@
   }
 
   /** @param {number} v */
-  const formatNumber = (v) => new Intl.NumberFormat("en-GB", { maximumSignificantDigits: 7, useGrouping: false }).format(v).replace("-", "−");
+  const formatNumber = (v) => new Intl.NumberFormat("en-GB", { maximumSignificantDigits: 7, useGrouping: Math.abs(v) >= 1e4 }).format(v).replace(/,/g, "\u202f").replace("-", "−");
 
   /**
    * @param {number} seconds
