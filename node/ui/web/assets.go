@@ -70,12 +70,12 @@ func loadAssets() (assets, byAddress map[string]*staticFile) {
 	return assets, byAddress
 }
 
-// minified removes comments and white space from a stylesheet or script, to reduce the download size of each
-// page. Files that are already minified are returned unchanged, which preserves their licence comments. So
+// minified removes comments and white space from a stylesheet or script, and shortens local names, to reduce the download
+// size of each page. Files that are already minified are returned unchanged, which preserves their licence comments. So
 // are files of other types, and files that cannot be minified.
 func minified(name string, source []byte) []byte {
 	minifier := map[string]minify.MinifierFunc{
-		".css": css.Minify, ".js": (&js.Minifier{KeepVarNames: true}).Minify,
+		".css": css.Minify, ".js": js.Minify,
 	}[path.Ext(name)]
 	var out bytes.Buffer
 	if minifier == nil || strings.Contains(name, ".min.") ||

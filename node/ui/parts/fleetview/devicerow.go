@@ -118,26 +118,18 @@ const (
 // newCheckInStrip draws the hours in which a device sent messages, a missed check-in, and the next expected
 // check-in.
 func newCheckInStrip(d *api.FoundDevice, now time.Time) checkInStrip {
-	var heard, silent strings.Builder
-	count := 0
 	missed := -1 // missed is the index of the hour in which the device became late
 	if d.State == "late" {
 		missed = len(d.Hours) - 1 - hoursBetween(d.Since, now)
 	}
-	for i, h := range d.Hours {
-		switch {
-		case h == '1':
-			fmt.Fprintf(&heard, "M%d 0h4v12h-4z", i*hourWidth)
-			count++
-		case i != missed:
-			fmt.Fprintf(&silent, "M%d 5h4v2h-4z", i*hourWidth)
-		}
+	s := checkInStrip{
+		Heard:  hourRuns(len(d.Hours), func(i int) bool { return d.Hours[i] == '1' }),
+		Silent: hourRuns(len(d.Hours), func(i int) bool { return d.Hours[i] != '1' && i != missed }),
 	}
-	s := checkInStrip{Heard: heard.String(), Silent: silent.String()}
 	if len(d.Hours) == 0 {
 		return s
 	}
-	s.Means = fmt.Sprintf("The device sent messages in %d of the last %d hours", count, len(d.Hours))
+	s.Means = fmt.Sprintf("The device sent messages in %d of the last %d hours", strings.Count(d.Hours, "1"), len(d.Hours))
 	if missed >= 0 && missed < len(d.Hours) && d.Hours[missed] != '1' {
 		s.Missed = fmt.Sprintf("M%d.75 .75h2.5v10.5h-2.5z", missed*hourWidth)
 	}
@@ -146,6 +138,22 @@ func newCheckInStrip(d *api.FoundDevice, now time.Time) checkInStrip {
 		s.Next = fmt.Sprintf("M%d.5 .5h3v11h-3z", len(d.Hours)*hourWidth+2+ahead*hourWidth)
 	}
 	return s
+}
+
+// hourRuns returns an SVG path with one line for each run of marked hours. The stylesheet's dashes divide it into hours.
+func hourRuns(hours int, isMarked func(hour int) bool) string {
+	var path strings.Builder
+	for start := 0; start < hours; {
+		end := start
+		for end < hours && isMarked(end) {
+			end++
+		}
+		if end > start {
+			fmt.Fprintf(&path, "M%d 6H%d", start*hourWidth, end*hourWidth-1)
+		}
+		start = end + 1
+	}
+	return path.String()
 }
 
 // hoursBetween counts how often a new clock hour began between two times.

@@ -15,8 +15,8 @@ func TestStripOfHours(t *testing.T) {
 	d := api.FoundDevice{State: "late", Since: now.Add(-10 * time.Hour), Hours: "010001000100000000000000"}
 	s := newCheckInStrip(&d, now)
 	if s.Means != "The device sent messages in 3 of the last 24 hours" ||
-		!strings.HasPrefix(s.Heard, "M5 0h4v12h-4zM25 0") || s.Missed != "M65.75 .75h2.5v10.5h-2.5z" ||
-		s.Next != "" || strings.Contains(s.Silent, "M65 ") {
+		s.Heard != "M5 6H9M25 6H29M45 6H49" || s.Missed != "M65.75 .75h2.5v10.5h-2.5z" ||
+		s.Next != "" || s.Silent != "M0 6H4M10 6H24M30 6H44M50 6H64M70 6H119" {
 		t.Errorf("%+v", s)
 	}
 	d = api.FoundDevice{State: "asleep", Next: now.Add(51 * time.Minute), Hours: strings.Repeat("1", 24)}
