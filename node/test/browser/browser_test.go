@@ -286,11 +286,14 @@ func (w *window) press(name string) {
 	w.until("a button "+name, find+".click(), true") // in one step, because a live page may replace the button
 }
 
+// withoutChips empties the control for selections to which the input e belongs, if there is one.
+const withoutChips = `for (const field of e.closest(".selector")?.querySelectorAll("[name]") ?? []) field.value = "", field.dispatchEvent(new Event("input"))`
+
 // fill types into the field with that label.
 func (w *window) fill(label, value string) {
 	w.t.Helper()
 	find := `[...document.querySelectorAll("input, select, textarea")].find(e => e.type !== "hidden" && (e.getAttribute("aria-label") === ` + quoted(label) + ` || [...(e.labels || [])].some(l => l.innerText.trim() === ` + quoted(label) + `)))`
-	w.until("a field "+label, `(() => { const e = `+find+`; e.focus(); e.value = `+quoted(value)+`; e.dispatchEvent(new Event("input", {bubbles: true})); e.dispatchEvent(new Event("change", {bubbles: true})); return true })()`)
+	w.until("a field "+label, `(() => { const e = `+find+`; e.focus(); `+withoutChips+`; e.value = `+quoted(value)+`; e.dispatchEvent(new Event("input", {bubbles: true})); e.dispatchEvent(new Event("change", {bubbles: true})); return true })()`)
 }
 
 // signIn is what everybody does first.

@@ -25,7 +25,7 @@ var ruleFields = map[string]web.Input{
 	"name":  {Label: "Name", Hint: "Use only letters, digits and hyphens."},
 	"group": fleetview.GroupField,
 	"filter": {
-		Label: "Devices", Placeholder: "all",
+		Label: "Devices", Type: "selection", Placeholder: "all",
 		Hint: "Device names or a search filter, such as hw:M200. " +
 			"You can also filter by endpoint, group, attr, type, hwrev, fw and cell.",
 	},

@@ -341,7 +341,7 @@ func showExclusionForm(v *web.Visit) (web.View, error) {
 			"A device that was already told to install will finish installing. " +
 			"A paused campaign stays paused.",
 		Form: web.NewChangeForm(v, "exclude", "Exclude them", "main", web.Input{
-			Name: "filter", Label: "Filter", Required: true, Value: v.URL.Query().Get("q"),
+			Name: "filter", Label: "Filter", Type: "selection", Required: true, Value: v.URL.Query().Get("q"),
 			Hint: "A search filter as in the device list, such as hw:C or cell:31007.",
 		}),
 	}

@@ -51,7 +51,7 @@ var campaignFields = map[string]web.Input{
 	"targets.filter":  deviceview.FilterField,
 	"targets.dynamic": {Label: "Also include devices that match later", Type: "checkbox"},
 	"requires": {
-		Label: "Requirements",
+		Label: "Requirements", Type: "selection",
 		Hint: "A search filter, such as hw:A,B. " +
 			"A device that does not match it when its turn comes is skipped.",
 	},

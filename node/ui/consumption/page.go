@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/metering"
+	"dormouse/internal/domain/search"
 	"dormouse/node/api/access"
 	"dormouse/node/service/consumption"
 	"dormouse/node/ui/parts/fleetview"
@@ -29,7 +30,7 @@ type page struct {
 	Proposed      bool   // the kind was not chosen by the user
 	ShowsFields   bool   // the form's further fields are unfolded
 	Ranges        []web.Tab
-	Group, Terms  string // the filter, divided into the group that it selects by its ID and the rest
+	Filter        fleetview.FilterField
 
 	CSV, Excel string
 	Schedule   string   // link to the form for a scheduled report, or ""
@@ -71,22 +72,30 @@ func showConsumption(v *web.Visit) (web.View, error) {
 	return web.View{Template: "consumption", Title: "Consumption", Section: "consumption", Data: p}, nil
 }
 
-// chooseGroup adds the group that the form has named by its path to the filter, and divides the filter for the form.
-func (p *page) chooseGroup(v *web.Visit) error {
-	p.Group, p.Terms = strings.TrimSpace(v.URL.Query().Get("group")), p.Settings.Filter
-	if p.Group == "" {
-		p.Group, p.Terms = fleetview.SplitGroup(v, p.Settings.Filter)
-		return nil
+// chooseGroup identifies the groups of the filter, and fills its field. The parameter group names a group by its path.
+func (p *page) chooseGroup(v *web.Visit) (err error) {
+	s := &p.Settings
+	path := strings.TrimSpace(v.URL.Query().Get("group"))
+	if path != "" {
+		s.Filter, err = withGroup(v, path, s.Filter)
 	}
+	parsed, _ := search.Parse(s.Filter) // the API rejects a filter that is too long
+	p.Filter = fleetview.LoadFilterField(v, s.Filter, parsed)
+	s.Filter = web.GroupsFor(v, parsed).WithIDs(s.Filter)
+	return err
+}
+
+// withGroup narrows a filter to the group with the given path.
+func withGroup(v *web.Visit, path, filter string) (string, error) {
 	tree, err := web.LoadGroups(v, "")
 	if err != nil {
-		return err
+		return filter, err
 	}
-	group, err := tree.Lookup(v.Context(), v.API(), p.Group)
-	if err == nil {
-		p.Settings.Filter = strings.TrimSpace(web.GroupFilter(group.ID) + " " + p.Terms)
+	group, err := tree.Lookup(v.Context(), v.API(), path)
+	if err != nil {
+		return filter, err
 	}
-	return err
+	return strings.TrimSpace(web.GroupFilter(group.ID) + " " + filter), nil
 }
 
 func (p *page) load(v *web.Visit) error {

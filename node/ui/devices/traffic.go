@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/search"
 	"dormouse/internal/util/human"
 	"dormouse/node/core/table"
 	"dormouse/node/service/traffic"
@@ -54,7 +55,8 @@ func showDeviceTraffic(v *web.Visit, top *deviceview.Header) (web.View, error) {
 
 // rankingPage ranks the devices of a filter by one counter.
 type rankingPage struct {
-	Filter, File      string
+	Filter            fleetview.FilterField
+	File              string
 	Sentence, Problem string
 	Counters, Months  []web.Choice
 	Heads             []string
@@ -72,8 +74,9 @@ func trafficQuery(v *web.Visit) url.Values {
 
 func showRanking(v *web.Visit) (web.View, error) {
 	query := trafficQuery(v)
+	parsed, _ := search.Parse(query.Get("q")) // the API rejects a filter that is too long
 	p := &rankingPage{
-		Filter: fleetview.NameGroups(v, query.Get("q")), File: web.Root + "traffic.csv?" + query.Encode(),
+		Filter: fleetview.LoadFilterField(v, query.Get("q"), parsed), File: web.Root + "traffic.csv?" + query.Encode(),
 		Months: web.NewChoices(query["month"], "this", "This month", "last", "Last month"),
 	}
 	by := traffic.Counters[max(slices.Index(traffic.CounterNames(), v.URL.Query().Get("by")), 0)]

@@ -20,7 +20,7 @@ import (
 // field is that of its parameter. All other parameters share the field "more".
 var queryInputs = map[string][]web.Input{
 	mail.TypeConsumption: {
-		{Name: "q", Label: "Devices", Hint: `A search filter, such as hw:M200. Put a value with spaces in quotes, as in group:"Old Town". Leave it empty for all devices.`},
+		{Name: "q", Label: "Devices", Type: "selection", Hint: `A search filter, such as hw:M200. Put a value with spaces in quotes, as in group:"Old Town". Leave it empty for all devices.`},
 		{Name: "series", Label: "Series", Type: "series", Within: "q", Required: true, Hint: "The fragment and the series, such as W.use."},
 		{Name: "unit", Label: "Unit", Required: true, Hint: "Readings in another unit are skipped and flagged."},
 		{Name: "kind", Label: "Each reading is", Type: "select", Options: []web.InputOption{

@@ -30,7 +30,7 @@ type ChangeForm struct {
 // of a long form, such as that of a subscription or a campaign.
 type Input struct {
 	Name, Label, Value, Hint string
-	Type                     string // an HTML input type, or textarea, select, radio, group, groups or series; "" means text
+	Type                     string // an HTML input type, or textarea, select, radio, group, groups, series or selection; "" means text
 	Required                 bool
 	Options                  []InputOption
 

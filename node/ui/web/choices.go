@@ -116,7 +116,7 @@ func sendGroupChoices(v *Visit, w http.ResponseWriter) error {
 			matches = append(matches, suggestion{Value: row.Path})
 		}
 	}
-	return sendSuggestions(w, matches)
+	return sendJSON(w, matches)
 }
 
 func sendSeriesChoices(v *Visit, w http.ResponseWriter) error {
@@ -130,15 +130,15 @@ func sendSeriesChoices(v *Visit, w http.ResponseWriter) error {
 			matches = append(matches, suggestion{s.Series, words.Count(int64(s.Devices), "device")})
 		}
 	}
-	return sendSuggestions(w, matches)
+	return sendJSON(w, matches)
 }
 
 func containsFold(text, part string) bool {
 	return strings.Contains(strings.ToLower(text), strings.ToLower(strings.TrimSpace(part)))
 }
 
-func sendSuggestions(w http.ResponseWriter, matches []suggestion) error {
+func sendJSON(w http.ResponseWriter, body any) error {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(matches) // an error means that the browser has disconnected
+	_ = json.NewEncoder(w).Encode(body) // an error means that the browser has disconnected
 	return nil
 }

@@ -19,6 +19,7 @@
 // These rules work on the rendered page, so they apply to the forms of all templates.
 //
 // [ChangeForm] is a short form that sends one API request, and [Input] describes a field of any form.
+// An Input of the type "selection" is the control for selections of devices (selection.go).
 // [Confirmation] is a confirmation page, and [HazardWarning] warns about a hazardous device command. A form can
 // also show its request as a curl command.
 //

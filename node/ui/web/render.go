@@ -209,7 +209,8 @@ func (f *Frame) render(name string) ([]byte, error) {
 		return applyPatches(page, v.versionPatches(forms)), nil
 	}
 	// The message at the top of the page uses the form's labels, which are known only now.
-	f.Fault = rejected.labelledError(v)
+	f.Fault = new(*rejected.labelledError(v))
+	f.Fault.Message += rejected.groupAdvice(v)
 	page, err = execute()
 	if err != nil {
 		return nil, err

@@ -135,6 +135,8 @@ func NewHandler(ctx context.Context, o Options, c *Catalog) http.Handler {
 	s.mux.HandleFunc("GET "+Root+"events", s.serveStream)
 	s.mux.Handle("GET "+groupChoicesPath, s.pageHandler(Page{Send: sendGroupChoices, InScope: true}))
 	s.mux.Handle("GET "+seriesChoicesPath, s.pageHandler(Page{Send: sendSeriesChoices, InScope: true}))
+	s.mux.Handle("GET "+selectionPath, s.pageHandler(Page{Send: sendSelection, InScope: true}))
+	s.mux.Handle("GET "+termChoicesPath, s.pageHandler(Page{Send: sendTermChoices, InScope: true}))
 	s.mountSignIn()
 	return withSecurityHeaders(s.recordingPosts(s.mux))
 }

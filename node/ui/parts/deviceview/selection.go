@@ -140,8 +140,8 @@ func (p *Selection) add(id, name string) {
 
 // FilterField describes the field in which a form asks for a search filter.
 var FilterField = web.Input{
-	Label: "Which devices",
-	Hint:  "A search filter as in the device list, such as group:North fw:<4.2.1. Leave empty for all devices.",
+	Label: "Which devices", Type: "selection", Placeholder: "all devices",
+	Hint: "Choose groups, models or attributes, or type a filter such as group:North fw:<4.2.1. Leave empty for all devices.",
 }
 
 // MaxSelectedDevices limits the devices that a form names individually.

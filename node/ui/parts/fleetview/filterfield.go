@@ -4,10 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 
 	"dormouse/internal/domain/search"
-	"dormouse/node/service/groups"
 	"dormouse/node/ui/web"
 )
 
@@ -30,7 +28,7 @@ type FilterField struct {
 	Typed    string
 	Parts    []markedText
 	Wrong    []invalidTerm
-	Quoted   string       // the filter with the quotes that a group's name needs, or "" if none are missing
+	Meant    web.Link     // the filter that selects a group whose name was typed as plain text; see web.GroupList.Meant
 	Complete []web.Choice // suggested filters
 }
 
@@ -46,7 +44,7 @@ type invalidTerm struct {
 	Address string // link to the list with that correction
 }
 
-// LoadFilterField returns the field for a filter. It names the filter's groups, and notices missing quotes.
+// LoadFilterField returns the field for a filter. It names the filter's groups, and notices a text that means a group.
 func LoadFilterField(v *web.Visit, typed string, parsed search.Search) FilterField {
 	unknown := parsed.Unknown
 	if len(parsed.Doubtful) > 0 { // only the server knows whether a device has such a text
@@ -56,8 +54,13 @@ func LoadFilterField(v *web.Visit, typed string, parsed search.Search) FilterFie
 		}
 		slices.SortStableFunc(unknown, func(a, b search.Unknown) int { return strings.Index(typed, a.Word) - strings.Index(typed, b.Word) })
 	}
-	f := newFilterField(NameGroups(v, typed), unknown)
-	f.Quoted = quoteGroup(parsed, sync.OnceValue(func() []groups.Location { return loadLocations(v) }))
+	all := web.GroupsFor(v, parsed)
+	f := newFilterField(all.WithNames(typed), unknown)
+	f.Meant.Name = all.Meant(f.Typed)
+	query := v.URL.Query()
+	query.Set("q", f.Meant.Name)
+	query.Del("after")
+	f.Meant.Address = "?" + query.Encode()
 	return f
 }
 
