@@ -45,8 +45,8 @@ var outcomes = web.Outcomes{
 	"firmware/campaigns/new":             {"save": "The campaign has been saved as a draft.", "start": "The campaign has been started."},
 	"firmware/campaigns/{campaign}/edit": {"save": "Saved. The campaign has been changed."},
 	"firmware/campaigns/{campaign}": {
-		"pause": "The campaign has been paused.", "resume": "The campaign has been resumed.",
-		"next": "The next wave has been opened.", "retry": "The failed devices will be tried again.",
+		"resume": "The campaign has been resumed.",
+		"next":   "The next wave has been opened.", "retry": "The failed devices will be tried again.",
 	},
 	"firmware/campaigns/{campaign}/start":   {"start": "The campaign has been started."},
 	"firmware/campaigns/{campaign}/exclude": {"exclude": "The devices have been taken out of the campaign."},

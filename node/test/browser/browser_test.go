@@ -289,11 +289,14 @@ func (w *window) press(name string) {
 // withoutChips empties the control for selections to which the input e belongs, if there is one.
 const withoutChips = `for (const field of e.closest(".selector")?.querySelectorAll("[name]") ?? []) field.value = "", field.dispatchEvent(new Event("input"))`
 
-// fill types into the field with that label.
+// openAdder opens the form for adding, if the page has one.
+const openAdder = `document.querySelector(".adder:not([open]) > summary")?.click()`
+
+// fill types into the field with that label. If that field is not in sight, it opens the page's form for adding.
 func (w *window) fill(label, value string) {
 	w.t.Helper()
 	find := `[...document.querySelectorAll("input, select, textarea")].find(e => e.type !== "hidden" && (e.getAttribute("aria-label") === ` + quoted(label) + ` || [...(e.labels || [])].some(l => l.innerText.trim() === ` + quoted(label) + `)))`
-	w.until("a field "+label, `(() => { const e = `+find+`; e.focus(); `+withoutChips+`; e.value = `+quoted(value)+`; e.dispatchEvent(new Event("input", {bubbles: true})); e.dispatchEvent(new Event("change", {bubbles: true})); return true })()`)
+	w.until("a field "+label, `(() => { const e = `+find+`; if (!e?.checkVisibility()) `+openAdder+`; e.focus(); `+withoutChips+`; e.value = `+quoted(value)+`; e.dispatchEvent(new Event("input", {bubbles: true})); e.dispatchEvent(new Event("change", {bubbles: true})); return true })()`)
 }
 
 // signIn is what everybody does first.

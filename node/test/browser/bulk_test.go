@@ -242,7 +242,7 @@ func TestGroupSuspendAndDeleteASelection(t *testing.T) {
 	w.see("has changed since it was shown")
 	w.expected("409")
 	w.see("meter-1, meter-2 and meter-3")
-	w.press("Go ahead")
+	w.press("Delete 3 devices")
 	w.see("Deleted 3 devices.")
 }
 

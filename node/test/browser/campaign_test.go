@@ -232,7 +232,7 @@ func TestCampaignControls(t *testing.T) {
 	w.press("Exclude them")
 	w.see("takes 1 of 6 remaining devices out of the campaign for good: pump-5")
 	w.expected("409")
-	w.press("Go ahead")
+	w.press("Exclude them")
 	w.see("Taken out 1")
 	w.press("Resume")
 	w.until("the end of the pause", `!document.title.startsWith("Paused")`)

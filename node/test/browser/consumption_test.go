@@ -75,8 +75,7 @@ func TestConsumptionOnAPhone(t *testing.T) {
 	// Another series brings its own unit and kind.
 	w.press("quay-2")
 	w.see("Water use of quay-2")
-	w.until("the other series", `document.querySelector("[name=series]").value = "Water.volume"`)
-	w.press("Show")
+	w.fill("Series", "Water.volume")
 	w.see("Running totals, in m³")
 	w.see("unallocated")
 	w.lacks("was counted across gaps") // the gap lies inside the range

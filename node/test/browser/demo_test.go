@@ -171,7 +171,6 @@ func TestDemo(t *testing.T) {
 	w.press("Filter and actions")
 	w.picture("demo-alarm-filter")
 	w.fill("Type", "dormouse_Rule_leak")
-	w.press("Filter")
 	w.see("Filter and actions: Alarm rule “leak”")
 	w.lacks("Weak battery")
 

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/chromedp/kb"
+
 	"dormouse/codec/platform"
 	"dormouse/node/app/apptest"
 )
@@ -37,9 +39,9 @@ func TestListOfDevices(t *testing.T) {
 	w.visit("/ui/devices?q=batery%3A%3C10")
 	w.see(`did you mean "battery"?`)
 	w.press("Use it")
-	w.until("the word that was meant", `document.getElementById("filter").value === "battery:<10"`)
+	w.until("the word that was meant", `document.querySelector("main [name=q]").value === "battery:<10"`)
 	w.fill("Filter", "lamp state:lost")
-	w.press("Filter")
+	w.keys(kb.Enter)
 	w.see("No matching devices")
 	w.press("Without it: 11 devices")
 	w.see("11 devices")

@@ -129,7 +129,7 @@ func TestDrainAndStop(t *testing.T) {
 	owner.press("Drain the node")
 	owner.see("fewer than three nodes hold the data")
 	owner.expected("409")
-	owner.press("Go ahead")
+	owner.press("Drain the node")
 	operator.visit(device)
 	operator.see("Apodemus")
 	operator.visit("/ui/")

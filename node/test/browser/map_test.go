@@ -95,7 +95,7 @@ func TestMap(t *testing.T) {
 	w.picture("map-world")
 
 	w.fill("Filter", "-buoy -pole")
-	w.press("Filter")
+	w.keys(kb.Enter)
 	w.seeInView(300)
 	w.inspect("map-country")
 

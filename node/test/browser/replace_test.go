@@ -37,7 +37,7 @@ func TestReplaceAMeterAndReadItsDial(t *testing.T) {
 	w.see("Confirm this change")
 	w.expected("409")
 	w.see("The new device has readings since")
-	w.press("Go ahead")
+	w.press("Replace the device")
 	w.see("The old device has readings until")
 	w.see("The new device has readings since")
 	w.picture("replace-warnings")

@@ -24,7 +24,7 @@ func TestRequiredSecondFactor(t *testing.T) {
 	w.press("Save")
 	w.see("a password but no second factor is 1")
 	w.expected("409")
-	w.press("Go ahead")
+	w.press("Save anyway")
 	w.see("Your tenant requires a second factor.")
 	w.press("Show the QR code")
 	w.see("Scan this code")

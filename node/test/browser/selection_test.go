@@ -5,6 +5,7 @@ import (
 	"path"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
@@ -76,4 +77,56 @@ func TestControlForSelections(t *testing.T) {
 	if summary := bob.text(t, "/ui/choices/selection?q=meter"); !strings.Contains(summary, `"1 device"`) {
 		t.Errorf("bob gets the summary %s", summary)
 	}
+}
+
+func TestAFilterAppliesWhenItChanges(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	id := n.absentDevice(t, "meter")
+	n.assignToGroup(t, "Riverside", id)
+	n.store(t, http.MethodPost, platform.AlarmsPath, fields{
+		"source": fields{"id": id}, "type": "leak", "severity": "MAJOR", "text": "Leak", "time": time.Now(),
+	})
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+
+	w.visit("/ui/alarms")
+	w.fill("Severity", "CRITICAL")
+	w.until("the filter and the focus", `location.search.includes("CRITICAL") && document.activeElement.name === "severity"`)
+	ask[bool](w, `document.addEventListener("submit", () => window.wasSubmitted = true), true`)
+	w.keys(kb.ArrowDown)
+	w.seeValue("severity", "MAJOR")
+	if ask[bool](w, `!!window.wasSubmitted`) {
+		t.Error("an arrow key has applied the filter")
+	}
+	w.keys(kb.Enter)
+	w.until("the next filter", `location.search.includes("MAJOR") && document.activeElement.name === "severity"`)
+
+	w.visit("/ui/devices?q=meter")
+	w.fill("Filter", "river")
+	w.suggested("Riverside")
+	w.until("the group and the focus", `location.search === "?q=group%3ARiverside" && document.activeElement.role === "combobox"`)
+	w.keys("pump" + kb.Tab)
+	w.until("the typed text", `location.search === "?q=group%3ARiverside+pump" && document.activeElement.closest("main")`)
+
+	w.withoutScripts().visit("/ui/devices?q=meter")
+	if !ask[bool](w, `document.querySelector(".apply").checkVisibility() && document.querySelector("#filter").value === "meter"`) {
+		t.Error("without scripts, the filter lacks its text or its button")
+	}
+}
+
+func TestAFormForAddingOpensOnRequest(t *testing.T) {
+	t.Parallel()
+	w := open(t, start(t), desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit("/ui/settings/retention")
+	w.lacks("Days to keep")
+	w.inspectInPlace("adder-closed")
+	w.press("Add a rule")
+	w.fill("Days to keep", "many")
+	w.press("Save the rule")
+	w.see("is not a whole number")
+	w.see("Days to keep")
+	w.expected("422")
+	w.inspectInPlace("adder-rejected")
 }

@@ -3,6 +3,8 @@ package browser
 import (
 	"testing"
 
+	"github.com/chromedp/chromedp/kb"
+
 	"dormouse/node/app/apptest"
 )
 
@@ -21,7 +23,7 @@ func TestTrafficIsShownAndRanked(t *testing.T) {
 	w.see("valve")
 	w.inspect("traffic")
 	w.fill("Filter", "meter")
-	w.press("Rank")
+	w.keys(kb.Enter)
 	w.awaitGone("valve")
 	w.see("meter")
 }

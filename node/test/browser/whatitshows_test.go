@@ -163,14 +163,20 @@ func TestAlarmButtonsDoWhatTheyShow(t *testing.T) {
 	// A narrower filter applies to the button at once. A wider one is only applied.
 	w.visit("/ui/alarms")
 	w.see("Leak since 9 Jan 2027, 17:00")
-	w.fill("Severity", "WARNING")
+	w.until("the choice", `document.querySelector("[name=severity]").value = "WARNING"`) // as the arrow keys do
 	w.press("Acknowledge all 4")
 	w.see("1 alarm has been acknowledged.")
 	expectCount("ACKNOWLEDGED", "1")
 	w.visit("/ui/alarms?severity=CRITICAL")
-	w.fill("Severity", "")
+	w.until("the scripts", `document.querySelector("[name=severity]").value = "", true`)
 	w.press("Acknowledge all 3")
 	w.see("Your filter has been applied, and nothing else has been done.")
+	expectCount("ACKNOWLEDGED", "1")
+
+	w.press("Acknowledge")
+	w.see("of meter-b has been acknowledged.")
+	w.press("Undo")
+	w.see("of meter-b has been marked as new.")
 	expectCount("ACKNOWLEDGED", "1")
 
 	// Cleared alarms keep their rows, so a second click at the same place does nothing.
@@ -230,7 +236,7 @@ func TestFormsKeepTheirInput(t *testing.T) {
 	w.seeValue("days", "30")
 	w.picture("retention-cancelled")
 	w.press("Save the rule")
-	w.press("Go ahead")
+	w.press("Save the rule")
 	w.see("events for 30 days")
 	w.lacks("60 days")
 	w.expected("409")
@@ -274,11 +280,11 @@ func TestPagesOfDevicesSayWhatIsTrue(t *testing.T) {
 	// A rejection for a suspension ends with the suspension.
 	w.press("More actions")
 	w.press("Suspend")
-	w.see("The device has been suspended.")
+	w.see("The device pump has been suspended.")
 	n.knock(t, "pump")
-	w.press("More actions")
-	w.press("Resume")
-	w.see("The device has been resumed")
+	w.inspectInPlace("device-suspended")
+	w.press("Undo")
+	w.see("The device pump has been resumed")
 	w.lacks("is suspended")
 	w.picture("device-resumed")
 

@@ -27,6 +27,9 @@ func setAlarmStatus(to string) web.FormAction {
 				"The alarm has been cleared since the page was loaded. It stays cleared.")
 		}
 		v.Outcome = web.Outcome{Message: describeChange(v, &current, to), Rows: v.PostFormValue("rows")}
+		if current.Status == "ACTIVE" && to == "ACKNOWLEDGED" {
+			v.Outcome.Undo = v.UndoBy("reopen", "id", v.PostFormValue("id"), "rows", v.Outcome.Rows)
+		}
 		return "", v.Do(http.MethodPut, path, platform.AlarmChangeJSON{Status: to}, nil)
 	}
 }

@@ -225,6 +225,8 @@ func shelveRule(v *web.Visit) (web.APIChange, error) {
 	}
 	name := v.PathValue("rule")
 	body := alarmrules.Shelving{For: length, Device: v.FormText("deviceId")}
+	v.Outcome.Undo = v.UndoBy("unshelve", "rule", name, "deviceId", body.Device)
+	v.Outcome.Undo.Address = alarmRuleAddress(name)
 	return web.APIChange{
 		Method: http.MethodPost, Path: alarmrules.PathOf(name) + "/shelve", Body: body, Next: alarmRuleAddress(name),
 	}, nil

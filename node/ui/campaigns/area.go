@@ -18,7 +18,7 @@ func Area() web.Area {
 		Templates: templates,
 		Pages: map[string]web.Page{
 			"firmware/campaigns/{campaign}": {Show: showCampaign, Actions: map[string]web.FormAction{
-				"pause":  campaignAction("pause"),
+				"pause":  pauseCampaign,
 				"resume": resumeCampaign,
 				"next":   openNextWave,
 				"retry":  retryCampaign,

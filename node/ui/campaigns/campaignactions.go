@@ -98,6 +98,24 @@ func campaignAction(verb string) web.FormAction {
 	}
 }
 
+// pauseCampaign pauses a campaign. It offers to undo that only if nothing else has paused the campaign before.
+func pauseCampaign(v *web.Visit) (string, error) {
+	before, err := loadCampaign(v)
+	if err != nil {
+		return "", err
+	}
+	next, err := campaignAction("pause")(v)
+	if err != nil {
+		return "", err
+	}
+	v.Outcome.Message = "The campaign “" + words.ClipForSentence(before.Name) + "” has been paused."
+	paused, err := loadCampaign(v)
+	if err == nil && pauseStamp(before) == "" {
+		v.Outcome.Undo = v.UndoBy("resume", "pause", pauseStamp(paused))
+	}
+	return next, nil
+}
+
 // resumeCampaign resumes a campaign, unless it has paused again since the user loaded the page. It
 // first excludes the devices that match the filter in the field "without", so that none of them is
 // allowed to start.

@@ -22,7 +22,7 @@ func Area() web.Area {
 		Templates: templates,
 		Pages: map[string]web.Page{
 			"out/{name}": {Show: showSubscription, FormTimeout: testFormTimeout, Actions: map[string]web.FormAction{
-				"pause": postToSubscription("/pause"), "resume": postToSubscription("/resume"),
+				"pause": web.Undoable(postToSubscription("/pause"), "resume"), "resume": postToSubscription("/resume"),
 				"rewind": web.ChangeAction(rewindSubscription), "test": testSubscription,
 			}},
 			"out/{name}/delete":      web.ConfirmationPage(confirmSubscriptionDeletion, deleteSubscription),

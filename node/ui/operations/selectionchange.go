@@ -131,7 +131,7 @@ func (p *bulkFormPage) addPlan(v *web.Visit, c *devicechange.Change) error {
 	if c.IsHarmful {
 		style = "red"
 	}
-	p.Sentence = v.Clock.LocalTimes(c.Describe(count, a))
+	p.Sentence = v.Clock.ReadableTimes(c.Describe(count, a))
 	inputs := append(changeInputs(v, c), web.HiddenInput(planField, shown.Confirmation), web.HiddenInput(inputField, web.DigestOf(a)))
 	p.Form = web.NewChangeForm(v, "change", p.Sentence, style, append(inputs, web.ConfirmInputs(count, "")...)...)
 	return nil
@@ -202,6 +202,6 @@ func applyChange(v *web.Visit, c *devicechange.Change, path string, a devicechan
 		result.Problems = slices.Insert(result.Problems, 0, words.Capitalize(err.Error()))
 		return result, nil
 	}
-	result.Summary = v.Clock.LocalTimes(report.Summary)
+	result.Summary = v.Clock.ReadableTimes(report.Summary)
 	return result, nil
 }

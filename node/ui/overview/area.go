@@ -20,7 +20,8 @@ func Area(vocabulary auditlog.Vocabulary) web.Area {
 		Templates: templates,
 		Pages: map[string]web.Page{
 			"{$}": {Show: vocabulary.PassTo(showOverview), Actions: map[string]web.FormAction{
-				"tomorrow": setProblemAside, "forever": setProblemAside, "back": setProblemAside,
+				"tomorrow": web.Undoable(setProblemAside, "back", "id"), "forever": web.Undoable(setProblemAside, "back", "id"),
+				"back": setProblemAside,
 			}},
 			"menu": {InScope: true, Show: func(*web.Visit) (web.View, error) {
 				return web.View{Template: "more-menu", Title: "More", Section: "menu"}, nil

@@ -28,7 +28,7 @@ func Area() web.Area {
 			"reports/_download": {Show: showDownload, InScope: true},
 			"reports/{report}": {Show: showReport, FormTimeout: sendTimeout, Actions: map[string]web.FormAction{
 				"save": saveAction(changeReport), "send": sendReport, "remove": web.ChangeAction(removeReport),
-				"pause": setPaused(true), "resume": setPaused(false),
+				"pause": web.Undoable(setPaused(true), "resume"), "resume": setPaused(false),
 			}},
 		},
 		MainMenu: web.Menu{

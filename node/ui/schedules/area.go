@@ -22,7 +22,7 @@ func Area() web.Area {
 			"schedules/_new": {Show: showNew, Actions: map[string]web.FormAction{"save": web.ChangeAction(add)}},
 			"schedules/{schedule}": {Show: showSchedule, Actions: map[string]web.FormAction{
 				"save": web.ChangeAction(change), "run": web.ChangeAction(runNow), "remove": web.ChangeAction(remove),
-				"pause": web.ChangeAction(pause), "resume": web.ChangeAction(resume),
+				"pause": web.Undoable(web.ChangeAction(pause), "resume"), "resume": web.ChangeAction(resume),
 			}},
 		},
 		SearchItems: web.Menu{

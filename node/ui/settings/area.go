@@ -21,7 +21,7 @@ func Area() web.Area {
 				Show: showWaking,
 				Actions: map[string]web.FormAction{
 					"save": saveAndMarkSecrets, "remove": web.ChangeAction(removeWaking),
-					"pause": pauseWaking(true), "resume": pauseWaking(false),
+					"pause": web.Undoable(pauseWaking(true), "resume"), "resume": pauseWaking(false),
 				},
 			},
 			"settings/retention": {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/node/api"
 )
 
 const (
@@ -85,7 +86,14 @@ func (p *ShownPlan) Input() Input { return HiddenInput(confirmedField, p.Confirm
 
 // ShowPlan prepares a plan for a page. The plan comes from an [Error], or from the Preview of the API's client.
 func ShowPlan(v *Visit, plan *platform.Plan) *ShownPlan {
-	return &ShownPlan{v.localTimes(plan.Paragraphs()), plan.Confirmation()}
+	shown := *plan
+	shown.Effects = slices.Clone(plan.Effects)
+	for i, effect := range shown.Effects {
+		if effect.Code == api.EffectEraseData {
+			shown.Effects[i].Message = withoutZeros(effect.Message)
+		}
+	}
+	return &ShownPlan{v.localTimes(shown.Paragraphs()), plan.Confirmation()}
 }
 
 // effectsPage is the data of the page that shows the harmful effects of a form. Its button submits the form again.
@@ -95,6 +103,8 @@ type effectsPage struct {
 	Files   []string   // the names of the file fields, which the user must fill in again
 	Address string
 	Origin  string // the title of the page with the form, or "" if that page cannot be loaded
+	Asked   []askedField
+	Button  string
 }
 
 // askAboutEffects shows the plan for which the API has rejected a form of the page p. It reports whether there is one.
@@ -108,9 +118,12 @@ func (s *Site) askAboutEffects(w http.ResponseWriter, v *Visit, p Page) bool {
 		page.Files = slices.Sorted(maps.Keys(v.MultipartForm.File))
 	}
 	origin, err := p.load(v)
-	if err == nil {
+	form := new(htmlForm)
+	if err == nil && origin.Redirect == "" {
 		page.Origin = origin.Title
+		form = s.submittedForm(v, origin)
 	}
+	page.Asked, page.Button = form.askedFields(v), confirmingLabel(plan, form.pressedLabel(v.PostForm))
 	v.FormError = nil
 	v.uncached = true // the fields may hold keys
 	s.Render(w, v, View{Template: "confirm-effects", Title: "Confirm this change", Data: page, Status: http.StatusConflict})

@@ -50,6 +50,7 @@ func (t *tag) remove(name string) {
 type htmlForm struct {
 	tag
 	controls []*control
+	buttons  []*control // all that submit the form, even those without a name
 
 	secretsVersion string // see editsecrets.go
 }
@@ -60,7 +61,7 @@ type control struct {
 	name, kind string // the kind is the type of an input, or else the name of the element
 	label      string
 	legend     string // of the surrounding fieldset
-	text       string // the content of a text area
+	text       string // the content of a text area or of a button
 	options    []*option
 	contentEnd int    // where the content of a text area ends
 	after      int    // where the element ends, or the label around it, or the fieldset of its group
@@ -176,6 +177,9 @@ func readForms(page []byte) []*htmlForm {
 		if c.get("form") != "" {
 			form = cmp.Or(byID[c.get("form")], form)
 		}
+		if form != nil && c.kind == "button" && c.get("type") != "button" {
+			form.buttons = append(form.buttons, c)
+		}
 		if form != nil && c.name != "" {
 			form.controls = append(form.controls, c)
 		}
@@ -213,7 +217,7 @@ func (r *formReader) open(t tag) {
 		switch t.Data {
 		case "input":
 			c.kind = cmp.Or(t.get("type"), "text")
-		case "textarea":
+		case "textarea", "button":
 			r.text = &c.text
 		}
 	}
@@ -225,7 +229,7 @@ func (r *formReader) close(t tag) {
 	switch t.Data {
 	case "form":
 		r.form = nil
-	case "legend", "option":
+	case "legend", "option", "button":
 		r.text = nil
 	case "fieldset":
 		r.legend = ""

@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"maps"
 	"net/http"
 	"net/url"
 	"os"
@@ -19,6 +20,8 @@ const (
 	outcomeLifetime = 60
 	// maxOutcomeRunes keeps the cookie within the size that browsers accept.
 	maxOutcomeRunes = 240
+	// maxOutcomeBytes does the same for a message that offers to undo its action. A longer offer is left out.
+	maxOutcomeBytes = 3800
 	// generalOutcome is the message of an action that has no message of its own.
 	generalOutcome = "Your change has been made."
 )
@@ -27,6 +30,33 @@ const (
 type Outcome struct {
 	Message string // says in complete sentences what has happened to what
 	Rows    string // identifies the rows that a list keeps in place, in a form that only the list knows
+	Undo    Undo
+}
+
+// Undo is a form that reverses an action. The zero value means that the action cannot be reversed.
+type Undo struct {
+	Address string
+	Fields  url.Values
+}
+
+// UndoBy returns the form that posts the action do to the current page, with pairs of field and value.
+func (v *Visit) UndoBy(do string, pairs ...string) Undo {
+	fields := NonEmptyQuery(pairs...)
+	fields.Set("do", do)
+	return Undo{v.URL.RequestURI(), fields}
+}
+
+// Undoable returns an action whose message offers to reverse it with the action do of the same page. That action gets the
+// named fields of the posted form.
+func Undoable(action FormAction, do string, fields ...string) FormAction {
+	return func(v *Visit) (string, error) {
+		next, err := action(v)
+		v.Outcome.Undo = v.UndoBy(do)
+		for _, name := range fields {
+			v.Outcome.Undo.Fields[name] = v.PostForm[name]
+		}
+		return next, err
+	}
 }
 
 // Outcomes holds the messages of actions, by the pattern of their page and by their name. In a message, $name stands for
@@ -47,6 +77,10 @@ func (all Outcomes) messageFor(v *Visit) string {
 func (v *Visit) Redirect(w http.ResponseWriter, address string) {
 	if v.Outcome.Message != "" {
 		value := NonEmptyQuery("message", human.Clip(v.Outcome.Message, maxOutcomeRunes), "rows", v.Outcome.Rows)
+		undo := NonEmptyQuery("undo", v.Outcome.Undo.Address, "fields", v.Outcome.Undo.Fields.Encode())
+		if len(value.Encode())+len(undo.Encode()) < maxOutcomeBytes {
+			maps.Copy(value, undo)
+		}
 		setOutcomeCookie(w, value.Encode(), outcomeLifetime)
 	}
 	http.Redirect(w, v.Request, address, http.StatusSeeOther)
@@ -63,7 +97,8 @@ func receivedOutcome(r *http.Request) Outcome {
 		return Outcome{}
 	}
 	values, _ := url.ParseQuery(cookie.Value) // a damaged cookie has no message
-	return Outcome{values.Get("message"), values.Get("rows")}
+	fields, _ := url.ParseQuery(values.Get("fields"))
+	return Outcome{values.Get("message"), values.Get("rows"), Undo{LocalAddress(values.Get("undo")), fields}}
 }
 
 // TakeOutcome returns the message of the form that has led to the page, or "". No later page shows that message.
@@ -74,3 +109,6 @@ func (f *Frame) TakeOutcome() string {
 	f.hasOutcome = f.visit.Outcome.Message != ""
 	return f.visit.Outcome.Message
 }
+
+// Undo returns the form that reverses the action of TakeOutcome.
+func (f *Frame) Undo() Undo { return f.visit.Outcome.Undo }

@@ -127,9 +127,8 @@ type partData struct {
 	Of any
 }
 
-// Render renders a view and sends it to the browser. If an event stream made the request, it only
-// hands the live parts to that stream.
-func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
+// frameFor returns the frame in which a visit gets a view.
+func (s *Site) frameFor(v *Visit, shown View) *Frame {
 	f := NewFrame(s.Catalog.templates, shown.Data)
 	f.visit, f.forStream = v, StreamOf(v.Request) != nil
 	f.Title = shown.Title
@@ -146,6 +145,13 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 		f.Help = v.helpAddress()
 		f.Tenant, f.Person, f.Actor, f.Menu = v.User.Tenant, v.User.User, v.User.Actor(), menuLinks(v, shown.Section)
 	}
+	return f
+}
+
+// Render renders a view and sends it to the browser. If an event stream made the request, it only
+// hands the live parts to that stream.
+func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
+	f := s.frameFor(v, shown)
 	page, err := f.render(shown.Template)
 	if err != nil {
 		s.Logger.Error("cannot render a page", "page", v.URL.Path, "err", err)

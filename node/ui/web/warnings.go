@@ -15,10 +15,10 @@ type warningsPage struct {
 	Next     string
 }
 
-// localTimes applies words.Clock.LocalTimes to each text.
+// localTimes applies words.Clock.ReadableTimes to each text.
 func (v *Visit) localTimes(texts []string) (local []string) {
 	for _, text := range texts {
-		local = append(local, v.Clock.LocalTimes(text))
+		local = append(local, v.Clock.ReadableTimes(text))
 	}
 	return local
 }

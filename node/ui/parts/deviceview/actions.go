@@ -5,6 +5,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/words"
 )
 
 // HeaderActions holds the actions of the forms in a device's header.
@@ -24,9 +25,14 @@ func renameDevice(v *web.Visit) (string, error) {
 
 func suspendDevice(v *web.Visit) (string, error) {
 	how := platform.Suspension{Suspended: v.PostFormValue("suspended") == "true"}
-	v.Outcome.Message = "The device has been resumed, and may connect again."
+	d, err := LoadDevice(v, v.PathValue("id"))
+	if err != nil {
+		return "", err
+	}
+	device := "The device " + words.ClipForSentence(d.Name)
+	v.Outcome.Message = device + " has been resumed, and may connect again."
 	if how.Suspended {
-		v.Outcome.Message = "The device has been suspended."
+		v.Outcome = web.Outcome{Message: device + " has been suspended.", Undo: v.UndoBy("suspend", "back", returnAddress(v))}
 	}
 	return returnAddress(v), v.Do(http.MethodPut, platform.DeviceAddress(v.PathValue("id"), "suspension"), how, nil)
 }

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
+	"strings"
 
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
@@ -84,6 +86,7 @@ func (p *Selection) Read(v *web.Visit, limit int) (err error) {
 	} else {
 		err = p.readFiltered(v, limit)
 	}
+	slices.SortStableFunc(p.Devices, func(a, b web.Link) int { return cmp.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)) })
 	p.Devices = p.Devices[:min(len(p.Devices), MaxNamed)]
 	if more := p.Count - int64(len(p.Devices)); more > 0 {
 		p.More = words.Number(more)

@@ -1,6 +1,6 @@
-// Makes links and buttons act on the filter that the user sees, even if it has not been applied yet. A filter is a form
-// with the attribute data-filter. A control that depends on it has data-filtered, or lies in an element that has.
-// Without scripts, style.css hides such controls until the filter has been applied.
+// Applies a filter when it changes, and makes links and buttons act on the filter that the user sees, even if it has
+// not been applied yet. A filter is a form with the attribute data-filter. A control that depends on it has data-filtered,
+// or lies in an element that has. Without scripts, style.css hides such controls until the filter has been applied.
 "use strict";
 
 (() => {
@@ -95,6 +95,70 @@
     const pending = field && pendingFilter();
     if (pending && field instanceof HTMLInputElement) field.value = pending.address.search.slice(1);
   }
+
+  // ---- applying a filter when it changes ----
+  // A choice applies at once. Typing, and stepping through a list with the arrow keys, apply with Enter or when the user
+  // leaves the form, because a new page would interrupt them. Fields in a details element wait for their own button.
+
+  const focusKey = "dormouse-filter-focus";
+  const focusable = "a, button, input, select, textarea, summary";
+  /** @type {HTMLFormElement | null} */
+  let waiting = null; // the filter whose change has not been applied
+  let isKeyDown = false; // the browser is handling a key
+  let usesKeyboard = false;
+  let isApplying = false;
+
+  /** @param {EventTarget | null} field */
+  const filterOf = (field) => field instanceof Element && !field.closest("details") ? /** @type {HTMLFormElement | null} */ (field.closest("form[data-filter]")) : null;
+
+  /** @param {Event} e */
+  function noteChange({ target, type }) {
+    const form = filterOf(target);
+    if (!form || !(target instanceof Element)) return;
+    waiting = form;
+    const isChoice = target.matches("[data-selection], [type=checkbox]") || target.matches("select") && !isKeyDown;
+    if (type === "change" && isChoice) form.requestSubmit();
+  }
+
+  /** @param {KeyboardEvent} e */
+  function noteKey(e) {
+    usesKeyboard = isKeyDown = true;
+    setTimeout(() => isKeyDown = false);
+    if (e.key !== "Enter" || !(e.target instanceof HTMLSelectElement) || !waiting?.contains(e.target)) return;
+    e.preventDefault();
+    waiting.requestSubmit();
+  }
+
+  /** @param {EventTarget | null} place where the user has gone */
+  function applyIfLeft(place) {
+    if (waiting?.isConnected && !(place instanceof Node && waiting.contains(place)) && pendingFilter()) waiting.requestSubmit();
+  }
+
+  /** @param {Element} control */
+  const focusName = (control) => control.id || control.getAttribute("name") || control.tagName + nameOf(control);
+
+  function restoreFocus() {
+    const name = sessionStorage.getItem(focusKey);
+    sessionStorage.removeItem(focusKey);
+    const control = name && [...document.querySelectorAll(`main :is(${focusable})`)].find((c) => location.pathname + " " + focusName(c) === name);
+    if (control instanceof HTMLElement) control.focus();
+  }
+
+  document.addEventListener("input", noteChange);
+  document.addEventListener("change", noteChange);
+  document.addEventListener("keydown", noteKey, true);
+  document.addEventListener("pointerdown", () => usesKeyboard = false);
+  document.addEventListener("focusout", (e) => usesKeyboard && document.hasFocus() && waiting?.contains(/** @type {Node} */ (e.target)) && applyIfLeft(e.relatedTarget));
+  // A click on a control has its own purpose, which a new page must not cancel.
+  document.addEventListener("click", ({ target }) => target instanceof Element && target.isConnected && !target.closest(focusable + ", label") && applyIfLeft(target));
+  document.addEventListener("submit", ({ target }) => { isApplying = filterOf(target) !== null; waiting = null; }, true);
+  window.addEventListener("pagehide", () => {
+    if (isApplying && document.activeElement) sessionStorage.setItem(focusKey, location.pathname + " " + focusName(document.activeElement));
+    isApplying = false;
+  });
+  // The browser's Back button can restore a page whose fields show the filter of the next page.
+  window.addEventListener("pageshow", (e) => e.persisted && pendingFilter() && location.reload());
+  restoreFocus();
 
   document.addEventListener("click", useVisibleFilter, true);
   document.addEventListener("submit", saveVisibleFilter);

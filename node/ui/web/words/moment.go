@@ -78,14 +78,35 @@ func (c Clock) LocalTimes(sentence string) string {
 	}
 	return utcTime.ReplaceAllStringFunc(sentence, func(text string) string {
 		t, err := time.Parse(time.RFC3339, strings.Replace(strings.Replace(text, " UTC", ":00Z", 1), " ", "T", 1))
-		switch {
-		case err != nil:
+		if err != nil {
 			return text
-		case t.Second() != 0:
-			return c.Stamp(t) + t.Format(":05")
 		}
-		return c.Stamp(t)
+		return c.exactStamp(t)
 	})
+}
+
+// zonedTime matches a time in RFC 3339 format, with the name of its zone if that follows. It also matches a quotation,
+// so that a time inside one is passed over.
+var zonedTime = regexp.MustCompile(`"[^"]*"|“[^”]*”|\b\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)(?: \([\w/+-]+\))?`)
+
+// ReadableTimes is like LocalTimes, but also rewrites times with an offset, and does so for a user in UTC too.
+func (c Clock) ReadableTimes(sentence string) string {
+	return c.LocalTimes(zonedTime.ReplaceAllStringFunc(sentence, func(text string) string {
+		stamp, _, _ := strings.Cut(text, " ")
+		t, err := time.Parse(time.RFC3339, stamp)
+		if err != nil {
+			return text
+		}
+		return c.exactStamp(t)
+	}))
+}
+
+// exactStamp is Stamp with the seconds, unless they are zero.
+func (c Clock) exactStamp(t time.Time) string {
+	if t.Second() != 0 {
+		return c.Stamp(t) + t.Format(":05")
+	}
+	return c.Stamp(t)
 }
 
 // date returns midnight UTC of the same calendar day, so that days can be counted by subtraction.

@@ -1,0 +1,42 @@
+package web
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"testing"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/node/api"
+	"dormouse/node/ui/web/words"
+)
+
+func TestAPlanHasNeitherZerosNorISOTimes(t *testing.T) {
+	v := &Visit{Clock: words.Clock{Now: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)}}
+	const before = `"2026-01-01T00:00:00Z" before `
+	for counts, want := range map[api.ErasureCounts]string{
+		{Measurements: 2, DeadLetters: 10}: "2 measurements, 10 dead letters",
+		{LastValues: 1}:                    "1 last value",
+		{}:                                 "no stored data",
+	} {
+		message := before + "2026-10-14T10:30:00+02:00 (Europe/Berlin): " + counts.String() + ", and its timeline."
+		shown := ShowPlan(v, &platform.Plan{Effects: []platform.Effect{{Code: api.EffectEraseData, Message: message}}})
+		if shown.Paragraphs[0] != before+"14 Oct 2026, 08:30: "+want+", and its timeline." {
+			t.Errorf("got %s, want %s", shown.Paragraphs[0], want)
+		}
+	}
+}
+
+func TestAConfirmationRepeatsTheFormWithoutItsSecrets(t *testing.T) {
+	form := readForms([]byte(`<form><label>Until<input type="datetime-local" name="until" value="2026-10-14T10:30"></label>
+		<input name="note" value=""><input name="psk" value="00ff"><input name="url" value="x" data-secret><input type="hidden" name="id" value="7">
+		<label><input type="checkbox" name="all" checked>Everything</label><label><input type="checkbox" name="none">Nothing</label>
+		<select name="kind" aria-label="Kind"><option value="E" selected>Events</option></select>
+		<button name="as-command" value="yes">As a command</button><button>Erase the history…</button></form>`))[0]
+	v := &Visit{Request: &http.Request{PostForm: url.Values{}}}
+	want := []askedField{{"Until", "14 Oct 2026, 10:30"}, {"Everything", "yes"}, {"Kind", "Events"}}
+	if got := form.askedFields(v); !slices.Equal(got, want) || form.pressedLabel(v.PostForm) != "Erase the history" {
+		t.Errorf("got %q with the button %q", got, form.pressedLabel(v.PostForm))
+	}
+}
