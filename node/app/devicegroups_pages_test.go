@@ -88,15 +88,14 @@ func TestGroupPages(t *testing.T) {
 	f.post("/ui/alarms?group="+d.north, "do=ackall", "3 open alarms")
 	d.command(cli.Done, "alarms list --status active", `^ID[^\n]*\n[^\n]*\n[^\n]*\n$`)
 
-	// A rule and a campaign choose a group by its path, and store its ID.
-	const rule = "do=save&measure=value&name=low&path=/3/0/9&observed=true&levels[0].severity=MINOR&levels[0].below=20&filter=hw:A&group="
-	f.post("/ui/alarms/rules/_new", rule+"Nowhere", "wrong-group")
-	f.post("/ui/alarms/rules/_new", rule+"North", "group:North hw:A")
+	// The forms of a rule and of a campaign show a group by its name, and lead to it from that name alone.
+	const rule = "do=save&measure=value&name=low&path=/3/0/9&observed=true&levels[0].severity=MINOR&filter="
+	f.post("/ui/alarms/rules/_new", rule+"North&levels[0].below=x", "If you mean the group, write: group:North")
+	f.post("/ui/alarms/rules/_new", rule+"groupid:"+d.north+" hw:A&levels[0].below=20", "group:North hw:A")
 	f.open("/ui/alarms/rules/low", "groupid:"+d.north+" hw:A")
-	f.open("/ui/alarms/rules/low/edit", `value="North"`, `value="hw:A"`)
-	f.open("/ui/firmware/campaigns/new?kind=command&q=groupid:"+d.harbour, `value="North/Harbour"`)
-	f.post("/ui/firmware/campaigns/new?kind=command", "do=save&operationPrototype=read /3&targets.within=North",
-		"group:North", "groupid%3A"+d.north)
+	f.open("/ui/alarms/rules/low/edit", `value="group:North hw:A"`)
+	f.open("/ui/firmware/campaigns/new?kind=command&q=groupid:"+d.harbour, `value="group:North/Harbour"`)
+	f.post("/ui/firmware/campaigns/new?kind=command", "do=save&operationPrototype=read /3&targets.filter=group:North", "group:North")
 	f.open("/ui/alarms/clear?group="+d.harbour, "all open alarms in the group “North/Harbour”")
 
 	// The device list tells two groups with the same name apart.

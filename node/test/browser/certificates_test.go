@@ -58,6 +58,7 @@ func TestCertificates(t *testing.T) {
 	w.see("Begin with the CA of your devices")
 	w.picture("certificates-empty")
 	set("text", root.PEM()+pkitest.NewCA("Other", nil, endingIn(900)).PEM())
+	w.press("Trust a CA")
 	w.press("Trust")
 	w.see("2 trusted CAs")
 	w.see("Expires soon")
@@ -81,6 +82,7 @@ func TestCertificates(t *testing.T) {
 
 	future := pkitest.NewCA("Stadtwerkezaehlerstelle", nil, func(c *x509.Certificate) { c.NotBefore = time.Now().AddDate(0, 1, 0) })
 	set("text", root.PEM()+future.PEM())
+	w.press("Trust a CA")
 	w.press("Trust")
 	w.see("Not valid before")
 	w.resize(size{375, 812})
@@ -95,6 +97,7 @@ func TestCertificates(t *testing.T) {
 
 	w.visit("/ui/certificates/revocations")
 	set("text", "0A:1B\nff")
+	w.press("Revoke certificates")
 	w.press("Revoke permanently")
 	w.see("2 revoked certificates")
 

@@ -295,7 +295,7 @@ func TestPagesOfDevicesSayWhatIsTrue(t *testing.T) {
 	w.picture("devices-single")
 	w.fill("Filter", "group:Harbour")
 	w.press("Set and keep a value")
-	w.see("Devices that join the group later are not included.")
+	w.see("Devices that match later are not included.")
 	w.until("the visible filter", `new URLSearchParams(location.search).get("q").includes("group") && !location.search.includes("Pumps")`)
 	w.picture("keep-group")
 

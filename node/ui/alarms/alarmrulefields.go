@@ -13,7 +13,6 @@ import (
 
 	"dormouse/actors/alarmrule"
 	"dormouse/codec/platform"
-	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -22,12 +21,11 @@ import (
 // the API's error messages. The fields of a level are listed without their levelPrefix.
 // Numbers use text inputs, because the numeric keypads of phones have no minus sign.
 var ruleFields = map[string]web.Input{
-	"name":  {Label: "Name", Hint: "Use only letters, digits and hyphens."},
-	"group": fleetview.GroupField,
+	"name": {Label: "Name", Hint: "Use only letters, digits and hyphens."},
 	"filter": {
 		Label: "Devices", Type: "selection", Placeholder: "all",
-		Hint: "Device names or a search filter, such as hw:M200. " +
-			"You can also filter by endpoint, group, attr, type, hwrev, fw and cell.",
+		Hint: "Choose groups, models or attributes, or type the names of devices. " +
+			"You can also filter by endpoint, type, hwrev, fw and cell.",
 	},
 	"path": {
 		Label: "Resource",
@@ -322,12 +320,4 @@ func formToRule(form url.Values) (alarmrule.Definition, error) {
 		})
 	}
 	return rule, r.err
-}
-
-// postedRule returns the request body for the posted rule, whose filter includes the chosen group.
-func postedRule(v *web.Visit) (alarmrule.Definition, error) {
-	rule, err := formToRule(v.PostForm)
-	filter, groupErr := fleetview.JoinGroup(v, "group", v.FormText("filter"))
-	rule.Filter = cmp.Or(filter, rule.Filter)
-	return rule, cmp.Or(groupErr, err)
 }

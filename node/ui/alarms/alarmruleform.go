@@ -43,7 +43,7 @@ type fieldRow struct {
 
 // saveRule creates or replaces a rule.
 func saveRule(v *web.Visit) (web.APIChange, error) {
-	body, err := postedRule(v)
+	body, err := formToRule(v.PostForm)
 	change := web.APIChange{Method: http.MethodPost, Path: alarmrules.Path, Body: body, Next: alarmRulesAddress}
 	if name := v.PathValue("rule"); name != "" {
 		change.Method = http.MethodPut
@@ -72,9 +72,7 @@ func showRuleForm(v *web.Visit) (web.View, error) {
 	} else if err != nil {
 		return web.View{}, err
 	} else {
-		group, rest := fleetview.SplitGroup(v, p.typed.Get("filter"))
-		p.typed.Set("group", group)
-		p.typed.Set("filter", rest)
+		p.typed.Set("filter", fleetview.NameGroups(v, p.typed.Get("filter")))
 	}
 	if p.Preview != nil && p.Preview.Series == "" && !p.Preview.IsSilence {
 		p.Record = loadRuleRecordOffer(v)
@@ -154,7 +152,7 @@ func (p *ruleFormPage) addFields(isNew bool) {
 			row.Fields[1].Label = "Silent for"
 			row.Fields[2].Label = "Check-in intervals"
 		}
-		add("", "", column("group filter"))
+		add("", "", column("filter"))
 		add("",
 			"Enter how long a device may be silent: as a duration such as 12h, as a multiple of its usual check-in "+
 				"interval, or both.", rows[:used]...)
@@ -165,12 +163,12 @@ func (p *ruleFormPage) addFields(isNew bool) {
 		add("Text of the alarm", "", column("text"))
 		return
 	case alarmrule.OfDistance:
-		add("", "", column("group filter"), p.row("Circle", "", "area.lat area.lng area.radius"))
+		add("", "", column("filter"), p.row("Circle", "", "area.lat area.lng area.radius"))
 		add("A polygon instead", "", column("area.polygon"))
 	case alarmrule.OfChange:
-		add("", "", column("group filter path field per counter rollover"))
+		add("", "", column("filter path field per counter rollover"))
 	default:
-		add("", "", column("group filter path field"))
+		add("", "", column("filter path field"))
 	}
 	rows := levels("severity above below for times")
 	add("", levelHints[measure]+" A level can also require that the limit is exceeded for a duration such as 2h, "+

@@ -36,7 +36,7 @@ type previewAlarmRow struct {
 
 // previewRule tests the posted rule against the data of the last week.
 func previewRule(v *web.Visit) (*rulePreview, error) {
-	body, err := postedRule(v)
+	body, err := formToRule(v.PostForm)
 	if err != nil {
 		return nil, err
 	}

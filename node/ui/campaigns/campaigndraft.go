@@ -1,7 +1,6 @@
 package campaigns
 
 import (
-	"cmp"
 	"maps"
 	"net/http"
 	"net/url"
@@ -61,8 +60,6 @@ type campaignDraft struct {
 	main, names  []string // the fields outside the collapsible groups, and all fields
 	shown, typed url.Values
 	zone         *time.Location
-	groupFilter  string // the search filter for the group in the posted groupField, or ""
-	groupErr     error  // why that group was rejected
 }
 
 // readCampaignDraft builds the state of the form from the campaign that the URL names, or from the
@@ -87,10 +84,8 @@ func readCampaignDraft(v *web.Visit) (d *campaignDraft, err error) {
 	d.tab = chooseCampaignKind(params.Get("kind"), &plan)
 	d.chooseFields()
 	d.shown = planTexts(*withGroupNames(v, plan), d.zone)
-	splitTargets(v, d.shown)
 	if v.Method == http.MethodPost {
 		d.typed = v.PostForm
-		d.groupFilter, d.groupErr = fleetview.JoinGroup(v, groupField, "")
 		return d, nil
 	}
 	d.typed = maps.Clone(d.shown)
@@ -102,25 +97,17 @@ func readCampaignDraft(v *web.Visit) (d *campaignDraft, err error) {
 		if filter, err := deviceview.ParseFilter(v); err != nil { // the preview will say what is wrong
 			d.typed.Set("targets.filter", params.Get("q"))
 		} else if filter != platform.AllDevices {
-			d.typed.Set("targets.filter", filter)
+			d.typed.Set("targets.filter", fleetview.NameGroups(v, filter))
 		}
-		splitTargets(v, d.typed)
 	}
 	return d, nil
-}
-
-// splitTargets moves the group that the targets' filter selects into its own field.
-func splitTargets(v *web.Visit, texts url.Values) {
-	group, rest := fleetview.SplitGroup(v, texts.Get("targets.filter"))
-	texts.Set(groupField, group)
-	texts.Set("targets.filter", rest)
 }
 
 // chooseFields decides which fields the form has, and stores their names in d.main and d.names.
 func (d *campaignDraft) chooseFields() {
 	d.main = strings.Fields(d.tab.fields)
 	if len(d.ticked) == 0 {
-		d.main = append(d.main, "targets.filter", groupField, "targets.dynamic")
+		d.main = append(d.main, "targets.filter", "targets.dynamic")
 	}
 	d.main = append(d.main, "requires", fleetview.IncludeUnknown, "name", "note")
 	d.names = slices.Clone(d.main)
@@ -144,7 +131,6 @@ func (d *campaignDraft) body() (platform.Members, error) {
 		base = d.stored.Plan
 	}
 	plan, err := d.edited(base)
-	err = cmp.Or(d.groupErr, err)
 	if err != nil || d.rulesOnly {
 		return plan.ChangesFrom(base), err
 	}
@@ -154,7 +140,7 @@ func (d *campaignDraft) body() (platform.Members, error) {
 	if slices.ContainsFunc(strings.Fields(d.tab.fields), d.isChanged) {
 		d.setChange(&plan)
 	}
-	if d.stored == nil || slices.ContainsFunc([]string{"targets.filter", groupField, "targets.dynamic"}, d.isChanged) {
+	if d.stored == nil || slices.ContainsFunc([]string{"targets.filter", "targets.dynamic"}, d.isChanged) {
 		plan.Targets, err = d.targets()
 	}
 	return plan.ChangesFrom(base), err
@@ -216,10 +202,6 @@ func (d *campaignDraft) targets() (rollout.Targets, error) {
 		return campaignview.DeviceTargets(d.ticked)
 	}
 	t := rollout.Targets{Filter: d.text("targets.filter")}
-	if d.groupFilter != "" && t.Filter == platform.AllDevices {
-		t.Filter = ""
-	}
-	t.Filter = strings.TrimSpace(d.groupFilter + " " + t.Filter)
 	if t.Filter == "" && d.keepsTargets() {
 		t = d.stored.Targets
 	} else if t.Filter == "" {

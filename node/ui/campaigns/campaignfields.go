@@ -22,11 +22,8 @@ import (
 	"dormouse/node/view"
 )
 
-// groupField is the form field that narrows the targets to a group. Its value becomes a term of the targets' filter.
-const groupField = "targets.within"
-
 // campaignFields describes the fields of a campaign's form. Each key is the path of the corresponding
-// JSON field in the plan, except for groupField and the fields of the Software tab.
+// JSON field in the plan, except for the fields of the Software tab.
 var campaignFields = map[string]web.Input{
 	"software.version": {Label: "Component or package"},
 	"software.type": {
@@ -47,7 +44,6 @@ var campaignFields = map[string]web.Input{
 		{Label: "Write it once"}, {Value: "true", Label: "Keep the values: repair drift"},
 		{Value: "report", Label: "Write nothing, and report drift"},
 	}},
-	groupField:        fleetview.GroupField,
 	"targets.filter":  deviceview.FilterField,
 	"targets.dynamic": {Label: "Also include devices that match later", Type: "checkbox"},
 	"requires": {

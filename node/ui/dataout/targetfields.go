@@ -101,7 +101,7 @@ var subscriptionFields = map[string]web.Input{
 	"kinds": {Label: "What to send"},
 	"selection": {
 		Label: "Devices", Type: "selection", Placeholder: "all devices",
-		Hint: "A search filter, as in the device list. Leave empty to send the messages of all devices.",
+		Hint: "Choose groups, models or attributes, or type a filter. Leave empty to send the messages of all devices.",
 	},
 	fleetview.IncludeUnknown: fleetview.IncludeUnknownField(false),
 	"attributes": {

@@ -60,16 +60,15 @@ func readDesiredForm(v *web.Visit, hasPreview bool) (*desiredForm, error) {
 		return nil, err
 	}
 	params := v.URL.Query()
-	filter, groupErr := fleetview.JoinGroup(v, "group", v.FormText("q"))
 	if v.PostForm.Has("q") {
-		params.Set("q", filter)
+		params.Set("q", v.FormText("q"))
 		v.URL.RawQuery = params.Encode()
 	}
 	f := &desiredForm{Ticked: params.Has("device"), OnlyOne: len(params["device"]) == 1, Source: params.Get("profile")}
 	if hasPreview {
 		f.shownDevices = deviceview.FilteredByURL(v).Input(v)
 	}
-	f.selectionErr = cmp.Or(groupErr, f.Selection.Read(v, deviceview.MaxNamed))
+	f.selectionErr = f.Selection.Read(v, deviceview.MaxNamed)
 	f.Editor = newProfileEditor(v, f.Selection.IDs)
 	if v.Method != http.MethodPost {
 		f.reportOnly = params.Get("keep") == "report"

@@ -53,13 +53,8 @@ func showDesiredForm(v *web.Visit) (web.View, error) {
 		}
 	}
 	if !f.Ticked {
-		group := v.FormText("group")
-		rest := v.FormText("q")
-		if !v.PostForm.Has("q") {
-			group, rest = fleetview.SplitGroup(v, v.URL.Query().Get("q"))
-		}
-		f.Fields = []web.Input{deviceview.FilterField.Filled("q", rest), fleetview.GroupField.Filled("group", group)}
-		f.Fields[1].Hint += " Devices that join the group later are not included."
+		f.Fields = []web.Input{deviceview.FilterField.Filled("q", fleetview.NameGroups(v, v.URL.Query().Get("q")))}
+		f.Fields[0].Hint += " Devices that match later are not included."
 		f.Fields = append(f.Fields, fleetview.IncludeUnknownField(fleetview.IncludesUnknown(v)))
 	}
 	drift := web.Input{Name: "keep", Label: "If a device differs", Options: []web.InputOption{

@@ -73,12 +73,11 @@ func placeQueryError(message string, posted url.Values) (field, reason string) {
 // warnAboutUnit adds a warning if the devices report the posted series, but only in other units.
 func warnAboutUnit(v *web.Visit) {
 	series, unit := v.FormText("series"), v.FormText("unit")
-	if series == "" || !slices.ContainsFunc([]string{"series", "unit", "q", filterGroupField}, func(name string) bool { return web.IsEdited(v, name) }) {
+	if series == "" || !slices.ContainsFunc([]string{"series", "unit", "q"}, func(name string) bool { return web.IsEdited(v, name) }) {
 		return
 	}
-	filter, _ := postedFilter(v) // the report has been saved with this filter
 	var reported consumption.Proposals
-	_ = v.Get(consumption.SeriesPath, web.NonEmptyQuery("q", filter), &reported) // after an error, no unit is known
+	_ = v.Get(consumption.SeriesPath, web.NonEmptyQuery("q", v.FormText("q")), &reported) // after an error, no unit is known
 	if warning := unitWarning(&reported, series, unit); warning != "" {
 		v.Warnings = append(v.Warnings, warning)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/mail"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 	"dormouse/node/view/groupedit"
@@ -20,7 +21,7 @@ import (
 // field is that of its parameter. All other parameters share the field "more".
 var queryInputs = map[string][]web.Input{
 	mail.TypeConsumption: {
-		{Name: "q", Label: "Devices", Type: "selection", Hint: `A search filter, such as hw:M200. Put a value with spaces in quotes, as in group:"Old Town". Leave it empty for all devices.`},
+		{Name: "q", Label: "Devices", Type: "selection", Placeholder: "all devices", Hint: deviceview.FilterField.Hint},
 		{Name: "series", Label: "Series", Type: "series", Within: "q", Required: true, Hint: "The fragment and the series, such as W.use."},
 		{Name: "unit", Label: "Unit", Required: true, Hint: "Readings in another unit are skipped and flagged."},
 		{Name: "kind", Label: "Each reading is", Type: "select", Options: []web.InputOption{
@@ -39,9 +40,6 @@ var queryInputs = map[string][]web.Input{
 		{Name: "severity", Label: "Severities", Hint: "For example, CRITICAL,MAJOR. Leave it empty for all severities."},
 	},
 }
-
-// filterGroupField holds the group that is a part of the search filter q.
-const filterGroupField = "inGroup"
 
 var moreHints = map[string]string{
 	mail.TypeConsumption: "For example, period=day&rollover=100000.",
@@ -92,10 +90,8 @@ func definitionInputs(v *web.Visit, d *mail.ReportDefinition) (inputs []web.Inpu
 		inputs[i].Value = web.GroupText(tree, inputs[i].Value)
 	}
 	if i := slices.IndexFunc(inputs, func(in web.Input) bool { return in.Name == "q" }); i >= 0 {
-		group, rest := fleetview.SplitGroup(v, inputs[i].Value)
-		inputs[i].Value = rest
-		inputs = slices.Insert(inputs, i, fleetview.GroupField.Filled(filterGroupField, group))
-		inputs = slices.Insert(inputs, i+2, fleetview.IncludeUnknownField(d.IncludeUnknown))
+		inputs[i].Value = fleetview.NameGroups(v, inputs[i].Value)
+		inputs = slices.Insert(inputs, i+1, fleetview.IncludeUnknownField(d.IncludeUnknown))
 	}
 	return append(inputs, web.HiddenInput("type", d.Type),
 		web.Input{Name: "every", Label: "One email for", Type: "select", Value: d.Every, Options: []web.InputOption{
@@ -144,9 +140,8 @@ func showNewReport(v *web.Visit) (web.View, error) {
 
 // postedDefinition returns the API request for the fields of definitionInputs.
 func postedDefinition(v *web.Visit) (mail.ReportChange, error) {
-	groups, groupErr := web.ChosenGroups(v, "", "group")
-	filter, filterErr := postedFilter(v)
-	err := cmp.Or(groupErr, filterErr)
+	filter := v.FormText("q")
+	groups, err := web.ChosenGroups(v, "", "group")
 	if err != nil {
 		return mail.ReportChange{}, err
 	}
@@ -169,10 +164,6 @@ func postedDefinition(v *web.Visit) (mail.ReportChange, error) {
 		return change, web.InvalidField("to", "Enter at least one email address.")
 	}
 	return change, web.CheckSeries(v, "series", filter)
-}
-
-func postedFilter(v *web.Visit) (string, error) {
-	return fleetview.JoinGroup(v, filterGroupField, v.FormText("q"))
 }
 
 func addReport(v *web.Visit) (web.APIChange, error) {
