@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
 	"dormouse/codec/platform"
@@ -43,13 +42,15 @@ func TestControlForSelections(t *testing.T) {
 	w.fill("Devices", "group:Old T")
 	w.until("the suggestions", `document.querySelector("[role=option]")`)
 	w.inspectInPlace("selection-suggestions")
-	w.do(chromedp.KeyEvent(kb.ArrowDown), chromedp.KeyEvent(kb.Enter))
+	w.keys(kb.ArrowDown)
+	// The Enter of chromedp submits a form even if a script has prevented that.
+	ask[bool](w, `document.activeElement.dispatchEvent(new KeyboardEvent("keydown", {key: "Enter"}))`)
 	w.seeSelected("2 devices", "Group: Old Town")
-	w.do(chromedp.KeyEvent("river"))
+	w.keys("river")
 	w.see("River Lane")
 	w.suggested("Riverside")
 	w.seeSelected("3 devices", "Group: Old Town or Riverside")
-	w.do(chromedp.KeyEvent("pump"))
+	w.keys("pump")
 	w.seeSelected("1 device", "Group: Old Town or Riverside")
 	w.seeValue("filter", `group:"Old Town",Riverside pump`)
 	w.inspectInPlace("selection-chips")

@@ -236,6 +236,7 @@ func TestFormsKeepTheirInput(t *testing.T) {
 	w.seeValue("days", "30")
 	w.picture("retention-cancelled")
 	w.press("Save the rule")
+	w.see("What you have entered\nData\nEvents\nDays to keep\n30")
 	w.press("Save the rule")
 	w.see("events for 30 days")
 	w.lacks("60 days")

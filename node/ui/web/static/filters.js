@@ -137,10 +137,12 @@
   /** @param {Element} control */
   const focusName = (control) => control.id || control.getAttribute("name") || control.tagName + nameOf(control);
 
+  /** restoreFocus returns to the control at which the user was, or to the filter if the new page lacks that control. */
   function restoreFocus() {
-    const name = sessionStorage.getItem(focusKey);
+    const { page, name } = JSON.parse(sessionStorage.getItem(focusKey) ?? "{}");
     sessionStorage.removeItem(focusKey);
-    const control = name && [...document.querySelectorAll(`main :is(${focusable})`)].find((c) => location.pathname + " " + focusName(c) === name);
+    if (page !== location.pathname) return;
+    const control = [...document.querySelectorAll(`main :is(${focusable})`)].find((c) => focusName(c) === name) ?? document.getElementById("filter");
     if (control instanceof HTMLElement) control.focus();
   }
 
@@ -153,7 +155,8 @@
   document.addEventListener("click", ({ target }) => target instanceof Element && target.isConnected && !target.closest(focusable + ", label") && applyIfLeft(target));
   document.addEventListener("submit", ({ target }) => { isApplying = filterOf(target) !== null; waiting = null; }, true);
   window.addEventListener("pagehide", () => {
-    if (isApplying && document.activeElement) sessionStorage.setItem(focusKey, location.pathname + " " + focusName(document.activeElement));
+    const control = isApplying && document.activeElement?.closest(focusable);
+    if (control) sessionStorage.setItem(focusKey, JSON.stringify({ page: location.pathname, name: focusName(control) }));
     isApplying = false;
   });
   // The browser's Back button can restore a page whose fields show the filter of the next page.
