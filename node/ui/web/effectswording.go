@@ -57,7 +57,7 @@ func (c *control) shownValue(namesEmpty bool) string {
 	isSwitch := c.kind == "checkbox" && !c.isGrouped
 	at, err := time.Parse("2006-01-02T15:04", text)
 	switch {
-	case c.kind == "datetime-local" && err == nil:
+	case c.kind != "textarea" && err == nil: // a field for a time
 		return words.Clock{Now: at}.Stamp(at)
 	case isSwitch && text != "":
 		return "yes"
