@@ -94,7 +94,7 @@ func TestGroupPages(t *testing.T) {
 	f.post("/ui/alarms/rules/_new", rule+"groupid:"+d.north+" hw:A&levels[0].below=20", "group:North hw:A")
 	f.open("/ui/alarms/rules/low", "groupid:"+d.north+" hw:A")
 	f.open("/ui/alarms/rules/low/edit", `value="group:North hw:A"`)
-	f.open("/ui/firmware/campaigns/new?kind=command&q=groupid:"+d.harbour, `value="group:North/Harbour"`)
+	f.open("/ui/firmware/campaigns/new?kind=command&q=groupid:"+d.harbour, `value="group:Harbour"`)
 	f.post("/ui/firmware/campaigns/new?kind=command", "do=save&operationPrototype=read /3&targets.filter=group:North", "group:North")
 	f.open("/ui/alarms/clear?group="+d.harbour, "all open alarms in the group “North/Harbour”")
 

@@ -36,7 +36,7 @@ func TestGroupsAreFoundAndShownByName(t *testing.T) {
 	f := newFormFiller(t, d.node, "admin", apptest.AdminPassword)
 	f.post("/ui/groups", "do=add&path=Old+Town", "This group has no devices.")
 	f.open("/ui/devices?q=groupid:"+d.north, `value="group:North"`)
-	f.open("/ui/devices?q=group:Old+Town", `href="?q=group%3A%22Old&#43;Town%22"`)
+	f.open("/ui/devices?q=group:Old+Town", `href="?q=group%3A%22Old+Town%22"`)
 	f.open("/ui/consumption?q=North", `href="?q=group%3ANorth"`)
 	f.open("/ui/find?q=old+town", "Old Town, group")
 }

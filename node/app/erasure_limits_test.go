@@ -139,7 +139,7 @@ func TestThePagesAskForTheOffsetOfARepeatedHour(t *testing.T) {
 	f.client.Jar.SetCookies(must[*url.URL](t)(url.Parse(f.base+"/ui")), []*http.Cookie{{Name: "dormouse-ui", Value: "zone=Europe/Berlin", Path: "/ui"}})
 	f.open(page, `type="datetime-local"`, "Europe/Berlin")
 	f.post(page, "until=2020-10-25T02:30&do=erase", "occurs twice", "as in 2020-10-25T02:30:00+02:00", `type="text"`)
-	f.post(page, "until=2020-10-25T02:30:00%2B02:00&do=erase", "before 2020-10-25T02:30:00+02:00 (Europe/Berlin)")
+	f.post(page, "until=2020-10-25T02:30:00%2B02:00&do=erase", "before 25 Oct 2020, 02:30 (UTC+02:00)")
 
 	page = device + "/replace"
 	f.open(page, `type="datetime-local"`)

@@ -97,6 +97,9 @@ func (c Clock) ReadableTimes(sentence string) string {
 		if err != nil {
 			return text
 		}
+		if c.Stamp(t) == c.Stamp(t.Add(time.Hour)) || c.Stamp(t) == c.Stamp(t.Add(-time.Hour)) { // the clocks go back
+			return c.exactStamp(t) + t.In(c.zone()).Format(" (UTC-07:00)")
+		}
 		return c.exactStamp(t)
 	}))
 }
