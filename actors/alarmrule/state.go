@@ -96,7 +96,7 @@ func (s *State) Deadline(rules *Set) time.Time {
 }
 
 // ErrRecord is returned by ParseState if the stored record is malformed.
-var ErrRecord = errors.New("alarmrule: malformed record")
+var ErrRecord = errors.New("malformed record")
 
 const stateVersion = 1
 

@@ -8,13 +8,13 @@ import (
 // Errors of Configs.
 var (
 	// ErrUnknown says that nobody announced the endpoint.
-	ErrUnknown = errors.New("bootstrap: unknown endpoint")
+	ErrUnknown = errors.New("unknown endpoint")
 	// ErrUnconfigured says that there is nothing to give to it.
-	ErrUnconfigured = errors.New("bootstrap: no configuration")
+	ErrUnconfigured = errors.New("no configuration")
 )
 
 // ErrConfig is wrapped by the errors of Config.Validate.
-var ErrConfig = errors.New("bootstrap: unusable configuration")
+var ErrConfig = errors.New("unusable configuration")
 
 // Configs tells what an endpoint gets. It is asked when a session begins, and when a
 // session is taken up after a restart. The Config is not changed afterwards.

@@ -26,7 +26,7 @@ const (
 	maxShared   = 64 // more are left without access control of ours
 )
 
-var errTooMany = errors.New("bootstrap: the device has too many instances of the Security object (/0)")
+var errTooMany = errors.New("the device has too many instances of the Security object (/0)")
 
 // Objects of the enabler.
 const (

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrRecord is returned for stored bytes that are no record of a session.
-var ErrRecord = errors.New("bootstrap: malformed record")
+var ErrRecord = errors.New("malformed record")
 
 // Phase is where a session stands.
 type Phase uint8

@@ -50,7 +50,7 @@ const (
 	maxEndpoint   = 1024 // bytes
 )
 
-var errQuery = errors.New("bootstrap: malformed parameter")
+var errQuery = errors.New("malformed parameter")
 
 // parseQuery reads the Uri-Query options. Unknown ones are passed over. The format is
 // FormatNone where there is no pct.

@@ -132,7 +132,7 @@ func ParseProgress(b []byte) (p Progress, rest []byte, err error) {
 	}
 	rest = f.Rest()
 	if f.CutOff() || version != progressVersion || p.State >= States {
-		return Progress{}, nil, fmt.Errorf("participant: cannot decode the stored progress of a device in a campaign: %w", wire.ErrFields)
+		return Progress{}, nil, fmt.Errorf("cannot decode the stored progress of a device in a campaign: %w", wire.ErrFields)
 	}
 	return p, rest, nil
 }

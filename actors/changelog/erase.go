@@ -39,7 +39,7 @@ func (x *Erasure) Apply(key, value []byte, b *wire.Batch) error {
 	for f := wire.NewFields(row.changes); f.Len() > 0; {
 		c := readChange(&f)
 		if f.CutOff() {
-			return fmt.Errorf("changelog: cannot decode row %d: %w", row.Number, wire.ErrFields)
+			return fmt.Errorf("cannot decode row %d: %w", row.Number, wire.ErrFields)
 		}
 		if c.Device == x.Device {
 			c, err = x.remainder(c)

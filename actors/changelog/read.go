@@ -12,7 +12,7 @@ import (
 
 // ErrNoLog is returned when a tenant has no change log in the shard, because the tenant has no reader
 // there.
-var ErrNoLog = errors.New("changelog: the tenant has no change log, because nothing subscribes to its changes")
+var ErrNoLog = errors.New("the tenant has no change log, because nothing subscribes to its changes")
 
 // maxScan limits the bytes of rows that one call of Log.Read scans, including rows that it skips.
 const maxScan = 4 << 20
@@ -134,7 +134,7 @@ func (r *reading) addChanges(row *Row) bool {
 	for at := (Cursor{row.Number, 1}); f.Len() > 0; at.Place++ {
 		c := readChange(&f)
 		if f.CutOff() {
-			r.err = fmt.Errorf("changelog: cannot decode row %d: %w", row.Number, wire.ErrFields)
+			r.err = fmt.Errorf("cannot decode row %d: %w", row.Number, wire.ErrFields)
 			return false
 		}
 		if c.Kind&r.Kinds == 0 || at.Compare(r.After) <= 0 {

@@ -63,7 +63,7 @@ func ParsePlace(key, value []byte) (Place, error) {
 	ok = ok && f.Byte() == version
 	p := Place{Reader{string(tenant), id, Service(f.Byte())}, Kinds(f.Uvarint()), f.Uvarint(), ReadCursor(&f), f.Uvarint(), f.Time()}
 	if !ok || f.Err() != nil {
-		return Place{}, fmt.Errorf("changelog: cannot decode the stored position of reader %x: %w", key, wire.ErrFields)
+		return Place{}, fmt.Errorf("cannot decode the stored position of reader %x: %w", key, wire.ErrFields)
 	}
 	return p, nil
 }

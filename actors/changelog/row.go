@@ -89,7 +89,7 @@ func parseRow(key, value []byte) (Row, error) {
 	ok = ok && f.Byte() == version
 	r := Row{number, f.Uvarint(), Kinds(f.Uvarint()), readGap(&f), f.Rest()}
 	if !ok || f.Err() != nil {
-		return Row{}, fmt.Errorf("changelog: cannot decode row %x: %w", key, wire.ErrFields)
+		return Row{}, fmt.Errorf("cannot decode row %x: %w", key, wire.ErrFields)
 	}
 	return r, nil
 }

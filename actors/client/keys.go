@@ -9,7 +9,7 @@ import (
 	"dormouse/actors/keyring"
 )
 
-var errKeysChanging = storeError{errors.New("client: a change of the device's keys is being committed")}
+var errKeysChanging = storeError{errors.New("a change of the device's keys is being committed")}
 
 // withNewKeys adapts a stored configuration to a rotation of the device's keys.
 func (c *Client) withNewKeys(stored *bootstrap.Config) (*bootstrap.Config, error) {

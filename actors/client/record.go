@@ -9,7 +9,7 @@ import (
 )
 
 // ErrRecord is returned for stored bytes that are no record of a bootstrap.
-var ErrRecord = errors.New("client: malformed record of a bootstrap")
+var ErrRecord = errors.New("malformed record of a bootstrap")
 
 // record is what is durable of a client's bootstrap (wire.ClassBootstrap).
 type record struct {

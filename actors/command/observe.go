@@ -11,7 +11,7 @@ import (
 )
 
 // ErrNoPath is returned for an observation of nothing.
-var ErrNoPath = errors.New("command: an observation requires a path")
+var ErrNoPath = errors.New("an observation requires a path")
 
 // isComposite reports a set that Observe cannot name: several paths, or the
 // root.

@@ -13,10 +13,10 @@ import (
 )
 
 // ErrLocal is returned for a line that sends nothing (Line.Local).
-var ErrLocal = errors.New("command: this command line is handled by the server and sends no request to the device")
+var ErrLocal = errors.New("this command line is handled by the server and sends no request to the device")
 
 // ErrFile is returned for a line whose file's bytes were not put in.
-var ErrFile = errors.New("command: the content of the file is missing")
+var ErrFile = errors.New("the content of the file is missing")
 
 // blank is a request without options.
 func blank(method coap.Code, path string) exchange.Request {

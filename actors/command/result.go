@@ -10,7 +10,6 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/util/errortext"
 	"dormouse/internal/util/msgcode"
 )
 
@@ -96,7 +95,7 @@ func (l *Line) Result(d *Device, m *coap.Message) Result {
 	}
 	if err := l.decode(d, m, &r); err != nil {
 		r.OK, r.Nodes, r.Values = false, nil, nil
-		r.Error = inWords(m.Code) + ", but the payload cannot be decoded: " + errortext.Plain(err.Error())
+		r.Error = inWords(m.Code) + ", but the payload cannot be decoded: " + err.Error()
 		r.Text = r.Error
 	}
 	return r
@@ -180,6 +179,5 @@ func (l *Line) LocalResult() Result {
 
 // Failed is the result of a line without an answer.
 func (l *Line) Failed(reason string) Result {
-	reason = errortext.Plain(reason)
 	return Result{Line: l.Text, Text: reason, Error: reason}
 }

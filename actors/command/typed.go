@@ -11,7 +11,7 @@ import (
 
 // ErrTypes is returned if no object definition gives the type of a value, and the device accepts no
 // content format that carries type information.
-var ErrTypes = errors.New("command: no device type defines the data types of the values, and the device accepts only TLV, " +
+var ErrTypes = errors.New("no device type defines the data types of the values, and the device accepts only TLV, " +
 	"which does not carry data types: write each value separately, or upload the definition of the object")
 
 // notation selects how to interpret an unquoted value in a command when the resource's type is unknown. The

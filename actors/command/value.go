@@ -15,7 +15,7 @@ import (
 func ParseValue(kind lwm2m.Kind, text string) (lwm2m.Value, error) {
 	v, expected, ok := parseValue(kind, text)
 	if !ok {
-		return v, fmt.Errorf("command: %q is not %s", shown(text), expected)
+		return v, fmt.Errorf("%q is not %s", shown(text), expected)
 	}
 	return v, nil
 }

@@ -78,11 +78,11 @@ func guardRows(rows []byte, columns int) (guarded []byte, err error) {
 	r.Comma, r.FieldsPerRecord = ';', -1
 	all, err := r.ReadAll()
 	if err != nil {
-		return nil, fmt.Errorf("connector: cannot read stored results: %w", err)
+		return nil, fmt.Errorf("cannot read stored results: %w", err)
 	}
 	for _, row := range all {
 		if len(row) < resultColumns {
-			return nil, fmt.Errorf("connector: cannot read stored results: %w", csv.ErrFieldCount)
+			return nil, fmt.Errorf("cannot read stored results: %w", csv.ErrFieldCount)
 		}
 		for _, cell := range append(row, "")[:columns] {
 			guarded = append(provision.AppendCell(guarded, provision.Guard(cell)), ';')

@@ -9,7 +9,7 @@ import (
 )
 
 // ErrRecord is returned for stored bytes that are no job.
-var ErrRecord = errors.New("connector: malformed record")
+var ErrRecord = errors.New("malformed record")
 
 const recordVersion = 1
 

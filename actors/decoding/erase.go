@@ -29,7 +29,7 @@ func EachJobBefore(
 		return visit(&p, &j)
 	})
 	if err != nil {
-		return fmt.Errorf("decoding: cannot read the queued values of device %s: %w", device, err)
+		return fmt.Errorf("cannot read the queued values of device %s: %w", device, err)
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ const (
 )
 
 // ErrRecord is returned if stored bytes are not a valid job or job key.
-var ErrRecord = errors.New("decoding: malformed record")
+var ErrRecord = errors.New("malformed record")
 
 // The version byte of a stored decoder job also encodes three flags. Its value is 1, plus versionOld if Job.Old
 // is set, plus versionInside if Job.Inside is set, plus versionHeld if Job.HeldSince is set.

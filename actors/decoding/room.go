@@ -29,9 +29,9 @@ const (
 
 var (
 	// ErrValue is returned for a value of more than MaxValue bytes.
-	ErrValue = errors.New("decoding: the value is too large for a decoder")
+	ErrValue = errors.New("the value is too large for a decoder")
 	// ErrTenant is returned if the tenant has used up its overdraft.
-	ErrTenant = errors.New("decoding: too many values of the tenant are waiting to be decoded")
+	ErrTenant = errors.New("too many values of the tenant are waiting to be decoded")
 )
 
 // Room adds and removes the decoder jobs of one shard, and counts them to enforce the limits. Only the
@@ -115,7 +115,7 @@ func (r *Room) count() error {
 		return err == nil
 	})
 	if err = errors.Join(err, failed); err != nil {
-		return fmt.Errorf("decoding: cannot count the queued decoder jobs of shard %d: %w", r.Shard, err)
+		return fmt.Errorf("cannot count the queued decoder jobs of shard %d: %w", r.Shard, err)
 	}
 	r.read = true
 	return nil
@@ -225,7 +225,7 @@ func (r *Room) makeRoom(q Queue, inside bool, size int, b *wire.Batch) error {
 		return full() || gone < more
 	})
 	if err = errors.Join(err, failed); err != nil {
-		return fmt.Errorf("decoding: cannot free space in the decoder queue of shard %d: %w", r.Shard, err)
+		return fmt.Errorf("cannot free space in the decoder queue of shard %d: %w", r.Shard, err)
 	}
 	r.evicted = gone
 	if r.tenants[tenant].bytes+size > overdraft*MaxBytes {
@@ -282,7 +282,7 @@ func (r *Room) Drop(device ids.Object, b *wire.Batch) (some bool, err error) {
 		return r.drop(key, value, b)
 	})
 	if err != nil {
-		return false, fmt.Errorf("decoding: cannot delete the queued values of device %s: %w", device, err)
+		return false, fmt.Errorf("cannot delete the queued values of device %s: %w", device, err)
 	}
 	return true, nil
 }

@@ -66,7 +66,7 @@ func Parse(b []byte) (*Kept, error) {
 		k.Settings = append(k.Settings, s)
 	}
 	if f.Err() != nil || version != recordVersion {
-		return nil, fmt.Errorf("desired: cannot decode the stored desired state of a device: %w", wire.ErrFields)
+		return nil, fmt.Errorf("cannot decode the stored desired state of a device: %w", wire.ErrFields)
 	}
 	return k, nil
 }

@@ -105,7 +105,7 @@ const Prefix = "dropped "
 const recordVersion = 1
 
 // ErrRecord is returned by Parse if the stored bytes are not a valid note.
-var ErrRecord = errors.New("dropped: malformed record")
+var ErrRecord = errors.New("malformed record")
 
 // Put adds the write of the note to a batch. id becomes part of the note's key, and must be unique
 // within the batch's shard.

@@ -15,9 +15,9 @@ import (
 
 var (
 	// ErrAnnounced says that an operator has registered the endpoint.
-	ErrAnnounced = errors.New("endpoint: a device configuration already exists")
+	ErrAnnounced = errors.New("a device configuration already exists")
 	// ErrQuota says that the tenant has as many devices as it may have.
-	ErrQuota = errors.New("endpoint: the tenant has reached its device quota")
+	ErrQuota = errors.New("the tenant has reached its device quota")
 )
 
 // Announce makes a device known before it speaks, or changes what its operator says

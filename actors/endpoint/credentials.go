@@ -16,7 +16,7 @@ import (
 
 // ErrCredentials says that an endpoint has credentials already, or that those
 // which a handshake was made with are not its any more.
-var ErrCredentials = errors.New("endpoint: credentials")
+var ErrCredentials = errors.New("credentials")
 
 // Credentials are the pre-shared key that a client proves itself with
 // (wire.ClassCredentials). An endpoint that has them is not served without.
@@ -165,7 +165,7 @@ func (c *Credentials) Open(s nodeenv.Sealer, key []byte) ([]byte, error) {
 func (c *Credentials) open(s nodeenv.Sealer, place, sealed []byte) ([]byte, error) {
 	plain, err := s.Open(nil, sealed, nodeenv.SealPlace(wire.ClassCredentials, place))
 	if err != nil {
-		return nil, fmt.Errorf("endpoint: cannot decrypt the stored key of %q: %w", c.Endpoint, err)
+		return nil, fmt.Errorf("cannot decrypt the stored key of %q: %w", c.Endpoint, err)
 	}
 	return plain, nil
 }

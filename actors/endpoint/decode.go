@@ -74,7 +74,7 @@ func (e *Endpoint) decode(arrival, storedAt time.Time, out *devicetype.MappingRe
 			fx.AddNotice(ReportFailed, e.name(), err.Error())
 			alarm.Severity = "MAJOR"
 			alarm.Text = "A value of " + resourceName(e, one.Path) + " could not be queued for its decoder: " +
-				strings.TrimPrefix(err.Error(), "decoding: ") + "."
+				err.Error() + "."
 			// Maintenance suppresses the alarms of mappings, but the loss of a value must still be reported.
 			if e.common().Settings.Interval < 0 {
 				fx.Fail(e.raiseBoundAlarm(storedAt, arrival, alarm.Type, 1, alarm.Text, fx))
@@ -332,7 +332,7 @@ func (s Settings) withNestedFields(change platform.Fragments) (Settings, error) 
 	}
 	changed, err := s.With(whole)
 	if errors.Is(err, ErrFragment) {
-		err = errors.New(strings.TrimPrefix(err.Error(), "endpoint: "))
+		err = errors.New(err.Error())
 	}
 	return changed, err
 }

@@ -32,20 +32,20 @@ import (
 // Errors that events are answered with.
 var (
 	ErrNotFound = agenda.ErrNotFound
-	ErrQueue    = errors.New("endpoint: the device's operation queue is full")
-	ErrFull     = errors.New("endpoint: the disk is full")
+	ErrQueue    = errors.New("the device's operation queue is full")
+	ErrFull     = errors.New("the disk is full")
 	ErrBusy     = agenda.ErrBusy
-	ErrClosed   = errors.New("endpoint: the node is stopping")
+	ErrClosed   = errors.New("the node is stopping")
 	ErrCommand  = agenda.ErrCommand
-	ErrFragment = errors.New("endpoint: malformed fragment")
+	ErrFragment = errors.New("malformed fragment")
 	ErrStatus   = agenda.ErrStatus
 
 	// ErrElsewhere is the answer where this node does not lead the shard. To an
 	// event that was admitted it leaves open whether the effect is committed.
-	ErrElsewhere = errors.New("endpoint: the shard belongs to another node")
+	ErrElsewhere = errors.New("the shard belongs to another node")
 	// ErrMoved is the answer where that became so before anything was written:
 	// nothing was done, and another node may be asked.
-	ErrMoved = errors.New("endpoint: the shard has moved to another node")
+	ErrMoved = errors.New("the shard has moved to another node")
 )
 
 // Config is what all endpoints of a node obey.

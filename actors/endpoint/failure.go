@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/ids"
 )
 
-var errValues = errors.New("endpoint: the last values cannot be read")
+var errValues = errors.New("the last values cannot be read")
 
 // Transact runs the callback `handle` so that the writes and messages that it adds to fx take effect together or not at
 // all. If the callback fails, for example on a storage error, they are discarded and fx.Failed holds the reason. Calls

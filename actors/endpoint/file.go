@@ -12,7 +12,7 @@ import (
 )
 
 // ErrNoFile means that a file does not exist or does not belong to the tenant.
-var ErrNoFile = errors.New("endpoint: the file does not exist")
+var ErrNoFile = errors.New("the file does not exist")
 
 // FileRequest asks the server to load a stored file, so that a command can write its contents to a device.
 type FileRequest struct {

@@ -47,14 +47,14 @@ func (e *Endpoint) setFragments(now time.Time, ev *SetFragments, fx *Effects) {
 func (s Settings) With(change platform.Fragments) (Settings, error) {
 	stored, err := s.parseFragments()
 	if err != nil {
-		return s, fmt.Errorf("endpoint: cannot decode the stored fragments of the device: %w", err)
+		return s, fmt.Errorf("cannot decode the stored fragments of the device: %w", err)
 	}
 	change = change.Without(reserved...) // the server's own: a client sends back what it read
 	change = withoutRedactedURL(change, stored)
 	for _, f := range change {
 		if read, ok := settings[f.Name]; ok {
 			if err := read(&s, f.Raw); err != nil {
-				return s, fmt.Errorf("%w: cannot use the fragment %s: %w", ErrFragment, f.Name, err)
+				return s, platform.Messagef("%w: cannot use the fragment %s: %w", ErrFragment, platform.Field(f.Name), err)
 			}
 		}
 	}

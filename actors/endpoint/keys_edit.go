@@ -16,11 +16,11 @@ import (
 
 // ErrSupersededKey is returned when a change would bring back a key that has been replaced, and the operator has not
 // confirmed that. This keeps an old device list from making a leaked key valid again.
-var ErrSupersededKey = errors.New("endpoint: this key has been replaced")
+var ErrSupersededKey = errors.New("this key has been replaced")
 
 // ErrKeptBootstrapKey is returned when the key that a change replaces would stay valid as the bootstrap key, and the
 // operator has not confirmed that. The replaced key could then fetch its successor.
-var ErrKeptBootstrapKey = errors.New("endpoint: the replaced key is also the bootstrap key")
+var ErrKeptBootstrapKey = errors.New("the replaced key is also the bootstrap key")
 
 // AdoptRing completes the credentials that were read for a device. If the device has none, c is the zero value, and
 // receives the ring that the configuration p holds. The parameter p may be nil.

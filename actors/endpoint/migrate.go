@@ -40,7 +40,7 @@ func MigratedClasses(skipRegistrations bool) []wire.Class {
 func Outdated(level format.Level, class wire.Class, value []byte) (bool, error) {
 	again, err := rewritten(level, class, value)
 	if err != nil {
-		return false, fmt.Errorf("endpoint: cannot convert a stored record of type %q to the current format: %w", class, err)
+		return false, fmt.Errorf("cannot convert a stored record of type %q to the current format: %w", class, err)
 	}
 	return !bytes.Equal(again, value), nil
 }

@@ -35,7 +35,7 @@ func (ev *PermitPlainBootstrap) handle(e *Endpoint, now time.Time, fx *Effects) 
 }
 
 // ErrPlainBootstrapCloses is the reply to CheckPlainBootstrap if the bootstrap is closed, or open only for a limited time.
-var ErrPlainBootstrapCloses = errors.New("endpoint: the plain bootstrap does not stay open")
+var ErrPlainBootstrapCloses = errors.New("the plain bootstrap does not stay open")
 
 // CheckPlainBootstrap is the event that asks whether a device can bootstrap without a permission. It changes nothing.
 type CheckPlainBootstrap struct{ Reply func(error) }

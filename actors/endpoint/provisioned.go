@@ -78,7 +78,7 @@ func (p *Provision) Open(s nodeenv.Sealer, place []byte) (provision.Device, erro
 		err = d.SetKeys(plain)
 	}
 	if err != nil {
-		return provision.Device{}, fmt.Errorf("endpoint: cannot decrypt the stored keys of %q: %w", d.Endpoint, err)
+		return provision.Device{}, fmt.Errorf("cannot decrypt the stored keys of %q: %w", d.Endpoint, err)
 	}
 	return d, nil
 }

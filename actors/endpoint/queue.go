@@ -72,7 +72,7 @@ func (e *Endpoint) active(id ids.Operation) *operations.Operation {
 func (e *Endpoint) stored(id ids.Operation) (*operations.Operation, error) {
 	raw, found, err := e.shard.state().Get(e.shard.ID, wire.ClassOperation, wire.OperationKey(id), nil)
 	if err != nil {
-		return nil, fmt.Errorf("endpoint: cannot read operation %s: %w", id, err)
+		return nil, fmt.Errorf("cannot read operation %s: %w", id, err)
 	}
 	if !found {
 		return nil, ErrNotFound

@@ -42,7 +42,7 @@ func (s *Shard) NoteReadError(err error) {
 // changed nothing and can be retried.
 type readError struct{ cause error }
 
-func (e readError) Error() string   { return "endpoint: the store cannot be read: " + e.cause.Error() }
+func (e readError) Error() string   { return "the store cannot be read: " + e.cause.Error() }
 func (e readError) Unwrap() []error { return []error{ErrBusy, e.cause} }
 
 // RegistrationCache keeps committed registration records in memory, and drops a record when a write to it is committed.

@@ -19,7 +19,7 @@ import (
 )
 
 // ErrUnverifiedKey is returned if a device from a backup has a key about which the operator has not decided.
-var ErrUnverifiedKey = errors.New("endpoint: a key may have been replaced after the backup")
+var ErrUnverifiedKey = errors.New("a key may have been replaced after the backup")
 
 // Recover is the event that brings a deleted device back from a backup, together with its end devices. One batch has them
 // all, so that a gateway cannot create its end devices anew before they have returned. If the device exists, only the

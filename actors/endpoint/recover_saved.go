@@ -193,7 +193,7 @@ type Returning struct {
 }
 
 // ErrForeignDevice is returned for a SavedDevice whose records do not belong to the ID under which it is presented.
-var ErrForeignDevice = errors.New("endpoint: the records belong to another device, tenant or cluster")
+var ErrForeignDevice = errors.New("the records belong to another device, tenant or cluster")
 
 // Decode checks that s is the device with the given ID and tenant, and returns it for a [Recover] event.
 func (s *SavedDevice) Decode(env *Env, id ids.Endpoint, tenant string) (*Returning, error) {

@@ -37,7 +37,7 @@ func (e *Endpoint) reseal(ev *Reseal, fx *Effects) {
 }
 
 // ErrNotResealed is returned by Sealed for a class whose secrets the event Reseal does not encrypt again.
-var ErrNotResealed = errors.New("endpoint: no code re-encrypts these records")
+var ErrNotResealed = errors.New("no code re-encrypts these records")
 
 // Sealed returns the encrypted parts of a stored record whose row in package records is Sealed. They alias value. It fails
 // for a class that reseal does not know.

@@ -6,7 +6,6 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/util/errortext"
 )
 
 // SendRejectedAlarm is the type of the alarm raised when the server rejects the content of an LwM2M Send request. A
@@ -25,7 +24,7 @@ func reportRejectedSend(e *Endpoint, now time.Time, code coap.Code, reason strin
 		return
 	}
 	text := fmt.Sprintf("The server has rejected a Send, and has stored none of its values: %.300s. "+
-		"Correct the device or its device type, and then clear this alarm.", errortext.Plain(reason))
+		"Correct the device or its device type, and then clear this alarm.", reason)
 	reportLoss(e, now, SendRejectedAlarm, "MAJOR", text, fx)
 }
 

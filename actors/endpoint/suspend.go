@@ -11,7 +11,7 @@ import (
 )
 
 // ErrSuspended says that the device, or its tenant, is suspended.
-var ErrSuspended = errors.New("endpoint: the device or its tenant is suspended")
+var ErrSuspended = errors.New("the device or its tenant is suspended")
 
 // Suspend refuses the device until it is resumed: its session ends, its requests are
 // answered 4.03, and nothing is asked of it. What is known of it stays, and operations

@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	errRequestTimeout = errors.New("endpoint: the device did not respond within the request timeout")
+	errRequestTimeout = errors.New("the device did not respond within the request timeout")
 	errSilent         = fmt.Errorf("the device acknowledged the request %d times, but never sent a response", operations.MaxSilences)
 )
 

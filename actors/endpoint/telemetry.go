@@ -191,7 +191,7 @@ func (e *Endpoint) extraFields(t devicetype.Time, p lwm2m.Path, position []byte,
 func (e *Endpoint) alarm(arrival time.Time, r *history.Recorder, x *devicetype.MappedAlarm, fx *Effects) error {
 	status, ok := series.ParseStatus(x.Status)
 	if !ok {
-		return fmt.Errorf("endpoint: alarm %s has the invalid status %q", x.Type, x.Status)
+		return fmt.Errorf("alarm %s has the invalid status %q", x.Type, x.Status)
 	}
 	if status == series.Cleared {
 		_, err := r.Change(x.Type, func(a *series.Alarm) {

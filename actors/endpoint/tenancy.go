@@ -11,7 +11,7 @@ import (
 
 // ErrTenant says that an endpoint belongs to another tenant: names of endpoints are
 // unique over all of them (platform 2).
-var ErrTenant = errors.New("endpoint: the endpoint name belongs to another tenant")
+var ErrTenant = errors.New("the endpoint name belongs to another tenant")
 
 // A device belongs to the tenant of its registration record, "" for management, and
 // so does all that it has. What others than management have is found by an index

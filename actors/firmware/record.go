@@ -14,7 +14,7 @@ import (
 )
 
 // ErrRecord is returned if stored bytes are not a valid job record.
-var ErrRecord = errors.New("firmware: malformed record")
+var ErrRecord = errors.New("malformed record")
 
 const (
 	recordVersion = 1

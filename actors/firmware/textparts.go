@@ -5,7 +5,6 @@ import (
 
 	"dormouse/actors/operations"
 	"dormouse/codec/platform"
-	"dormouse/internal/util/errortext"
 )
 
 var (
@@ -18,13 +17,15 @@ var (
 	pastTenses  = map[string]string{"runs": "ran", "reports": "reported"}
 	// settingName matches the names of a device's settings for updates, such as fwUpdateURL.
 	settingName = regexp.MustCompile(`\bfw[A-Z]\w+`)
+	// packageNames matches the names of Go packages in the errors that releases up to 0.7.0 have stored in a message.
+	packageNames = regexp.MustCompile(`(^|: |\()(?:(?:backend|binaries|coap|command|content|download|endpoint|exchange|firmware|` +
+		`images|jsontext|lwm2m|lwm2mcbor|nodes|omajson|owner|senml|shards|store|tlv): )+`)
 )
 
-// SplitText splits a job's status message into parts that a user interface can format individually, such as times and
+// SplitText splits a job's stored status message into parts that a user interface can format individually, such as times and
 // names of settings.
 func SplitText(text string) []platform.TextPart {
-	// Remove Go package prefixes from embedded error messages.
-	text = errortext.Plain(text)
+	text = packageNames.ReplaceAllString(text, "$1")
 	opening := outcomeOpening.FindString(text)
 	// The verb that says which version the device runs becomes a part of its own, and comes with its past tense.
 	parts := operations.MarkTimes([]platform.TextPart{{Text: opening}}, versionVerb, func(verb *platform.TextPart) {

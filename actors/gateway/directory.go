@@ -19,7 +19,7 @@ const MaxEndDevices = 1000
 const placeBits = 10
 
 // ErrRecord is returned when a stored gateway record is malformed.
-var ErrRecord = errors.New("gateway: malformed record")
+var ErrRecord = errors.New("malformed record")
 
 // The key bytes that identify the kinds of records in wire.ClassGateway, and the format version with
 // which each record begins.

@@ -253,7 +253,7 @@ func (k *Keeper) eachDevice(class wire.Class, tenant series.Tenant, offset int, 
 		}
 		device, err := ids.ParseEndpoint(key[min(offset, len(key)):])
 		if err != nil {
-			return fmt.Errorf("history: cannot decode the stored records of type %c in shard %d: %w", class, k.Shard, series.ErrRecord)
+			return fmt.Errorf("cannot decode the stored records of type %c in shard %d: %w", class, k.Shard, series.ErrRecord)
 		}
 		visit(device.Object())
 		from = wire.PrefixEnd(key[:offset+8])

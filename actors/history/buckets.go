@@ -41,7 +41,7 @@ func (p *Place) buckets(class wire.Class) iter.Seq2[series.Bucket, error] {
 				k, _, err = series.ParseKey(key)
 			}
 			if err != nil {
-				yield(0, fmt.Errorf("history: cannot read the stored records of type %c for device %s: %w", class, p.Device, err))
+				yield(0, fmt.Errorf("cannot read the stored records of type %c for device %s: %w", class, p.Device, err))
 				return
 			}
 			b := series.BucketOf(k.Time)

@@ -138,7 +138,7 @@ func ReadCutoff(s wire.Getter, shard ids.Shard, tenant string, device ids.Object
 		c, err = ParseCutoff(record)
 	}
 	if err != nil {
-		return c, fmt.Errorf("history: cannot read up to when the data of device %s is erased: %w", device, err)
+		return c, fmt.Errorf("cannot read up to when the data of device %s is erased: %w", device, err)
 	}
 	return c, nil
 }
@@ -161,7 +161,7 @@ func WalkCutoffs(s wire.Scanner, shard ids.Shard, from, to []byte, visit func(*S
 		return visit(&StoredCutoff{c, string(tenant), ids.Object(binary.BigEndian.Uint64(id))}), nil
 	})
 	if err != nil {
-		return fmt.Errorf("history: cannot list the erasures in shard %d: %w", shard, err)
+		return fmt.Errorf("cannot list the erasures in shard %d: %w", shard, err)
 	}
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 
 // ErrErased is the reason for rejecting a measurement, an event or an alarm whose time lies before the device's [Cutoff].
 // The recorder counts the item in the Cutoff and writes nothing else, so the batch may still be committed.
-var ErrErased = errors.New("history: the device's data of that time has been erased")
+var ErrErased = errors.New("the device's data of that time has been erased")
 
 // LoadCutoffs reads which devices of the shard have erased data, unless that is already known.
 func (k *Keeper) LoadCutoffs() error {

@@ -57,7 +57,7 @@ func (p *Place) dropRange(class wire.Class, from, to []byte, b *wire.Batch) erro
 		return len(keys) <= fewKeys
 	})
 	if err != nil {
-		return fmt.Errorf("history: cannot delete the stored records of type %c for device %s: %w", class, p.Device, err)
+		return fmt.Errorf("cannot delete the stored records of type %c for device %s: %w", class, p.Device, err)
 	}
 	if len(keys) > fewKeys {
 		b.DeleteRange(class, from, to)

@@ -41,7 +41,7 @@ func (a *Everyone) Span(classes ...wire.Class) (first, last series.Bucket, found
 				return false
 			})
 			if err = cmp.Or(err, scan); err != nil {
-				return 0, 0, false, fmt.Errorf("history: cannot determine the time range of the data in shard %d: %w", a.Shard, err)
+				return 0, 0, false, fmt.Errorf("cannot determine the time range of the data in shard %d: %w", a.Shard, err)
 			}
 		}
 	}
@@ -144,7 +144,7 @@ func (a *Everyone) PointsAt(keys []series.Key, visit func(series.Key, *series.Po
 		}
 		point, err := (&Place{a.State, a.Shard, a.Tenant, k.Device}).pointAt(k)
 		if err != nil {
-			return fmt.Errorf("history: cannot read measurement %s: %w", k.ID(), err)
+			return fmt.Errorf("cannot read measurement %s: %w", k.ID(), err)
 		}
 		if !visit(k, point) {
 			break
@@ -174,7 +174,7 @@ func (a *Everyone) Alarms(visit func(*series.Alarm) bool) error {
 	})
 	failed = cmp.Or(failed, scan)
 	if failed != nil {
-		return fmt.Errorf("history: cannot read the alarms of shard %d: %w", a.Shard, failed)
+		return fmt.Errorf("cannot read the alarms of shard %d: %w", a.Shard, failed)
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ const (
 )
 
 // ErrDiffers is the cause for which the mode Add refuses a value.
-var ErrDiffers = errors.New("history: the series has other values at this time")
+var ErrDiffers = errors.New("the series has other values at this time")
 
 // ImportCounts says what has become of imported values. A measurement without a series counts as one value.
 type ImportCounts struct {

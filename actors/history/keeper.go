@@ -12,7 +12,7 @@ import (
 
 // ErrTenants is returned if a shard has run out of the 16-bit numbers that identify tenants in its
 // keys.
-var ErrTenants = errors.New("history: cannot store data for another tenant, because this shard has used up its internal tenant numbers")
+var ErrTenants = errors.New("cannot store data for another tenant, because this shard has used up its internal tenant numbers")
 
 // Keeper holds the state that all Recorders of one shard share, and creates them. Only the goroutine
 // that owns the shard may use it.
@@ -78,7 +78,7 @@ func (k *Keeper) tenant(name string, b *wire.Batch) (series.Tenant, error) {
 	}
 	t, found, err := TenantOf(k.State, k.Shard, name)
 	if err != nil {
-		return 0, fmt.Errorf("history: cannot look up the internal number of tenant %q: %w", name, err)
+		return 0, fmt.Errorf("cannot look up the internal number of tenant %q: %w", name, err)
 	}
 	if found {
 		if k.tenants == nil {
@@ -109,7 +109,7 @@ func (k *Keeper) newTenant() (series.Tenant, error) {
 	if k.next == 0 {
 		all, err := k.Tenants()
 		if err != nil {
-			return 0, fmt.Errorf("history: cannot list the tenants that have data in the shard: %w", err)
+			return 0, fmt.Errorf("cannot list the tenants that have data in the shard: %w", err)
 		}
 		for _, t := range all {
 			k.next = max(k.next, int(t)+1)
@@ -150,7 +150,7 @@ func (k *Keeper) Open(tenant string, device ids.Object, b *wire.Batch) (*Recorde
 		mark, err = ParseMark(value)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("history: cannot read the history metadata of device %s: %w", device, err)
+		return nil, fmt.Errorf("cannot read the history metadata of device %s: %w", device, err)
 	}
 	return k.Recorder(tenant, device, mark, b)
 }
@@ -184,7 +184,7 @@ func (k *Keeper) Recorder(tenant string, device ids.Object, m Mark, b *wire.Batc
 	r.pending.log = r.firstWrites[:0]
 	if !m.Checked {
 		if err := r.checkMark(b); err != nil {
-			return nil, fmt.Errorf("history: cannot verify the history metadata of device %s: %w", device, err)
+			return nil, fmt.Errorf("cannot verify the history metadata of device %s: %w", device, err)
 		}
 		r.mark.Checked = true
 	}

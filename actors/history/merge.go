@@ -66,13 +66,13 @@ func (m *merger) insert(points []series.Point) error {
 		}
 		s, err := p.stretchAt(&points[0])
 		if err != nil {
-			return fmt.Errorf("history: cannot read the compacted measurements of device %s: %w", p.Device, err)
+			return fmt.Errorf("cannot read the compacted measurements of device %s: %w", p.Device, err)
 		}
 		n := countBefore(points, s.end)
 		if n+len(s.singles) < minMerge && !m.isThorough {
 			m.putSingles(points[:n])
 		} else if err := m.rewrite(p, &s, points[:n]); err != nil {
-			return fmt.Errorf("history: cannot merge the measurements of device %s: %w", p.Device, err)
+			return fmt.Errorf("cannot merge the measurements of device %s: %w", p.Device, err)
 		}
 		points = points[n:]
 	}

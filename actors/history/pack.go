@@ -39,7 +39,7 @@ func (p *Packer) Load() error {
 		return err
 	}
 	if len(value) < 3 || value[0] != packerVersion {
-		return fmt.Errorf("history: %w: cannot read the progress of measurement compaction in shard %d", series.ErrRecord, p.Shard)
+		return fmt.Errorf("%w: cannot read the progress of measurement compaction in shard %d", series.ErrRecord, p.Shard)
 	}
 	p.closed = series.Bucket(binary.BigEndian.Uint16(value[1:]))
 	p.at = nil
@@ -124,7 +124,7 @@ func (p *Packer) Step(budget int, batch *wire.Batch) (done bool, err error) {
 		err = rows.packInto(place, batch)
 	}
 	if err = cmp.Or(err, scan); err != nil {
-		return true, fmt.Errorf("history: cannot compact the measurements of shard %d: %w", p.Shard, err)
+		return true, fmt.Errorf("cannot compact the measurements of shard %d: %w", p.Shard, err)
 	}
 	if whole {
 		batch.DeleteRange(wire.ClassMeasurement, bucket.Append(nil, tenant), end)
@@ -169,7 +169,7 @@ func (p *Packer) Expire(t series.Tenant, ms int64, batch *wire.Batch, classes ..
 			return false
 		})
 		if err != nil {
-			return fmt.Errorf("history: cannot remove expired data from shard %d: %w", p.Shard, err)
+			return fmt.Errorf("cannot remove expired data from shard %d: %w", p.Shard, err)
 		}
 	}
 	return nil

@@ -63,7 +63,7 @@ func (r *Recorder) PackOpen(b *wire.Batch) (int, error) {
 		return failed == nil && !isFull
 	})
 	if err = cmp.Or(err, failed); err != nil {
-		return 0, fmt.Errorf("history: cannot compact the measurements of device %s: %w", p.Device, err)
+		return 0, fmt.Errorf("cannot compact the measurements of device %s: %w", p.Device, err)
 	}
 	n := len(rows.points)
 	r.mark.Rows -= min(r.mark.Rows, uint16(n))

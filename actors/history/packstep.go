@@ -70,7 +70,7 @@ func (s *PackStep) Release() { s.isReleased.Store(true) }
 // [Packer.Ended].
 func (p *Packer) Finish(s *PackStep, batch *wire.Batch) error {
 	if p.step != s {
-		return errors.New("history: the shard has had another leader during a step of packing")
+		return errors.New("the shard has had another leader during a step of packing")
 	}
 	if s.err == nil {
 		p.at = s.packer.at

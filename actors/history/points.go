@@ -105,7 +105,7 @@ func (p *Place) bucket(from, to int64, reverse bool, wanted Wanted, yield func(*
 		going = going && before(nil)
 	}
 	if err := cmp.Or(failed, scan, err); err != nil {
-		yield(nil, fmt.Errorf("history: cannot read the measurements of device %s: %w", p.Device, err))
+		yield(nil, fmt.Errorf("cannot read the measurements of device %s: %w", p.Device, err))
 		return false
 	}
 	return going

@@ -69,7 +69,7 @@ func (g gap) skip(device ids.Object) ids.Object {
 func (a *Everyone) NewReader(from, to int64) (*Reader, error) {
 	buckets, err := a.measuredBuckets(max(from, 0), min(to, series.MaxTime+1))
 	if err != nil {
-		return nil, fmt.Errorf("history: cannot determine the time range of the data in shard %d: %w", a.Shard, err)
+		return nil, fmt.Errorf("cannot determine the time range of the data in shard %d: %w", a.Shard, err)
 	}
 	r := &Reader{all: *a}
 	for _, bucket := range buckets {
@@ -164,7 +164,7 @@ func (r *Reader) Batches(device ids.Object, from, to series.Position) iter.Seq2[
 			for part := (batchRange{device, start, max(from, start), end}); part.from < end; {
 				err := r.readBatch(b, &part)
 				if err != nil {
-					yield(nil, fmt.Errorf("history: cannot read the measurements of device %s: %w", device, err))
+					yield(nil, fmt.Errorf("cannot read the measurements of device %s: %w", device, err))
 					return
 				}
 				if len(r.batch.Entries) > 0 && !yield(&r.batch, nil) {

@@ -12,11 +12,11 @@ import (
 
 // ErrTime is returned for a time that cannot be stored because it is before 1970 or after the year
 // 4199.
-var ErrTime = errors.New("history: a time before 1970 or after 4199 cannot be stored")
+var ErrTime = errors.New("a time before 1970 or after 4199 cannot be stored")
 
 // ErrMany is returned if a device already has 65,536 measurements, or 65,536 events and alarms, with
 // the same millisecond timestamp.
-var ErrMany = errors.New("history: the device has too many records with the same timestamp")
+var ErrMany = errors.New("the device has too many records with the same timestamp")
 
 // Measurement is a set of values that a device measured at one time.
 type Measurement struct {

@@ -11,7 +11,7 @@ import (
 
 // ErrPacking is returned if measurements cannot be removed because the shard is compacting its measurements. This lasts
 // only a moment, so the caller should retry.
-var ErrPacking = errors.New("history: measurements are being packed")
+var ErrPacking = errors.New("measurements are being packed")
 
 // maxRead is the approximate number of values that one call of Remove reads. It keeps the batch small
 // and delays the shard's other devices by only a few milliseconds.
@@ -60,7 +60,7 @@ func (r *Recorder) RemoveWithin(from, to int64, which func(*series.Point, *serie
 			return bucket.Start(), nil
 		}
 		if behind, err = p.removeFrom(max(from, bucket.Start()), min(to, bucket.End()), goes, &read, b); err != nil {
-			return 0, fmt.Errorf("history: cannot remove the measurements of device %s: %w", p.Device, err)
+			return 0, fmt.Errorf("cannot remove the measurements of device %s: %w", p.Device, err)
 		}
 	}
 	return behind, nil

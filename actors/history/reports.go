@@ -23,7 +23,7 @@ import (
 const MaxAlarms = 1000
 
 // ErrAlarms is returned if a new alarm would exceed MaxAlarms.
-var ErrAlarms = errors.New("history: the device has reached the limit of 1000 uncleared alarms")
+var ErrAlarms = errors.New("the device has reached the limit of 1000 uncleared alarms")
 
 // alarmKey returns the storage key of the device's open alarm of the given type.
 func (p *Place) alarmKey(kind string) []byte { return append(p.prefix(), kind...) }
@@ -41,7 +41,7 @@ func (p *Place) Alarms() (alarms []*series.Alarm, err error) {
 		return err == nil
 	})
 	if err = cmp.Or(err, scan); err != nil {
-		return nil, fmt.Errorf("history: cannot read the alarms of device %s: %w", p.Device, err)
+		return nil, fmt.Errorf("cannot read the alarms of device %s: %w", p.Device, err)
 	}
 	return alarms, nil
 }
@@ -244,7 +244,7 @@ func (p *Place) Reports(from, to int64, reverse bool) iter.Seq2[Report, error] {
 			})
 			failed = cmp.Or(failed, scan)
 			if failed != nil {
-				yield(Report{}, fmt.Errorf("history: cannot read the events of device %s: %w", p.Device, failed))
+				yield(Report{}, fmt.Errorf("cannot read the events of device %s: %w", p.Device, failed))
 				return
 			}
 			if !going {
@@ -323,7 +323,7 @@ func (r *Recorder) ChangeEvent(k series.Key, change func(*series.Event) (keep bo
 
 // ErrReopened is returned if a cleared alarm cannot be reopened, because the device already has an
 // uncleared alarm of the same type or has reached MaxAlarms. In the second case, the error is also [ErrAlarms].
-var ErrReopened = errors.New("history: the device already has an uncleared alarm of this type, or too many uncleared alarms")
+var ErrReopened = errors.New("the device already has an uncleared alarm of this type, or too many uncleared alarms")
 
 // ChangeAlarm applies the callback to the open or cleared alarm with ID k, and writes the result to b. If the callback
 // returns false, the alarm is deleted instead. It returns the alarm, or nil if there is none.

@@ -21,7 +21,7 @@ func NewestRetraction(s wire.Scanner, shard ids.Shard) (sequence int64, err erro
 		return false, f.Err()
 	})
 	if err != nil {
-		return 0, fmt.Errorf("history: cannot read what archives must remove in shard %d: %w", shard, err)
+		return 0, fmt.Errorf("cannot read what archives must remove in shard %d: %w", shard, err)
 	}
 	return sequence, nil
 }

@@ -11,7 +11,7 @@ import (
 
 // ErrOfRule is returned on an attempt to reopen a cleared alarm that an alarm rule raised. The rule
 // would never clear the reopened alarm.
-var ErrOfRule = errors.New("history: this alarm can only be raised again by its alarm rule")
+var ErrOfRule = errors.New("this alarm can only be raised again by its alarm rule")
 
 // ApplyRule raises, updates or clears an alarm as an alarm rule has decided, and writes the result to b. It never
 // increments the alarm's count. Subscribers are told only when the alarm is raised or its status or severity changes.

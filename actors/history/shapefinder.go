@@ -53,7 +53,7 @@ func (f *ShapeFinder) Find(p *Place, l *series.Layout) (shape *series.Shape, err
 		shape, err = f.findNumbered(p, shapeUse{l.Shape, l.Values})
 	}
 	if err != nil {
-		return nil, fmt.Errorf("history: cannot read the measurement series definitions of device %s: %w", p.Device, err)
+		return nil, fmt.Errorf("cannot read the measurement series definitions of device %s: %w", p.Device, err)
 	}
 	if shape == nil || len(shape.Series) != l.Values {
 		return nil, nil

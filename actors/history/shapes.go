@@ -41,7 +41,7 @@ func (p *Place) Shapes() (shapes []series.Shape, err error) {
 		return err == nil
 	})
 	if err = cmp.Or(err, scan); err != nil {
-		return nil, fmt.Errorf("history: cannot read the measurement series definitions of device %s: %w", p.Device, err)
+		return nil, fmt.Errorf("cannot read the measurement series definitions of device %s: %w", p.Device, err)
 	}
 	return shapes, nil
 }

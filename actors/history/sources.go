@@ -24,7 +24,7 @@ func (a *Everyone) Sources(b series.Bucket, after ids.Object, limit int, classes
 			}
 			k, _, bad := series.ParseKey(key)
 			if err = cmp.Or(err, bad); err != nil {
-				return nil, fmt.Errorf("history: cannot list the devices that have data in shard %d: %w", a.Shard, err)
+				return nil, fmt.Errorf("cannot list the devices that have data in shard %d: %w", a.Shard, err)
 			}
 			sources = append(sources, k.Device)
 			last.Device = k.Device

@@ -99,7 +99,7 @@ func (s *bucketScan) each(class wire.Class, packed []byte, visit func(k series.K
 		next, err := s.scan(cursor, class, from, to, visit)
 		switch {
 		case err != nil:
-			return fmt.Errorf("history: cannot read the stored records of type %c in shard %d: %w", class, s.Shard, err)
+			return fmt.Errorf("cannot read the stored records of type %c in shard %d: %w", class, s.Shard, err)
 		case next == nil:
 			return nil
 		case s.window.Reverse:

@@ -62,7 +62,7 @@ func scanTransfers(s wire.Reader, shard ids.Shard, prefix []byte) (all []Transfe
 		return true
 	})
 	if err = cmp.Or(err, scan); err != nil {
-		return nil, fmt.Errorf("history: cannot list the pending transfers of device data between tenants in shard %d: %w", shard, err)
+		return nil, fmt.Errorf("cannot list the pending transfers of device data between tenants in shard %d: %w", shard, err)
 	}
 	return all, nil
 }
@@ -136,7 +136,7 @@ func (r *Recorder) StartTransfer(t Transfer, sieve Sieve, b *wire.Batch) (done b
 	// Open alarms move first, so that the device can clear them with its next message.
 	for _, part := range []func() (bool, error){s.openAlarms, s.reports, s.measurements} {
 		if done, err = part(); err != nil {
-			return false, fmt.Errorf("history: cannot transfer the data of device %s to its new tenant: %w", t.Device, err)
+			return false, fmt.Errorf("cannot transfer the data of device %s to its new tenant: %w", t.Device, err)
 		}
 		if !done {
 			from.PutTransfer(t, b)

@@ -14,12 +14,12 @@ const ReserveFor = 10 * time.Minute
 
 var (
 	// ErrTaken says that the identity is another endpoint's.
-	ErrTaken = errors.New("claim: the identity belongs to another endpoint")
+	ErrTaken = errors.New("the identity belongs to another endpoint")
 	// ErrReserved says that another endpoint is about to get it, or was when a
 	// node crashed: it may be free later.
-	ErrReserved = errors.New("claim: the identity is reserved for another endpoint")
+	ErrReserved = errors.New("the identity is reserved for another endpoint")
 	// ErrRecord says that bytes are no claim.
-	ErrRecord = errors.New("claim: malformed record")
+	ErrRecord = errors.New("malformed record")
 )
 
 // Claim is the stored record (wire.ClassClaim).

@@ -11,7 +11,7 @@ const MaxPending = 1024
 
 // ErrPending says that a change of the same claim is being written, or that
 // MaxPending are.
-var ErrPending = errors.New("claim: another change of the identity is in progress")
+var ErrPending = errors.New("another change of the identity is in progress")
 
 // ClaimTable remembers the claims of one shard whose writes are proposed and not
 // settled. A turn reads what is committed, so a second one must not decide by

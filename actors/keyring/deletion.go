@@ -31,7 +31,7 @@ const (
 )
 
 // ErrDeletionRecord is returned for bytes that are no encoded Deletion.
-var ErrDeletionRecord = errors.New("keyring: malformed record of a deleted device")
+var ErrDeletionRecord = errors.New("malformed record of a deleted device")
 
 // Fingerprint recognizes a key that is not stored. The zero value stands for no key.
 type Fingerprint uint64

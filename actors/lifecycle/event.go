@@ -12,7 +12,7 @@ import (
 )
 
 // ErrEvent is returned for stored bytes, and for IDs, that are no event's.
-var ErrEvent = errors.New("lifecycle: malformed event")
+var ErrEvent = errors.New("malformed event")
 
 // Type is what happened. The numbers are stored.
 type Type byte

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrRecord is returned for stored bytes that are no operation.
-var ErrRecord = errors.New("operations: malformed record")
+var ErrRecord = errors.New("malformed record")
 
 // The first byte of a stored operation.
 const (

@@ -20,7 +20,7 @@ import (
 )
 
 // ErrReplaced rejects a request that only a device in service can carry out.
-var ErrReplaced = errors.New("replacement: the device has been replaced")
+var ErrReplaced = errors.New("the device has been replaced")
 
 // State says how far a replacement has progressed.
 type State string

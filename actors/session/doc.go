@@ -24,13 +24,13 @@ import "errors"
 
 var (
 	// ErrRecord is returned for bytes that are no secret or state of a session.
-	ErrRecord = errors.New("session: malformed record")
+	ErrRecord = errors.New("malformed record")
 	// ErrReplay says that a record was dropped because it was accepted before,
 	// or is too old to know.
-	ErrReplay = errors.New("session: replayed DTLS record")
+	ErrReplay = errors.New("replayed DTLS record")
 	// ErrForeign says that a record was dropped because it is not one of this
 	// session: another epoch, another Connection ID, or none where one is due.
-	ErrForeign = errors.New("session: the DTLS record belongs to another session")
+	ErrForeign = errors.New("the DTLS record belongs to another session")
 	// ErrEnded says that the session is over.
-	ErrEnded = errors.New("session: the DTLS session has ended")
+	ErrEnded = errors.New("the DTLS session has ended")
 )

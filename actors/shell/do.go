@@ -23,7 +23,7 @@ type errand struct {
 func (s *Shell) send(id ids.Shard, e *errand) error {
 	switch {
 	case int(id) >= len(s.leads):
-		return fmt.Errorf("shell: shard %d does not exist", id)
+		return fmt.Errorf("shard %d does not exist", id)
 	case !s.Leads(id):
 		return endpoint.ErrElsewhere
 	}

@@ -60,7 +60,7 @@ func (g *gate) Stop(*actor.PID) {}
 func (s *Shell) addGate(id ids.Shard) error {
 	pid, absent := s.system.ProcessRegistry.Add(&gate{s, id}, GateName(id))
 	if !absent {
-		return fmt.Errorf("shell: an actor with the name %s already exists", GateName(id))
+		return fmt.Errorf("an actor with the name %s already exists", GateName(id))
 	}
 	s.gates = append(s.gates, pid)
 	return nil

@@ -45,7 +45,7 @@ type shard struct {
 // after Lead. The callbacks of such proposals may come later.
 func (s *Shell) Lead(id ids.Shard, done func(error)) {
 	if int(id) >= len(s.leads) {
-		done(fmt.Errorf("shell: shard %d does not exist", id))
+		done(fmt.Errorf("shard %d does not exist", id))
 		return
 	}
 	s.assignment.lead(id)
@@ -102,7 +102,7 @@ func (l *loop) open(id ids.Shard) error {
 		}
 	})
 	if err != nil {
-		return fmt.Errorf("shell: cannot open shard %d: %w", id, err)
+		return fmt.Errorf("cannot open shard %d: %w", id, err)
 	}
 	if gap > 0 {
 		l.unserved(s, gap)

@@ -215,18 +215,18 @@ type Panic struct {
 }
 
 // ErrPanic answers the events of a cell that panicked.
-var ErrPanic = errors.New("shell: an internal error occurred while handling the device")
+var ErrPanic = errors.New("an internal error occurred while handling the device")
 
 func (o Options) withDefaults() (Options, error) {
 	switch {
 	case o.Env == nil || o.Env.State == nil:
-		return o, errors.New("shell: the options Env and Env.State must be set")
+		return o, errors.New("the options Env and Env.State must be set")
 	case o.Load == nil || o.Propose == nil || o.Send == nil:
-		return o, errors.New("shell: the options Load, Propose and Send must be set")
+		return o, errors.New("the options Load, Propose and Send must be set")
 	case o.Env.Shards == 0:
-		return o, errors.New("shell: Env.Shards must be at least 1")
+		return o, errors.New("Env.Shards must be at least 1")
 	case o.Loops < 0 || o.MaxAwake < 0 || o.Inbox < 0 || o.Idle < 0 || o.TimerStep < 0 || o.MarkEvery < 0 || o.Drain < 0:
-		return o, fmt.Errorf("shell: limits must not be negative")
+		return o, fmt.Errorf("limits must not be negative")
 	}
 	o.Loops = min(cmp.Or(o.Loops, max(1, runtime.NumCPU()/2)), int(o.Env.Shards))
 	o.MaxAwake = cmp.Or(o.MaxAwake, 100_000)

@@ -26,8 +26,8 @@ const (
 )
 
 var (
-	errMalformed = errors.New("link: malformed frame")
-	errVersion   = errors.New("link: unsupported frame version")
+	errMalformed = errors.New("malformed frame")
+	errVersion   = errors.New("unsupported frame version")
 )
 
 // header is what a frame shows to everybody. All of it is authenticated.

@@ -20,7 +20,7 @@ const KeySize = 32
 const MaxKeys = 4
 
 // ErrRing is wrapped by errors about key rings. None holds a key.
-var ErrRing = errors.New("link: malformed key ring")
+var ErrRing = errors.New("malformed key ring")
 
 // Labels of what is derived from a cluster key (RFC 5869 "info").
 const (

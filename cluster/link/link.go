@@ -37,11 +37,11 @@ func Listen(address string) (*net.UDPConn, error) {
 	const buffer = 4 << 20
 	addr, err := net.ResolveUDPAddr("udp", address)
 	if err != nil {
-		return nil, fmt.Errorf("link: cannot read the address %q: %w", address, err)
+		return nil, fmt.Errorf("cannot read the address %q: %w", address, err)
 	}
 	conn, err := net.ListenUDP("udp", addr)
 	if err != nil {
-		return nil, fmt.Errorf("link: cannot bind to %s: %w", address, err)
+		return nil, fmt.Errorf("cannot bind to %s: %w", address, err)
 	}
 	_ = conn.SetReadBuffer(buffer) // the kernel gives what it likes, which will do
 	_ = conn.SetWriteBuffer(buffer)

@@ -10,7 +10,7 @@ import (
 )
 
 // ErrOptions is wrapped by errors about Options.
-var ErrOptions = errors.New("link: invalid options")
+var ErrOptions = errors.New("invalid options")
 
 // Socket is a bound UDP socket; a *net.UDPConn is one (see Listen). Reads and
 // writes come from one goroutine each, except those of Link.Probe.

@@ -116,7 +116,7 @@ func (j *joiner) round(ctx context.Context) (answered bool) {
 func (j *joiner) try(ctx context.Context, host string) (answered bool, err error) {
 	addrs, err := resolve(ctx, host)
 	if err != nil {
-		return false, fmt.Errorf("members: cannot resolve the host name %s in the --join list: %w", host, err)
+		return false, fmt.Errorf("cannot resolve the host name %s in the --join list: %w", host, err)
 	}
 	var errs []error
 	for _, addr := range addrs {
@@ -124,7 +124,7 @@ func (j *joiner) try(ctx context.Context, host string) (answered bool, err error
 			continue
 		}
 		if err := explain(j.dial(addr)); err != nil {
-			errs = append(errs, fmt.Errorf("members: cannot contact %s: %w", host, err))
+			errs = append(errs, fmt.Errorf("cannot contact %s: %w", host, err))
 		} else {
 			answered = answered || timing.IsClosed(j.met)
 		}

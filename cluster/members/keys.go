@@ -18,16 +18,16 @@ const (
 )
 
 // ErrNoKeys: the node was started without a key, and has none until its restart.
-var ErrNoKeys = errors.New("members: the node was started without cluster keys")
+var ErrNoKeys = errors.New("the node was started without cluster keys")
 
 // validKeys never has a key in its error.
 func validKeys(keys [][]byte) error {
 	if len(keys) > MaxKeys {
-		return fmt.Errorf("members: %d cluster keys were specified, but the limit is %d", len(keys), MaxKeys)
+		return fmt.Errorf("%d cluster keys were specified, but the limit is %d", len(keys), MaxKeys)
 	}
 	for i, key := range keys {
 		if len(key) != KeyLen {
-			return fmt.Errorf("members: key %d has %d bytes, but must have %d", i+1, len(key), KeyLen)
+			return fmt.Errorf("key %d has %d bytes, but must have %d", i+1, len(key), KeyLen)
 		}
 	}
 	return nil
@@ -66,7 +66,7 @@ func (k *keyring) set(keys [][]byte) error {
 		return err
 	}
 	if len(keys) == 0 {
-		return errors.New("members: at least one cluster key is required")
+		return errors.New("at least one cluster key is required")
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -75,7 +75,7 @@ func (k *keyring) set(keys [][]byte) error {
 	}
 	for _, key := range copies(keys) {
 		if err := k.ring.AddKey(key); err != nil {
-			return fmt.Errorf("members: cannot add a cluster key: %w", err)
+			return fmt.Errorf("cannot add a cluster key: %w", err)
 		}
 	}
 	return k.order(keys)
@@ -92,12 +92,12 @@ func (k *keyring) order(keys [][]byte) error {
 	}
 	for _, key := range slices.Backward(use) {
 		if err := k.ring.UseKey(key); err != nil {
-			return fmt.Errorf("members: cannot make a cluster key the primary key: %w", err)
+			return fmt.Errorf("cannot make a cluster key the primary key: %w", err)
 		}
 	}
 	for all := k.ring.GetKeys(); len(all) > kept; all = k.ring.GetKeys() {
 		if err := k.ring.RemoveKey(all[len(all)-1]); err != nil {
-			return fmt.Errorf("members: cannot remove a cluster key: %w", err)
+			return fmt.Errorf("cannot remove a cluster key: %w", err)
 		}
 	}
 	return nil

@@ -21,7 +21,7 @@ import (
 const LeaveWait = 5 * time.Second
 
 // ErrClosed: the membership has ended.
-var ErrClosed = errors.New("members: the cluster membership service has been shut down")
+var ErrClosed = errors.New("the cluster membership service has been shut down")
 
 // Members is the membership of this node. All methods may be called at any
 // time, from any goroutine.
@@ -75,7 +75,7 @@ func (m *Members) create(o Options) (err error) {
 	c.Logger = log.New(m.log, "", 0)
 	c.Delegate, c.Events, c.Alive, c.Conflict = m.announcer, m.tracker, m.tracker, m.tracker
 	if m.list, err = memberlist.Create(c); err != nil {
-		return fmt.Errorf("members: cannot listen on %s: %w", o.Bind, err)
+		return fmt.Errorf("cannot listen on %s: %w", o.Bind, err)
 	}
 	m.announcer.update = m.list.UpdateNode
 	self := m.tracker.current(o.Name)
@@ -200,7 +200,7 @@ func (m *Members) Leave(wait time.Duration) error {
 	}
 	m.quiet()
 	if err := m.announcer.leave(wait, m.list.Leave); err != nil {
-		return fmt.Errorf("members: cannot leave the cluster cleanly: %w", err)
+		return fmt.Errorf("cannot leave the cluster cleanly: %w", err)
 	}
 	return nil
 }

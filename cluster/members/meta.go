@@ -28,7 +28,7 @@ const (
 )
 
 // ErrMeta is in the chain of every error of AppendMeta and ParseMeta.
-var ErrMeta = errors.New("members: malformed node metadata")
+var ErrMeta = errors.New("malformed node metadata")
 
 // valid says what of m cannot be gossiped.
 func (m Meta) valid() error {

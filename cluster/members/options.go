@@ -80,16 +80,16 @@ func (o Options) withDefaults() Options {
 func (o Options) validate() error {
 	switch {
 	case !validName(o.Name):
-		return fmt.Errorf("members: node name %q must start with a letter or digit and consist of 1 to %d letters, digits, "+
+		return fmt.Errorf("node name %q must start with a letter or digit and consist of 1 to %d letters, digits, "+
 			"hyphens, underscores or dots", o.Name, MaxName)
 	case !o.Bind.Addr().IsValid():
-		return errors.New("members: an address to listen on is required")
+		return errors.New("an address to listen on is required")
 	case o.Advertise.Addr().IsUnspecified():
-		return fmt.Errorf("members: other nodes cannot connect to %s; advertise a specific address", o.Advertise.Addr())
+		return fmt.Errorf("other nodes cannot connect to %s; advertise a specific address", o.Advertise.Addr())
 	case len(o.Cluster) > memberlist.LabelMaxSize:
-		return fmt.Errorf("members: the cluster name has %d bytes, but the limit is %d", len(o.Cluster), memberlist.LabelMaxSize)
+		return fmt.Errorf("the cluster name has %d bytes, but the limit is %d", len(o.Cluster), memberlist.LabelMaxSize)
 	case len(o.Keys) == 0 && !o.Bind.Addr().IsLoopback():
-		return fmt.Errorf("members: a cluster key is required because %s is not a loopback address; without a key, anyone could join", o.Bind.Addr())
+		return fmt.Errorf("a cluster key is required because %s is not a loopback address; without a key, anyone could join", o.Bind.Addr())
 	}
 	if err := o.meta().valid(); err != nil {
 		return err

@@ -46,11 +46,11 @@ func newTracker(self string) *tracker {
 // read makes a node of memberlist a Member.
 func read(n *memberlist.Node) (Member, error) {
 	if !validName(n.Name) {
-		return Member{}, fmt.Errorf("members: %q is not a valid node name", n.Name)
+		return Member{}, fmt.Errorf("the value %q is not a valid node name", n.Name)
 	}
 	ip, ok := netip.AddrFromSlice(n.Addr)
 	if !ok {
-		return Member{}, fmt.Errorf("members: the address of node %s has an invalid length of %d bytes", n.Name, len(n.Addr))
+		return Member{}, fmt.Errorf("the address of node %s has an invalid length of %d bytes", n.Name, len(n.Addr))
 	}
 	meta, err := ParseMeta(n.Meta)
 	if err != nil {
@@ -72,10 +72,10 @@ func (t *tracker) NotifyAlive(n *memberlist.Node) error {
 	// memberlist receives gossip before it has listed this node. If it refutes a message about an earlier start at
 	// that moment, it can discard its own first announcement as outdated, and then regards itself as dead.
 	if !known && m.Name == t.self && m.Incarnation != t.life {
-		return errors.New("members: this node is still starting, and the message is about an earlier start")
+		return errors.New("this node is still starting, and the message is about an earlier start")
 	}
 	if !known && len(t.latest) >= MaxMembers {
-		return fmt.Errorf("members: the cluster has reached its limit of %d nodes", MaxMembers)
+		return fmt.Errorf("the cluster has reached its limit of %d nodes", MaxMembers)
 	}
 	return nil
 }

@@ -74,7 +74,7 @@ func ParseOutages(b []byte) (Outages, error) {
 		o[id] = Outage{Lost: f.Byte() != 0, Obstacle: Obstacle(f.Byte()), Remaining: int(f.Uint16()), DownFor: time.Duration(f.Uvarint()) * time.Second}
 	}
 	if version != outagesVersion || f.Err() != nil {
-		return nil, fmt.Errorf("placement: cannot decode the record of the nodes that are down: %w", wire.ErrFields)
+		return nil, fmt.Errorf("cannot decode the record of the nodes that are down: %w", wire.ErrFields)
 	}
 	return o, nil
 }

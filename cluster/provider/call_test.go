@@ -50,7 +50,7 @@ func TestErrorsTravel(t *testing.T) {
 	for kind, want := range map[byte]RemoteError{
 		1: {403, "trying it: it is refused"},
 		2: {1, "a secretless reason"},
-		3: {1, "provider: the node panicked while processing the request"},
+		3: {1, "the node panicked while processing the request"},
 	} {
 		for _, n := range []*Node{a, b} {
 			_, err := n.Call(within(t), nodeB, kind, nil)

@@ -37,10 +37,10 @@ func readCard(md metadata.MD) (c card, err error) {
 	}
 	c.cluster = one(keyCluster)
 	if c.node, err = ids.ParseNode(one(keyNode)); err != nil {
-		return c, fmt.Errorf("provider: cannot read the node ID of a peer: %w", err)
+		return c, fmt.Errorf("cannot read the node ID of a peer: %w", err)
 	}
 	if c.incarnation, err = strconv.ParseUint(one(keyIncarnation), 10, 64); err != nil {
-		return c, fmt.Errorf("provider: cannot read the incarnation of a peer: %w", err)
+		return c, fmt.Errorf("cannot read the incarnation of a peer: %w", err)
 	}
 	return c, nil
 }

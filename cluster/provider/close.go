@@ -26,7 +26,7 @@ func (n *Node) shut(ctx context.Context) (err error) {
 	select {
 	case <-n.pool.ended:
 	case <-ctx.Done():
-		err = fmt.Errorf("provider: requests were still in progress when the wait for shutdown ended: %w", ctx.Err())
+		err = fmt.Errorf("requests were still in progress when the wait for shutdown ended: %w", ctx.Err())
 	}
 	n.flush(ctx)
 	n.doors.close()

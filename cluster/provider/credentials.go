@@ -55,12 +55,12 @@ func (n *Node) believe(node ids.Node, stream context.Context) error {
 		return nil // on loopback; TLS wants a certificate
 	}
 	if err := n.o.Claim(node, info.State.PeerCertificates[0]); err != nil {
-		return fmt.Errorf("provider: the certificate of node %s is not accepted: %w", node, err)
+		return fmt.Errorf("the certificate of node %s is not accepted: %w", node, err)
 	}
 	return nil
 }
 
-var errTooMany = errors.New("provider: too many connections")
+var errTooMany = errors.New("too many connections")
 
 // porter is the server's side of the credentials. It counts the connections
 // from before their handshake on.
@@ -99,7 +99,7 @@ func (p porter) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, e
 }
 
 func (p porter) ClientHandshake(context.Context, string, net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	return nil, nil, errors.New("provider: server credentials cannot be used for outgoing connections")
+	return nil, nil, errors.New("server credentials cannot be used for outgoing connections")
 }
 
 // guest is a connection that is counted until it is closed.

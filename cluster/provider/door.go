@@ -72,14 +72,14 @@ func (d *door) greet() (err error) {
 		return err
 	}
 	if d.who.cluster != d.node.o.Cluster {
-		return fmt.Errorf("provider: node %s belongs to a different cluster, %q", d.who.node, d.who.cluster)
+		return fmt.Errorf("node %s belongs to a different cluster, %q", d.who.node, d.who.cluster)
 	}
 	if err = d.node.believe(d.who.node, d.stream.Context()); err != nil {
 		return err
 	}
 	m, err := d.stream.Recv()
 	if err != nil {
-		return fmt.Errorf("provider: node %s did not send its handshake: %w", d.who.node, err)
+		return fmt.Errorf("node %s did not send its handshake: %w", d.who.node, err)
 	}
 	if d.life, err = d.member(m.GetConnectRequest().GetServerConnection()); err != nil {
 		return err
@@ -94,7 +94,7 @@ func (d *door) greet() (err error) {
 	}
 	if err != nil {
 		d.node.peers.leave(p)
-		return fmt.Errorf("provider: cannot respond to the handshake of node %s: %w", d.who.node, err)
+		return fmt.Errorf("cannot respond to the handshake of node %s: %w", d.who.node, err)
 	}
 	// Answers may have been lost with an earlier stream, or dropped for the want of
 	// one.
@@ -121,15 +121,15 @@ func (d *door) still() error {
 func (d *door) member(c *remote.ServerConnection) (m Member, err error) {
 	host, digits, err := net.SplitHostPort(c.GetAddress())
 	if err != nil {
-		return m, fmt.Errorf("provider: cannot read the address of %s: %w", d.who.node, err)
+		return m, fmt.Errorf("cannot read the address of %s: %w", d.who.node, err)
 	}
 	port, err := strconv.ParseUint(digits, 10, 16)
 	if err != nil {
-		return m, fmt.Errorf("provider: cannot read the port of %s: %w", d.who.node, err)
+		return m, fmt.Errorf("cannot read the port of %s: %w", d.who.node, err)
 	}
 	m = Member{ID: c.SystemId, Node: d.who.node, Incarnation: d.who.incarnation, Host: host, Port: int(port)}
 	if m.Address() != c.Address {
-		return m, fmt.Errorf("provider: node %s sent its address in a non-canonical form, %q", d.who.node, c.Address)
+		return m, fmt.Errorf("node %s sent its address in a non-canonical form, %q", d.who.node, c.Address)
 	}
 	return m, nil
 }

@@ -7,24 +7,24 @@ import (
 
 var (
 	// ErrNotSent: the call was not served, and will not be.
-	ErrNotSent = errors.New("provider: the request was not processed")
+	ErrNotSent = errors.New("the request was not processed")
 	// ErrUnknownOutcome: the call was written to the peer and not answered. It
 	// may have been served, be served still, or never have arrived.
-	ErrUnknownOutcome = errors.New("provider: it is unknown whether the other node processed the request")
+	ErrUnknownOutcome = errors.New("it is unknown whether the other node processed the request")
 	// ErrBusy, with ErrNotSent: too much is in flight, here or at the peer.
-	ErrBusy = errors.New("provider: too many requests in progress")
+	ErrBusy = errors.New("too many requests in progress")
 	// ErrClosed, with ErrNotSent: this node or the peer is closing.
-	ErrClosed = errors.New("provider: the transport for requests between nodes has been shut down")
+	ErrClosed = errors.New("the transport for requests between nodes has been shut down")
 	// ErrNoNode, with ErrNotSent: the node is not among the members.
-	ErrNoNode = errors.New("provider: the node is not a member of the cluster")
+	ErrNoNode = errors.New("the node is not a member of the cluster")
 	// ErrTooLong: more than MaxPayload; with ErrNotSent where it is the request.
-	ErrTooLong = errors.New("provider: message too long")
+	ErrTooLong = errors.New("message too long")
 	// ErrNoOwner: the Lookup knows no owner of the identity.
-	ErrNoOwner = errors.New("provider: it is not known which node is responsible for the recipient")
+	ErrNoOwner = errors.New("it is not known which node is responsible for the recipient")
 	// ErrEnvelope: bytes that are no envelope.
-	ErrEnvelope = errors.New("provider: a message from another node has a malformed envelope")
+	ErrEnvelope = errors.New("a message from another node has a malformed envelope")
 	// ErrVersion: an envelope of a version that this program does not know.
-	ErrVersion = errors.New("provider: the envelope of a message between nodes has an unsupported version")
+	ErrVersion = errors.New("the envelope of a message between nodes has an unsupported version")
 )
 
 // Codes of an answer. Those below FirstCode are of this package; what Serve
@@ -49,7 +49,7 @@ type RemoteError struct {
 }
 
 func (e *RemoteError) Error() string {
-	return fmt.Sprintf("provider: the other node responded with error %d: %s", e.Code, e.Text)
+	return fmt.Sprintf("the other node responded with error %d: %s", e.Code, e.Text)
 }
 
 // coded is an error that keeps its code on the way to another node.

@@ -118,7 +118,7 @@ func (n *Node) serve(e *Envelope, from ids.Node) {
 	n.answer(n.window.finish(e.ID, answer), answer)
 }
 
-var errNothingServed = errors.New("provider: this node has no request handler")
+var errNothingServed = errors.New("this node has no request handler")
 
 // run calls Serve. A request that it panics at is its caller's error: the node
 // has others to serve.
@@ -130,7 +130,7 @@ func (n *Node) run(ctx context.Context, from ids.Node, kind byte, request []byte
 		if r := recover(); r != nil {
 			n.stats.panics.Add(1)
 			n.o.Log.Error("provider: panic while processing a request from another node", "kind", kind, "from", from.String(), "panic", fmt.Sprint(r))
-			payload, err = nil, errors.New("provider: the node panicked while processing the request")
+			payload, err = nil, errors.New("the node panicked while processing the request")
 		}
 	}()
 	n.stats.served.Add(1)

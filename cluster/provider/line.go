@@ -46,7 +46,7 @@ type line struct {
 func (n *Node) serveLine(p *peer) {
 	conn, err := grpc.NewClient("passthrough:///"+p.address, n.dialOptions()...)
 	if err != nil { // of the options: Start has tried them
-		p.close(fmt.Errorf("provider: cannot connect to %s: %w", p.address, err))
+		p.close(fmt.Errorf("cannot connect to %s: %w", p.address, err))
 		return
 	}
 	defer conn.Close()
@@ -130,7 +130,7 @@ func (n *Node) greet(p *peer, conn *grpc.ClientConn) (*line, error) {
 	}
 	if err != nil {
 		end()
-		return nil, fmt.Errorf("provider: the handshake with %s failed: %w", p.address, err)
+		return nil, fmt.Errorf("the handshake with %s failed: %w", p.address, err)
 	}
 	go l.listen()
 	return l, nil
@@ -160,7 +160,7 @@ func (n *Node) whoIsThere(p *peer, l *line, greeting *remote.RemoteMessage) erro
 // listen waits for the end. Whatever comes before is a request to disconnect.
 func (l *line) listen() {
 	if _, l.err = l.stream.Recv(); l.err == nil {
-		l.err = errors.New("provider: the other node asked to disconnect")
+		l.err = errors.New("the other node asked to disconnect")
 	}
 	close(l.over)
 }

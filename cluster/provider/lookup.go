@@ -44,7 +44,7 @@ func (r *router) Request(identity, kind string, message any, opts ...cluster.Gra
 	}
 	answer, err := future.Result()
 	if err != nil {
-		return nil, fmt.Errorf("provider: cannot send the node responsible for %s %q a request of type %v: %w", kind, identity, reflect.TypeOf(message), err)
+		return nil, fmt.Errorf("cannot send the node responsible for %s %q a request of type %v: %w", kind, identity, reflect.TypeOf(message), err)
 	}
 	return answer, nil
 }

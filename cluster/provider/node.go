@@ -60,12 +60,12 @@ func Start(o Options) (*Node, error) {
 
 func (n *Node) start() error {
 	if _, absent := n.o.System.ProcessRegistry.Add(n.Gate(), GateName); !absent {
-		return fmt.Errorf("provider: the actor system already has a process named %s", GateName)
+		return fmt.Errorf("the actor system already has a process named %s", GateName)
 	}
 	listener, err := net.Listen("tcp", n.o.Listen)
 	if err != nil {
 		n.o.System.ProcessRegistry.Remove(actor.NewPID("", GateName))
-		return fmt.Errorf("provider: cannot listen on %s: %w", n.o.Listen, err)
+		return fmt.Errorf("cannot listen on %s: %w", n.o.Listen, err)
 	}
 	n.join(n.o.address(listener.Addr().String()))
 	n.self = n.o.System.NewLocalPID(GateName)

@@ -85,23 +85,23 @@ func (o Options) withDefaults() Options {
 func (o *Options) check() error {
 	switch {
 	case o.System == nil:
-		return errors.New("provider: an actor system is required")
+		return errors.New("an actor system is required")
 	case o.Cluster == "" || o.Node == 0 || o.Incarnation == 0:
-		return errors.New("provider: a cluster name, a node ID and an incarnation number (which identifies this start of the node) are required")
+		return errors.New("a cluster name, a node ID and an incarnation number (which identifies this start of the node) are required")
 	case min(o.InFlight, o.Pending, o.Serving, o.Window, o.WindowBytes, o.Connections, int(o.Patience)) < 0:
-		return errors.New("provider: limits must not be negative")
+		return errors.New("limits must not be negative")
 	}
 	for _, r := range o.Cluster {
 		if r <= ' ' || r > '~' {
-			return fmt.Errorf("provider: the cluster name %q must consist of printable ASCII characters without spaces", o.Cluster)
+			return fmt.Errorf("the cluster name %q must consist of printable ASCII characters without spaces", o.Cluster)
 		}
 	}
 	listen, err := netip.ParseAddrPort(o.Listen)
 	if err != nil {
-		return fmt.Errorf("provider: cannot read the address %q: %w", o.Listen, err)
+		return fmt.Errorf("cannot read the address %q: %w", o.Listen, err)
 	}
 	if o.Advertise == "" && listen.Addr().IsUnspecified() {
-		return fmt.Errorf("provider: other nodes cannot connect to the wildcard address %s; set Advertise to a specific address", o.Listen)
+		return fmt.Errorf("other nodes cannot connect to the wildcard address %s; set Advertise to a specific address", o.Listen)
 	}
 	return o.checkTLS(listen.Addr())
 }
@@ -122,19 +122,19 @@ func (o *Options) address(bound string) string {
 func (o *Options) checkTLS(listen netip.Addr) error {
 	if o.ServerTLS == nil && o.ClientTLS == nil {
 		if !listen.IsLoopback() {
-			return fmt.Errorf("provider: TLS is required because %s is not a loopback address", listen)
+			return fmt.Errorf("TLS is required because %s is not a loopback address", listen)
 		}
 		return nil
 	}
 	switch s, c := o.ServerTLS, o.ClientTLS; {
 	case s == nil || c == nil:
-		return errors.New("provider: TLS must be configured for both the server and the client")
+		return errors.New("TLS must be configured for both the server and the client")
 	case s.GetConfigForClient == nil && (s.ClientAuth != tls.RequireAndVerifyClientCert || s.ClientCAs == nil):
-		return errors.New("provider: the server's TLS configuration must require a client certificate from the cluster's CA")
+		return errors.New("the server's TLS configuration must require a client certificate from the cluster's CA")
 	case c.InsecureSkipVerify && c.VerifyConnection == nil:
-		return errors.New("provider: the client's TLS configuration must verify the server's certificate")
+		return errors.New("the client's TLS configuration must verify the server's certificate")
 	case c.RootCAs == nil && c.VerifyConnection == nil:
-		return errors.New("provider: the client's TLS configuration must trust the cluster's CA instead of all public CAs")
+		return errors.New("the client's TLS configuration must trust the cluster's CA instead of all public CAs")
 	}
 	return nil
 }

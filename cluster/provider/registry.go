@@ -53,9 +53,9 @@ func (r *registry) of(node ids.Node) *peer {
 var (
 	errLeft     = errors.New("the node has left the cluster")
 	errReplaced = errors.New("the node has restarted")
-	errOldLife  = errors.New("provider: the peer is outdated, because its node has restarted or another node has taken over its address")
-	errSelf     = errors.New("provider: the peer has the same ID or address as this node")
-	errClosing  = errors.New("provider: this node is shutting down")
+	errOldLife  = errors.New("the peer is outdated, because its node has restarted or another node has taken over its address")
+	errSelf     = errors.New("the peer has the same ID or address as this node")
+	errClosing  = errors.New("this node is shutting down")
 )
 
 // set takes the full list of members.

@@ -12,7 +12,7 @@ import (
 
 // ErrTopology is in the chain of what is returned for bytes that are no
 // topology, or none of this version of the format.
-var ErrTopology = errors.New("ring: malformed cluster topology")
+var ErrTopology = errors.New("malformed cluster topology")
 
 // formatVersion is the first byte. docs/formats/topology.md has the layout.
 const formatVersion = 1

@@ -19,7 +19,7 @@ const (
 
 // ErrPlan is in the chain of what is returned for nodes or numbers that cannot
 // be planned with.
-var ErrPlan = errors.New("ring: cannot assign shards to nodes")
+var ErrPlan = errors.New("cannot assign shards to nodes")
 
 // Node is what placement knows of a node.
 type Node struct {

@@ -33,7 +33,7 @@ func (g *group) apply(entries []pb.Entry) (err error) {
 		default:
 			writes, err := wire.ParseBatch(e.Data[1:])
 			if err != nil {
-				return fmt.Errorf("shards: cannot decode Raft log entry %d of shard %d: %w", e.Index, g.shard, err)
+				return fmt.Errorf("cannot decode Raft log entry %d of shard %d: %w", e.Index, g.shard, err)
 			}
 			g.pending().Append(writes)
 			once = g.journal.Record(e.Index, writes, g.pending()) || once

@@ -59,7 +59,7 @@ func (e *Engine) markDiverged(g *group, why Divergence) error {
 	b.Put(wire.ClassRaft, keyDiverged, []byte{byte(why)})
 	err := e.commit(g, b)
 	if err != nil {
-		return fmt.Errorf("shards: cannot mark the replica of shard %d as diverged: %w", g.shard, err)
+		return fmt.Errorf("cannot mark the replica of shard %d as diverged: %w", g.shard, err)
 	}
 	g.log.diverged = why
 	g.told = published{}

@@ -167,7 +167,7 @@ func (e *Engine) found() error {
 		return nil
 	}
 	if err := e.o.Storage.Commit(batches, true); err != nil {
-		return fmt.Errorf("shards: cannot create %d Raft groups: %w", len(batches), err)
+		return fmt.Errorf("cannot create %d Raft groups: %w", len(batches), err)
 	}
 	return nil
 }

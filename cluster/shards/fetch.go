@@ -69,7 +69,7 @@ func (e *Engine) fetched(g *group, msg pb.Message, a arrival, err error) {
 		return
 	}
 	if err == nil && a.base != 0 && a.base != g.log.applied.index {
-		err = fmt.Errorf("shards: the local replica of shard %d changed while the snapshot was being fetched", g.shard)
+		err = fmt.Errorf("the local replica of shard %d changed while the snapshot was being fetched", g.shard)
 	}
 	if err != nil {
 		e.o.Log.Warn("fetching a shard snapshot failed; the shard's leader will offer it again", "shard", int(g.shard), "error", err)

@@ -13,7 +13,7 @@ import (
 )
 
 // ErrFrame is in the chain of what is said of a frame that cannot be read.
-var ErrFrame = errors.New("shards: malformed frame")
+var ErrFrame = errors.New("malformed frame")
 
 // A frame has messages of many groups for one node:
 //
@@ -37,7 +37,7 @@ func appendMessage(dst []byte, shard ids.Shard, m *pb.Message) ([]byte, error) {
 	at := len(dst)
 	dst = dst[:at+size]
 	if _, err := m.MarshalToSizedBuffer(dst[at:]); err != nil {
-		return dst, fmt.Errorf("shards: cannot encode a Raft message of shard %d: %w", shard, err)
+		return dst, fmt.Errorf("cannot encode a Raft message of shard %d: %w", shard, err)
 	}
 	return dst, nil
 }

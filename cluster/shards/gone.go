@@ -110,7 +110,7 @@ func (e *Engine) drop(g *group) error {
 	hard := g.node.BasicStatus().HardState
 	b.Put(wire.ClassRaft, keyHard, appendHard(nil, pb.HardState{Term: hard.Term, Vote: hard.Vote}))
 	if err := e.commit(g, b); err != nil {
-		return fmt.Errorf("shards: cannot remove the replica of shard %d: %w", g.shard, err)
+		return fmt.Errorf("cannot remove the replica of shard %d: %w", g.shard, err)
 	}
 	delete(e.groups, g.shard)
 	e.relist()

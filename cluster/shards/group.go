@@ -99,7 +99,7 @@ func (g *group) open() (err error) {
 		Logger: raftLogger{g.engine.o.Log, g.shard},
 	})
 	if err != nil {
-		return fmt.Errorf("shards: cannot open shard %d: %w", g.shard, err)
+		return fmt.Errorf("cannot open shard %d: %w", g.shard, err)
 	}
 	return nil
 }

@@ -120,7 +120,7 @@ func (l *entryLog) read(from, to, maxSize uint64) (list []pb.Entry, err error) {
 		err = fmt.Errorf("%w: Raft log entry %d is missing", errRecord, from)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("shards: cannot read the log of shard %d: %w", l.shard, err)
+		return nil, fmt.Errorf("cannot read the log of shard %d: %w", l.shard, err)
 	}
 	return list, nil
 }
@@ -270,7 +270,7 @@ func readLog(s Storage, shard ids.Shard, most int) (l *entryLog, found bool, err
 
 func wrapShard(shard ids.Shard, err error) error {
 	if err != nil {
-		return fmt.Errorf("shards: cannot read the replica of shard %d: %w", shard, err)
+		return fmt.Errorf("cannot read the replica of shard %d: %w", shard, err)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ var (
 const recordVersion = 1
 
 // errRecord is in the chain where a record of a replica cannot be read.
-var errRecord = errors.New("shards: malformed record")
+var errRecord = errors.New("malformed record")
 
 // mark names an entry of a log.
 type mark struct{ index, term uint64 }

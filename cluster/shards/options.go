@@ -16,19 +16,19 @@ import (
 var (
 	// ErrLeadershipLost: this node leads the shard no more, and of what was on its
 	// way then nobody knows whether it will be committed.
-	ErrLeadershipLost = errors.New("shards: this node lost the leadership of the shard")
+	ErrLeadershipLost = errors.New("this node lost the leadership of the shard")
 	// ErrNotLeader: this node does not lead the shard. Nothing was done.
-	ErrNotLeader = errors.New("shards: this node is not the leader of the shard")
+	ErrNotLeader = errors.New("this node is not the leader of the shard")
 	// ErrClosed: the engine is closed.
-	ErrClosed = errors.New("shards: shard replication has been shut down on this node")
+	ErrClosed = errors.New("shard replication has been shut down on this node")
 	// ErrBusy: too much is pending. Later it may go well.
-	ErrBusy = errors.New("shards: too many writes are waiting to be committed")
+	ErrBusy = errors.New("too many writes are waiting to be committed")
 	// ErrTimeout: no majority answered in time.
-	ErrTimeout = errors.New("shards: a majority of the shard's nodes did not respond in time")
+	ErrTimeout = errors.New("a majority of the shard's nodes did not respond in time")
 	// ErrNoReplica: the node holds no replica of the shard.
-	ErrNoReplica = errors.New("shards: this node has no replica of the shard")
+	ErrNoReplica = errors.New("this node has no replica of the shard")
 	// ErrMove: the group cannot be changed so now.
-	ErrMove = errors.New("shards: the replicas cannot be changed now")
+	ErrMove = errors.New("the replicas cannot be changed now")
 )
 
 // Storage keeps logs and states (persistence/store). An error of Commit, Get or
@@ -202,11 +202,11 @@ const (
 func (o Options) withDefaults() (Options, error) {
 	switch {
 	case o.Self == 0:
-		return o, errors.New("shards: the node ID must not be 0")
+		return o, errors.New("the node ID must not be 0")
 	case o.Shards == 0 || o.Shards > ids.MaxShards:
-		return o, fmt.Errorf("shards: the number of shards is %d, but must be 1 to %d", o.Shards, ids.MaxShards)
+		return o, fmt.Errorf("the number of shards is %d, but must be 1 to %d", o.Shards, ids.MaxShards)
 	case o.Storage == nil:
-		return o, errors.New("shards: the options must specify a store for the shards' data")
+		return o, errors.New("the options must specify a store for the shards' data")
 	}
 	o.MaxPending = orDefault(o.MaxPending, 1<<16)
 	o.MaxPendingBytes = orDefault(o.MaxPendingBytes, 64<<20)

@@ -162,7 +162,7 @@ func parseRecords(body []byte, asked []span) (left []span, part []byte, err erro
 		left[0].from = from
 	}
 	if _, err := wire.ParseBatch(part); err != nil {
-		return nil, nil, fmt.Errorf("shards: cannot read the records of a shard snapshot: %w", err)
+		return nil, nil, fmt.Errorf("cannot read the records of a shard snapshot: %w", err)
 	}
 	return left, part, nil
 }

@@ -122,9 +122,9 @@ func (e *Engine) guarded(f func() error) (err error) {
 		switch r := recover().(type) {
 		case nil:
 		case error:
-			err = fmt.Errorf("shards: fatal Raft error: %w", r)
+			err = fmt.Errorf("fatal Raft error: %w", r)
 		default:
-			err = fmt.Errorf("shards: fatal Raft error: %v", r)
+			err = fmt.Errorf("fatal Raft error: %v", r)
 		}
 	}()
 	return f()
@@ -137,7 +137,7 @@ func (e *Engine) begin() error {
 	for _, g := range e.list {
 		if g.alone() {
 			if err := g.node.Campaign(); err != nil {
-				return fmt.Errorf("shards: cannot become the leader of shard %d: %w", g.shard, err)
+				return fmt.Errorf("cannot become the leader of shard %d: %w", g.shard, err)
 			}
 		}
 		g.touch()

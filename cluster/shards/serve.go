@@ -45,7 +45,7 @@ type session struct {
 // session prevents the storage from discarding overwritten records.
 const fetchIdle = 300
 
-var errSession = errors.New("shards: the snapshot transfer is unknown or has timed out")
+var errSession = errors.New("the snapshot transfer is unknown or has timed out")
 
 // Serve returns the response to a request from a node that is copying a shard's snapshot. It is the server side of
 // Options.Fetch. It may wait for the storage, the engine's goroutine and the transfer rate limit.
@@ -128,7 +128,7 @@ func (e *Engine) answerFrom(s *session, q *question) (answer []byte, err error) 
 		e.fetches.close(q.session)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("shards: cannot read the snapshot of shard %d for node %v: %w", s.shard, s.from, err)
+		return nil, fmt.Errorf("cannot read the snapshot of shard %d for node %v: %w", s.shard, s.from, err)
 	}
 	e.inbox.call(func() { // the leader keeps waiting for the member as long as requests arrive
 		if g := e.groups[s.shard]; g != nil {

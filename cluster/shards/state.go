@@ -85,7 +85,7 @@ func beginInstall(s Storage, shard ids.Shard, rd raft.Ready, partial bool) error
 		b.Put(wire.ClassLog, logKey(rd.Entries[i].Index), appendEntry(nil, &rd.Entries[i]))
 	}
 	if err := s.Commit([]wire.ShardBatch{{Shard: shard, Batch: b}}, true); err != nil {
-		return fmt.Errorf("shards: cannot start installing a snapshot of shard %d: %w", shard, err)
+		return fmt.Errorf("cannot start installing a snapshot of shard %d: %w", shard, err)
 	}
 	return nil
 }
@@ -123,7 +123,7 @@ func finishInstall(s Storage, shard ids.Shard, partial bool, pause func(bytes in
 		err = commit(b, true)
 	}
 	if err != nil {
-		return fmt.Errorf("shards: cannot install a snapshot of shard %d: %w", shard, err)
+		return fmt.Errorf("cannot install a snapshot of shard %d: %w", shard, err)
 	}
 	return nil
 }

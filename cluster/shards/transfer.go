@@ -45,7 +45,7 @@ func (e *Engine) fetch(shard ids.Shard, from ids.Node, base uint64) (arrival, er
 	if err != nil {
 		t.endSession()
 		err = errors.Join(err, t.commit(discardFetched(e.o.Storage, shard, inPlace)))
-		return arrival{}, fmt.Errorf("shards: cannot fetch a snapshot of shard %d from node %v: %w", shard, from, err)
+		return arrival{}, fmt.Errorf("cannot fetch a snapshot of shard %d from node %v: %w", shard, from, err)
 	}
 	t.a.partial = t.a.partial || inPlace // the installation must keep what is in place
 	return t.a, nil

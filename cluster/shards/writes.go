@@ -111,7 +111,7 @@ func (e *Engine) await(w *write) {
 func (e *Engine) firstFailure() error {
 	for _, w := range e.writes.started {
 		if w.isDone() && w.err != nil {
-			return fmt.Errorf("shards: cannot write the changes of %d Raft groups: %w", len(w.batches), w.err)
+			return fmt.Errorf("cannot write the changes of %d Raft groups: %w", len(w.batches), w.err)
 		}
 	}
 	return nil

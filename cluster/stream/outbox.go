@@ -7,7 +7,7 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-var errFull = errors.New("stream: the send queue for the other node is full")
+var errFull = errors.New("the send queue for the other node is full")
 
 // outbox is what waits to be written to one connection. Messages are gathered in
 // one buffer while another is written, so that a busy connection takes few

@@ -81,7 +81,7 @@ func (t *terms) connect(ctx context.Context, address string, p purpose, wanted i
 	defer cancel()
 	raw, err := t.dial(ctx, address)
 	if err != nil {
-		return nil, fmt.Errorf("stream: cannot connect to %s: %w", address, err)
+		return nil, fmt.Errorf("cannot connect to %s: %w", address, err)
 	}
 	stop := context.AfterFunc(ctx, func() { raw.Close() })
 	c, err := t.greet(ctx, raw, p, wanted, least)
@@ -90,7 +90,7 @@ func (t *terms) connect(ctx context.Context, address string, p purpose, wanted i
 	}
 	if err != nil {
 		raw.Close()
-		return nil, fmt.Errorf("stream: the handshake with %s failed: %w", address, err)
+		return nil, fmt.Errorf("the handshake with %s failed: %w", address, err)
 	}
 	return c, nil
 }

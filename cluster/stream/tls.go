@@ -30,7 +30,7 @@ type Identity func() Credentials
 func (c Credentials) Verify(now time.Time) error {
 	chain, err := x509.ParseCertificates(bytes.Join(c.Certificate.Certificate, nil))
 	if err != nil {
-		return fmt.Errorf("stream: cannot read the certificate: %w", err)
+		return fmt.Errorf("cannot read the certificate: %w", err)
 	}
 	return verify(chain, c.Roots, now)
 }

@@ -15,7 +15,7 @@ const MaxDepth = 16
 const maxTags = 4
 
 // ErrMalformed is wrapped by every error of a Reader.
-var ErrMalformed = errors.New("cbor: malformed data item")
+var ErrMalformed = errors.New("malformed data item")
 
 // Major types (RFC 8949 section 3.1).
 const (

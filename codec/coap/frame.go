@@ -89,7 +89,7 @@ func (f Frame) AppendDatagram(dst []byte, t Type, messageID uint16) []byte {
 // bytes, and for options that do not ascend.
 func (m *Message) AppendFrame(dst []byte) ([]byte, error) {
 	if !m.ascending() {
-		return dst, errors.New("coap: cannot encode a frame whose options are not in ascending order")
+		return dst, errors.New("cannot encode a frame whose options are not in ascending order")
 	}
 	raw := message.Message{Token: m.Token, Options: m.Options, Code: codes.Code(m.Code), Payload: m.Payload}
 	start := len(dst)
@@ -99,7 +99,7 @@ func (m *Message) AppendFrame(dst []byte) ([]byte, error) {
 		_, err = tcpcoder.DefaultCoder.Encode(raw, dst[start:])
 	}
 	if err != nil {
-		return dst[:start], fmt.Errorf("coap: cannot encode the frame %s: %w", m.Code, err)
+		return dst[:start], fmt.Errorf("cannot encode the frame %s: %w", m.Code, err)
 	}
 	return dst, nil
 }

@@ -12,12 +12,12 @@ import (
 
 // ErrVersion is returned for a datagram that is not CoAP version 1, or that is
 // shorter than a header: it is ignored in silence (RFC 7252 section 3).
-var ErrVersion = errors.New("coap: not a CoAP version 1 message")
+var ErrVersion = errors.New("not a CoAP version 1 message")
 
 // ErrFormat is wrapped by every other parse error. Type and MessageID of the
 // message are valid then: a Confirmable one is answered with a Reset, anything
 // else is ignored (RFC 7252 section 4.2, 4.3).
-var ErrFormat = errors.New("coap: message format error")
+var ErrFormat = errors.New("message format error")
 
 // maxOptions bounds the options of one message.
 const maxOptions = 64
@@ -105,7 +105,7 @@ func (m *Message) addParsed(o Option) {
 // a wrapped delta), all faults of the caller.
 func (m *Message) Append(dst []byte) ([]byte, error) {
 	if m.Type > Reset || !m.ascending() {
-		return dst, fmt.Errorf("coap: cannot encode the message %s %s: type %d is not valid, "+
+		return dst, fmt.Errorf("cannot encode the message %s %s: type %d is not valid, "+
 			"or the options are not in ascending order", m.Type, m.Code, m.Type)
 	}
 	raw := message.Message{
@@ -120,7 +120,7 @@ func (m *Message) Append(dst []byte) ([]byte, error) {
 		n, err = coder.DefaultCoder.Encode(raw, dst[start:])
 	}
 	if err != nil {
-		return dst[:start], fmt.Errorf("coap: cannot encode the message %s %s: %w", m.Type, m.Code, err)
+		return dst[:start], fmt.Errorf("cannot encode the message %s %s: %w", m.Type, m.Code, err)
 	}
 	return dst[:start+n], nil
 }

@@ -17,9 +17,9 @@ import (
 // Sentinels of this package. ErrPayload is wrapped by every error about the
 // bytes of a payload, ErrValue by those about nodes that cannot be written.
 var (
-	ErrFormat  = errors.New("content: unknown or unsuitable content format")
-	ErrPayload = errors.New("content: malformed payload")
-	ErrValue   = errors.New("content: value cannot be written")
+	ErrFormat  = errors.New("unknown or unsuitable content format")
+	ErrPayload = errors.New("malformed payload")
+	ErrValue   = errors.New("value cannot be written")
 )
 
 // Options tell what the payload alone does not.

@@ -25,11 +25,11 @@ import "errors"
 var (
 	// ErrMalformed is returned for bytes that are no record of DTLS 1.2, or no
 	// message of the kind asked for.
-	ErrMalformed = errors.New("dtlsrec: malformed record")
+	ErrMalformed = errors.New("malformed record")
 	// ErrForged is returned for a record that was not sealed by the peer, or
 	// was changed on its way. It says no more: the reason would help forgers.
-	ErrForged = errors.New("dtlsrec: the record failed its integrity check")
+	ErrForged = errors.New("the record failed its integrity check")
 	// ErrSuite is returned for a cipher suite that is not one of the eight, and
 	// for secrets that do not fit their suite.
-	ErrSuite = errors.New("dtlsrec: the DTLS cipher suite is unknown, or the key material does not fit the suite")
+	ErrSuite = errors.New("the DTLS cipher suite is unknown, or the key material does not fit the suite")
 )

@@ -33,11 +33,11 @@ func (o Outcome) String() string {
 }
 
 // ErrBlocks is wrapped where the blocks of a transfer contradict each other.
-var ErrBlocks = errors.New("exchange: inconsistent block-wise transfer")
+var ErrBlocks = errors.New("inconsistent block-wise transfer")
 
 // ErrTooLarge is wrapped where a body exceeds its bound: MaxBody for one that
 // is received, 2^20 blocks or Request.MaxMessage for one that is sent.
-var ErrTooLarge = errors.New("exchange: body too large")
+var ErrTooLarge = errors.New("body too large")
 
 // Result ends a request; there is exactly one for each.
 type Result struct {

@@ -9,7 +9,7 @@ import (
 )
 
 // ErrAnswers is wrapped by every error of ParseAnswers.
-var ErrAnswers = errors.New("exchange: malformed stored responses")
+var ErrAnswers = errors.New("malformed stored responses")
 
 // answersVersion is the first byte of stored answers (docs/formats/answers.md).
 const answersVersion = 1

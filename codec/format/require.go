@@ -4,7 +4,7 @@ import "errors"
 
 // ErrUpgrade is wrapped by the errors that reject a feature until the cluster's upgrade has been
 // finalized. The API responds with 409 Conflict and the message of the error from Require.
-var ErrUpgrade = errors.New("format: the upgrade is not finished")
+var ErrUpgrade = errors.New("the upgrade is not finished")
 
 // Require checks that the cluster's current format level, inForce, is at least the level that a feature
 // needs. If it is not, Require returns an error that wraps ErrUpgrade, because the feature's data cannot be

@@ -23,7 +23,7 @@ import (
 )
 
 // ErrID is returned for text or bytes that are no identifier of this layout.
-var ErrID = errors.New("ids: malformed identifier")
+var ErrID = errors.New("malformed ID")
 
 // MaxShards is what an operation ID leaves room for.
 const MaxShards = 1 << 11

@@ -12,7 +12,7 @@ import (
 )
 
 // ErrMalformed is wrapped by every error of a Reader.
-var ErrMalformed = errors.New("jsontext: malformed JSON")
+var ErrMalformed = errors.New("malformed JSON")
 
 // maxLabels bounds the labels of one object; SenML has fifteen.
 const maxLabels = 64

@@ -7,7 +7,7 @@ import (
 
 // ErrLink is wrapped by every error of this package. The answer to a device is
 // 4.00.
-var ErrLink = errors.New("link: malformed link format")
+var ErrLink = errors.New("malformed link format")
 
 // Bounds of one payload. A device lists some ten links; a composite gateway
 // some hundred.

@@ -6,7 +6,7 @@ import (
 )
 
 // ErrBinary is returned for stored bytes that are cut or of an unknown kind.
-var ErrBinary = errors.New("lwm2m: malformed stored value")
+var ErrBinary = errors.New("malformed stored value")
 
 // AppendValue appends v in the form in which it is stored:
 //

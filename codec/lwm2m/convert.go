@@ -17,7 +17,7 @@ func (v Value) As(want Kind) (Value, error) {
 	if out, ok := v.convert(want); ok {
 		return out, nil
 	}
-	return v, fmt.Errorf("lwm2m: the %s value %q cannot be converted to %s", v.kind, v.String(), want)
+	return v, fmt.Errorf("the %s value %q cannot be converted to %s", v.kind, v.String(), want)
 }
 
 func (v Value) convert(want Kind) (Value, bool) {

@@ -10,7 +10,7 @@ import (
 )
 
 // ErrPath is wrapped by every error of ParsePath.
-var ErrPath = errors.New("lwm2m: malformed path")
+var ErrPath = errors.New("malformed path")
 
 // MaxID is the largest object, instance, resource or resource instance ID
 // (16 bits; OMA Core 7.2). 65535 is reserved as an object instance: on

@@ -45,7 +45,7 @@ func ParseKind(s string) (Kind, error) {
 			return Kind(i), nil
 		}
 	}
-	return KindNone, fmt.Errorf("lwm2m: unknown data type %q", s)
+	return KindNone, fmt.Errorf("unknown data type %q", s)
 }
 
 // Value is one resource value. The zero Value is KindNone. Values are

@@ -18,7 +18,7 @@ var (
 )
 
 // ErrVersion is wrapped by every error of ParseVersion.
-var ErrVersion = errors.New("lwm2m: malformed version")
+var ErrVersion = errors.New("malformed version")
 
 // ParseVersion reads "1.1".
 func ParseVersion(s string) (Version, error) {

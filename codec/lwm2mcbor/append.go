@@ -19,7 +19,7 @@ func Append(dst []byte, base lwm2m.Path, list []lwm2m.Node) ([]byte, error) {
 func AppendFunc(dst []byte, base lwm2m.Path, list []lwm2m.Node, appendValue cbor.ValueAppender) ([]byte, error) {
 	sorted, err := nodes.Sorted(base, list)
 	if err != nil {
-		return dst, fmt.Errorf("lwm2mcbor: cannot encode %s: %w", base, err)
+		return dst, fmt.Errorf("cannot encode %s: %w", base, err)
 	}
 	if len(sorted) == 0 || sorted[0].Path.IsRoot() {
 		return cbor.AppendMap(dst, 0), nil

@@ -11,8 +11,8 @@ import (
 
 // Sentinels: ErrMalformed is wrapped by errors about a payload.
 var (
-	ErrMalformed = errors.New("lwm2mcbor: malformed payload")
-	ErrGateway   = errors.New("lwm2mcbor: a key has an unexpected gateway prefix")
+	ErrMalformed = errors.New("malformed payload")
+	ErrGateway   = errors.New("a key has an unexpected gateway prefix")
 )
 
 // Decode reads values at or below base, in the order of the payload. Both
@@ -36,7 +36,7 @@ func DecodeUnder(prefix string, base lwm2m.Path, payload []byte, types lwm2m.Typ
 		err = d.r.End()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("lwm2mcbor: cannot decode %s: %w", base, err)
+		return nil, fmt.Errorf("cannot decode %s: %w", base, err)
 	}
 	return d.list.Distinct()
 }

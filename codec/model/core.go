@@ -36,7 +36,7 @@ func parseTSV(s string) ([]*Object, error) {
 		line++
 		f := strings.Split(strings.TrimSuffix(text, "\n"), "\t")
 		if len(f) != 7 {
-			return nil, fmt.Errorf("model: objects.tsv line %d has the wrong number of fields (%d)", line, len(f))
+			return nil, fmt.Errorf("objects.tsv line %d has the wrong number of fields (%d)", line, len(f))
 		}
 		var err error
 		switch {
@@ -53,7 +53,7 @@ func parseTSV(s string) ([]*Object, error) {
 			o.Resources = append(o.Resources, r)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("model: objects.tsv line %d: %w", line, err)
+			return nil, fmt.Errorf("objects.tsv line %d: %w", line, err)
 		}
 	}
 	return out, nil

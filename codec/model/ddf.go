@@ -11,7 +11,7 @@ import (
 
 // ErrDDF is wrapped by every error of ReadDDF and ParseDDF; the text behind it
 // has line and cause.
-var ErrDDF = errors.New("model: malformed object definition")
+var ErrDDF = errors.New("malformed object definition")
 
 // Bounds of one definition file. The largest of the registry has 200 kB.
 const (

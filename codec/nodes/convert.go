@@ -48,7 +48,7 @@ func ParseObjlnk(s string) (lwm2m.Value, error) {
 	a, err1 := strconv.ParseUint(object, 10, 16)
 	b, err2 := strconv.ParseUint(instance, 10, 16)
 	if !ok || err1 != nil || err2 != nil {
-		return lwm2m.Value{}, fmt.Errorf("nodes: %q is not a valid object link", s)
+		return lwm2m.Value{}, fmt.Errorf("the value %q is not a valid object link", s)
 	}
 	return lwm2m.Link(lwm2m.Objlnk{Object: uint16(a), Instance: uint16(b)}), nil
 }

@@ -16,10 +16,10 @@ const MaxNodes = 1 << 16
 
 // Sentinels of List.Add and Sorted.
 var (
-	ErrOutside   = errors.New("nodes: a value lies outside the requested path")
-	ErrTooMany   = errors.New("nodes: too many values in one payload")
-	ErrLevel     = errors.New("nodes: a value has a path that is not a resource")
-	ErrDuplicate = errors.New("nodes: duplicate path")
+	ErrOutside   = errors.New("a value lies outside the requested path")
+	ErrTooMany   = errors.New("too many values in one payload")
+	ErrLevel     = errors.New("a value has a path that is not a resource")
+	ErrDuplicate = errors.New("duplicate path")
 )
 
 // List gathers the values of one payload in the order of their arrival.

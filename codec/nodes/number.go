@@ -11,7 +11,7 @@ import (
 )
 
 // ErrNumber is wrapped by errors of ParseNumber, ParseSeconds and AppendFloat.
-var ErrNumber = errors.New("nodes: malformed number")
+var ErrNumber = errors.New("malformed number")
 
 // ParseNumber reads a decimal number. Digits alone are an Integer, an Unsigned
 // where they exceed 63 bits, a Float beyond 64 bits; a point or an exponent

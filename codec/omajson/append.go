@@ -20,7 +20,7 @@ func Append(dst []byte, base lwm2m.Path, list []lwm2m.Node) ([]byte, error) {
 func AppendUnder(root string, dst []byte, base lwm2m.Path, list []lwm2m.Node) ([]byte, error) {
 	for _, n := range list {
 		if err := nodes.Check(base, n); err != nil {
-			return dst, fmt.Errorf("omajson: cannot encode %s: %w", base, err)
+			return dst, fmt.Errorf("cannot encode %s: %w", base, err)
 		}
 	}
 	if len(list) == 1 && list[0] == (lwm2m.Node{Path: base}) {

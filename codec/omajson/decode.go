@@ -12,8 +12,8 @@ import (
 // ErrMalformed is wrapped by errors about a payload, ErrValue by those about a
 // value that cannot be written.
 var (
-	ErrMalformed = errors.New("omajson: malformed payload")
-	ErrValue     = errors.New("omajson: value cannot be written")
+	ErrMalformed = errors.New("malformed payload")
+	ErrValue     = errors.New("value cannot be written")
 )
 
 // document is the outer object. Its labels may come in any order, so entries
@@ -54,7 +54,7 @@ func DecodeUnder(root string, base lwm2m.Path, payload []byte, types lwm2m.Types
 	list, names := nodes.NewList(base, types), nodes.NewNames(base, root)
 	for _, e := range d.entries {
 		if err := d.resolve(e, list, names); err != nil {
-			return nil, fmt.Errorf("omajson: cannot decode %s: %w", base, err)
+			return nil, fmt.Errorf("cannot decode %s: %w", base, err)
 		}
 	}
 	return list.Nodes(), nil

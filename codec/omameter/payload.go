@@ -60,7 +60,7 @@ func Parse(b []byte) (Payload, error) {
 	var p parser
 	payload := p.readPayload(p.readArray(b))
 	if p.expected != "" {
-		return Payload{}, fmt.Errorf("omameter: expected %s; to decode a payload with a different layout, use a decoder script", p.expected)
+		return Payload{}, fmt.Errorf("expected %s; to decode a payload with a different layout, use a decoder script", p.expected)
 	}
 	return payload, nil
 }

@@ -3,7 +3,6 @@ package platform
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -72,7 +71,7 @@ func (r *reader) severity() series.Severity {
 	}
 	s, ok := series.ParseSeverity(strings.ToUpper(name))
 	if !ok {
-		r.fault(fmt.Errorf("%w: severity %.40q is not valid: it must be one of %s", ErrShape, name, strings.Join(series.Severities, ", ")))
+		r.fault(wrongShape("severity %.40q is not valid: it must be one of %s", name, strings.Join(series.Severities, ", ")))
 	}
 	return s
 }
@@ -86,7 +85,7 @@ func (r *reader) status() series.Status {
 	}
 	s, ok := series.ParseStatus(strings.ToUpper(name))
 	if !ok {
-		r.fault(fmt.Errorf("%w: status %.40q is not valid: it must be one of %s", ErrShape, name, strings.Join(series.Statuses, ", ")))
+		r.fault(wrongShape("status %.40q is not valid: it must be one of %s", name, strings.Join(series.Statuses, ", ")))
 	}
 	return s
 }
@@ -113,7 +112,7 @@ func ParseAlarmChange(body []byte, known func(name string, value json.RawMessage
 	c.Status = r.status()
 	for _, g := range r.fragments {
 		if fixed := slices.Contains(alarmMembers, g.Name) && g.Name != "text" && g.Name != "severity" && g.Name != "status"; fixed && !known(g.Name, g.Raw) {
-			r.fault(fmt.Errorf("%w: the field %s of an alarm cannot be changed", ErrShape, g.Name))
+			r.fault(wrongShape("the field %s of an alarm cannot be changed", g.Name))
 		}
 	}
 	if r.err != nil {

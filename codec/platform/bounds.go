@@ -18,11 +18,11 @@ const (
 
 var (
 	// ErrSyntax is wrapped where bytes are no JSON object in UTF-8.
-	ErrSyntax = errors.New("platform: malformed JSON")
+	ErrSyntax = errors.New("malformed JSON")
 	// ErrBounds is wrapped where JSON is beyond one of the bounds.
-	ErrBounds = errors.New("platform: JSON out of bounds")
+	ErrBounds = errors.New("the JSON is too large")
 	// ErrShape is wrapped where JSON is well formed and says the wrong thing.
-	ErrShape = errors.New("platform: wrong JSON")
+	ErrShape = errors.New("wrong JSON")
 )
 
 // check is all that is asked of a body before it is taken apart.

@@ -2,7 +2,6 @@ package platform
 
 import (
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -100,9 +99,9 @@ func ParseBulkRequest(body []byte) (b BulkRequest, err error) {
 	case r.err != nil:
 		return b, r.err
 	case b.Note != nil && len(*b.Note) > MaxBulkNote:
-		return b, fmt.Errorf("%w: the field \"note\" must not be longer than %d bytes", ErrShape, MaxBulkNote)
+		return b, wrongShape("the field %q must not be longer than %d bytes", Field("note"), MaxBulkNote)
 	case len(b.Prototype) > MaxBulkPrototype:
-		return b, fmt.Errorf("%w: operationPrototype must not be larger than %d bytes", ErrShape, MaxBulkPrototype)
+		return b, wrongShape("%s must not be larger than %d bytes", Field("operationPrototype"), MaxBulkPrototype)
 	case b.Prototype != nil:
 		_, err = ParsePrototype(b.Prototype)
 	}
@@ -122,12 +121,12 @@ func (b *BulkRequest) Complete() error {
 	}
 	switch {
 	case named != 1:
-		return fmt.Errorf("%w: select the devices with exactly one of groupId, failedParentId, "+
-			"deviceIds or filter (use the filter %q for all devices)", ErrShape, AllDevices)
+		return wrongShape("select the devices with exactly one of groupId, failedParentId, "+
+			"%s or filter (use the filter %q for all devices)", Field("deviceIds"), AllDevices)
 	case b.Prototype == nil && s.FailedParent == 0:
-		return fmt.Errorf("%w: operationPrototype is missing", ErrShape)
+		return wrongShape("%s is missing", Field("operationPrototype"))
 	case s.Filter != "" && PrototypeNamesDevice(b.Prototype):
-		return fmt.Errorf("%w: operationPrototype must not have a deviceId, because the filter selects the devices", ErrShape)
+		return wrongShape("%s must not have a %s, because the filter selects the devices", Field("operationPrototype"), Field("deviceId"))
 	}
 	return nil
 }
@@ -138,15 +137,15 @@ func (r *reader) bulkSelection() (s BulkSelection) {
 	s.FailedParent = int64(r.id("failedParentId", r.fragments.Get("failedParentId"), 63))
 	s.Filter = strings.TrimSpace(r.text("filter"))
 	if raw := r.fragments.Get("includeUnknown"); raw != nil && json.Unmarshal(raw, &s.IncludeUnknown) != nil {
-		r.fault(fmt.Errorf("%w: includeUnknown must be true or false", ErrShape))
+		r.fault(wrongShape("%s must be true or false", Field("includeUnknown")))
 	}
 	var list []json.RawMessage
 	if raw := r.fragments.Get("deviceIds"); raw != nil && (json.Unmarshal(raw, &list) != nil || len(list) > MaxBulkDevices) {
-		r.fault(fmt.Errorf("%w: deviceIds must be a list of at most %d IDs; use a filter or a group to select more devices", ErrShape, MaxBulkDevices))
+		r.fault(wrongShape("%s must be a list of at most %d IDs; use a filter or a group to select more devices", Field("deviceIds"), MaxBulkDevices))
 		return s
 	}
 	if list != nil && len(list) == 0 && (s.Filter != "" || s.Group != 0 || s.FailedParent != 0) {
-		r.fault(fmt.Errorf("%w: an empty list in deviceIds selects no device; omit it to select the devices in another way", ErrShape))
+		r.fault(wrongShape("an empty list in %s selects no device; omit it to select the devices in another way", Field("deviceIds")))
 	}
 	for _, raw := range list {
 		s.Devices = append(s.Devices, ids.Object(r.id("deviceIds", raw, 64)))
@@ -162,7 +161,7 @@ func (r *reader) id(name string, raw json.RawMessage, bits int) uint64 {
 	}
 	id, err := strconv.ParseUint(strings.Trim(string(raw), `"`), 10, bits)
 	if err != nil || id == 0 {
-		r.fault(fmt.Errorf("%w: %s: %.40s is not a valid ID", ErrShape, name, raw))
+		r.fault(wrongShape("%s: %.40s is not a valid ID", Field(name), raw))
 	}
 	return id
 }
@@ -176,7 +175,7 @@ func (r *reader) creationRamp() *float64 {
 	}
 	seconds, err := strconv.ParseFloat(strings.Trim(string(raw), `"`), 64)
 	if inRange := seconds >= 0 && seconds <= MaxCreationRamp; err != nil || !inRange {
-		r.fault(fmt.Errorf("%w: creationRamp must be a number of seconds from 0 to %d", ErrShape, MaxCreationRamp))
+		r.fault(wrongShape("%s must be a number of seconds from 0 to %d", Field("creationRamp"), MaxCreationRamp))
 	}
 	return &seconds
 }

@@ -3,7 +3,6 @@ package platform
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 )
 
 // Names of the collections' lists.
@@ -121,7 +120,7 @@ func (p *Page[T]) UnmarshalJSON(text []byte) error {
 		}
 	}
 	if len(lists) > 1 {
-		return fmt.Errorf("%w: the response contains several lists", ErrShape)
+		return wrongShape("the response contains several lists")
 	}
 	if err != nil || len(lists) == 0 { // an empty list may be null
 		return err

@@ -3,7 +3,6 @@ package platform
 import (
 	"cmp"
 	"encoding/hex"
-	"fmt"
 	"time"
 
 	"dormouse/codec/query"
@@ -76,7 +75,7 @@ func ParseNewCredentials(body []byte, endpoint string) (NewCredentials, error) {
 	case endpoint != "" && n.Endpoint == "":
 		n.Endpoint = endpoint
 	case endpoint != "" && n.Endpoint != endpoint:
-		return NewCredentials{}, fmt.Errorf("%w: %s %q in the body does not match %q in the URL", ErrShape, endpointName, n.Endpoint, endpoint)
+		return NewCredentials{}, wrongShape("%s %q in the body does not match %q in the URL", Field(endpointName), n.Endpoint, endpoint)
 	}
 	var err error
 	n.Key, err = ParseKey(key)
@@ -89,7 +88,11 @@ func ParseNewCredentials(body []byte, endpoint string) (NewCredentials, error) {
 
 func bounded(name, text string, most int) error {
 	if text == "" || len(text) > most {
-		return fmt.Errorf("%w: %s has %d bytes, but must have 1 to %d", ErrShape, name, len(text), most)
+		m := Messagef("%s has %d bytes, but must have 1 to %d", Field(name), len(text), most)
+		if text == "" {
+			m.Code = EmptyField
+		}
+		return m.OfKind(ErrShape)
 	}
 	return nil
 }
@@ -98,12 +101,12 @@ func bounded(name, text string, most int) error {
 // case. ErrShape says what is wrong, and nothing of the key.
 func ParseKey(digits string) ([]byte, error) {
 	if len(digits) == 0 || len(digits) > 2*MaxKey || len(digits)%2 != 0 {
-		return nil, fmt.Errorf("%w: %s has %d hex digits, "+
-			"but must have an even number of digits from 2 to %d", ErrShape, keyName, len(digits), 2*MaxKey)
+		return nil, wrongShape("%s has %d hex digits, "+
+			"but must have an even number of digits from 2 to %d", Field(keyName), len(digits), 2*MaxKey)
 	}
 	key, err := hex.DecodeString(digits)
 	if err != nil { // whose text quotes a digit
-		return nil, fmt.Errorf("%w: %s must contain only hex digits", ErrShape, keyName)
+		return nil, wrongShape("%s must contain only hex digits", Field(keyName))
 	}
 	return key, nil
 }

@@ -1,9 +1,6 @@
 package platform
 
-import (
-	"cmp"
-	"fmt"
-)
+import "cmp"
 
 const (
 	// RegistrationsPath is where operators register devices (platform 19).
@@ -72,7 +69,7 @@ func ParseMove(body []byte) (tenant string, err error) {
 		tenant, err = f.Text("tenant")
 	}
 	if err == nil && tenant == "" {
-		err = fmt.Errorf("%w: the field tenant is missing", ErrShape)
+		err = wrongShape("the field tenant is missing")
 	}
 	return tenant, cmp.Or(err, f.Only("tenant"))
 }

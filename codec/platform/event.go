@@ -2,7 +2,6 @@ package platform
 
 import (
 	"encoding/json"
-	"fmt"
 	"slices"
 	"time"
 
@@ -75,7 +74,7 @@ func ParseEventChange(body []byte, known func(name string, value json.RawMessage
 	c.Text = r.pointer("text")
 	for _, g := range r.fragments {
 		if slices.Contains(eventMembers, g.Name) && g.Name != "text" && !known(g.Name, g.Raw) {
-			r.fault(fmt.Errorf("%w: the field %s of an event cannot be changed", ErrShape, g.Name))
+			r.fault(wrongShape("the field %s of an event cannot be changed", g.Name))
 		}
 	}
 	if r.err != nil {

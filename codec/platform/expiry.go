@@ -1,9 +1,6 @@
 package platform
 
-import (
-	"fmt"
-	"time"
-)
+import "time"
 
 // ExpiresAtFragment is the field of an operation with the time after which the server sends nothing of it.
 const ExpiresAtFragment = "dormouse_ExpiresAt"
@@ -18,7 +15,7 @@ func (f Fragments) ExpiresAt() (time.Time, error) {
 	text := r.text(ExpiresAtFragment)
 	at, err := ParseTime(text)
 	if err != nil || !HasOffset(text) || at.IsZero() {
-		return time.Time{}, fmt.Errorf("%w: %s must be a time with an offset, such as \"2027-03-01T06:00:00+01:00\"", ErrShape, ExpiresAtFragment)
+		return time.Time{}, wrongShape("%s must be a time with an offset, such as \"2027-03-01T06:00:00+01:00\"", Field(ExpiresAtFragment))
 	}
 	return at, nil
 }

@@ -1,9 +1,6 @@
 package platform
 
-import (
-	"encoding/json"
-	"fmt"
-)
+import "encoding/json"
 
 // Fault is the body of an error answer.
 type Fault struct {
@@ -11,6 +8,8 @@ type Fault struct {
 	Message string `json:"message"` // a sentence for whoever reads it
 	Info    string `json:"info"`    // a link that explains the kind
 
+	Code        string       `json:"code,omitempty"` // the meaning of the message, such as INVALID_FIELD
+	Mentions    []Mention    `json:"mentions,omitempty"`
 	FieldErrors []FieldError `json:"fieldErrors,omitempty"`
 	Unconfirmed []Effect     `json:"unconfirmed,omitempty"` // the effects that the client must confirm
 	Plan        *Plan        `json:"plan,omitempty"`        // everything that the request would do, if its route has a plan
@@ -30,7 +29,7 @@ type Remark struct {
 func ParseFault(body []byte) (f Fault, err error) {
 	err = json.Unmarshal(body, &f)
 	if err != nil {
-		return Fault{}, fmt.Errorf("%w: %w", ErrShape, err)
+		return Fault{}, wrongShape("%w", err)
 	}
 	return f, nil
 }

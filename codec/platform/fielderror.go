@@ -12,6 +12,17 @@ type FieldError struct {
 	Reason string `json:"reason"` // what is wrong with the field, without a final full stop
 }
 
+// InvalidField is an error about one field.
+type InvalidField struct {
+	Field  string
+	Reason error
+}
+
+func (e *InvalidField) Error() string { return e.Unwrap().Error() }
+
+// Unwrap returns the error's message.
+func (e *InvalidField) Unwrap() error { return Messagef("%s: %v", Field(e.Field), e.Reason) }
+
 // UnknownField is the ErrShape for a field that an object does not have.
 type UnknownField struct {
 	Name  string
@@ -19,7 +30,7 @@ type UnknownField struct {
 }
 
 func (e *UnknownField) Error() string {
-	return fmt.Sprintf("%v: unknown field %.60q; the valid fields are %s", ErrShape, e.Name, strings.Join(e.Known, ", "))
+	return fmt.Sprintf("unknown field %.60q; the valid fields are %s", e.Name, strings.Join(e.Known, ", "))
 }
 
 // Unwrap returns ErrShape.

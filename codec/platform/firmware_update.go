@@ -96,11 +96,11 @@ func commandField(s string) string {
 func firmwareCommand(raw json.RawMessage) (string, error) {
 	var u FirmwareUpdate
 	if json.Unmarshal(raw, &u) != nil {
-		return "", fmt.Errorf("%w: %s: expected an object with the string fields name, version and url", ErrShape, FirmwareFragment)
+		return "", wrongShape("%s: expected an object with the string fields name, version and url", Field(FirmwareFragment))
 	}
 	u.Name, u.Version, u.URL = strings.TrimSpace(u.Name), strings.TrimSpace(u.Version), strings.TrimSpace(u.URL)
 	if err := u.Check(); err != nil {
-		return "", fmt.Errorf("%w: %s: %w", ErrShape, FirmwareFragment, err)
+		return "", wrongShape("%s: %w", Field(FirmwareFragment), err)
 	}
 	return u.Command(), nil
 }

@@ -31,7 +31,7 @@ func ParseFragments(body []byte) (Fragments, error) {
 	}
 	text := compact.Bytes()
 	if text[0] != '{' {
-		return nil, fmt.Errorf("%w: expected a JSON object", ErrShape)
+		return nil, wrongShape("expected a JSON object")
 	}
 	var list Fragments
 	seen := make(map[string]bool)
@@ -48,7 +48,7 @@ func ParseFragments(body []byte) (Fragments, error) {
 		}
 		f := Fragment{decoded, value}
 		if seen[f.Name] {
-			return nil, fmt.Errorf("%w: the field %q appears twice", ErrShape, f.Name)
+			return nil, wrongShape("the field %q appears twice", f.Name)
 		}
 		if len(list) == MaxMembers {
 			return nil, fmt.Errorf("%w: an object has more than %d fields", ErrBounds, MaxMembers)
@@ -112,7 +112,7 @@ func (f Fragments) Text(name string) (string, error) {
 	}
 	s, err := unquote(raw)
 	if err != nil {
-		return "", fmt.Errorf("%w: %s must be a string", ErrShape, name)
+		return "", wrongShape("%s must be a string", Field(name))
 	}
 	return s, nil
 }
@@ -132,7 +132,7 @@ func (f Fragments) Int(name string) (v int64, ok bool, err error) {
 	}
 	v, err = strconv.ParseInt(text, 10, 64)
 	if err != nil {
-		return 0, false, fmt.Errorf("%w: %s must be an integer", ErrShape, name)
+		return 0, false, wrongShape("%s must be an integer", Field(name))
 	}
 	return v, true, nil
 }
@@ -145,7 +145,7 @@ func (f Fragments) Bool(name string) (bool, error) {
 	case string(raw) == "true":
 		return true, nil
 	}
-	return false, fmt.Errorf("%w: %s must be true or false", ErrShape, name)
+	return false, wrongShape("%s must be true or false", Field(name))
 }
 
 // With sets one member, in its place or at the end.

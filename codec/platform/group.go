@@ -86,7 +86,7 @@ func ParseUserReference(body []byte) (string, error) {
 			}
 		}
 	}
-	return "", cmp.Or(r.err, fmt.Errorf("%w: user.self is missing", ErrShape))
+	return "", cmp.Or(r.err, wrongShape("user.self is missing"))
 }
 
 // ParsePasswordChange reads the body by which a password is set. The old one is "" where

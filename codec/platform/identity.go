@@ -3,7 +3,6 @@ package platform
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"net/url"
 	"strings"
 
@@ -124,9 +123,9 @@ func ParseNewExternalID(body []byte, object ids.Object) (ExternalID, error) {
 	case err != nil:
 		return ExternalID{}, err
 	case named && inBody != object:
-		return ExternalID{}, fmt.Errorf("%w: managedObject.id %s in the body does not match the ID %s in the URL", ErrShape, inBody, object)
+		return ExternalID{}, wrongShape("managedObject.id %s in the body does not match the ID %s in the URL", inBody, object)
 	case strings.Contains(e.Type, "/"):
-		return ExternalID{}, fmt.Errorf("%w: the field type must not contain a slash", ErrShape)
+		return ExternalID{}, wrongShape("the field type must not contain a slash")
 	}
 	return e, nil
 }
@@ -139,7 +138,7 @@ func parseSource(raw json.RawMessage, name string) (id ids.Object, named bool, e
 	}
 	f, err := ParseFragments(raw)
 	if err != nil {
-		return 0, false, fmt.Errorf("%w: %s must be an object with an id", ErrShape, name)
+		return 0, false, wrongShape("%s must be an object with an id", Field(name))
 	}
 	text, err := idText(f)
 	if err != nil {
@@ -153,7 +152,7 @@ func parseSource(raw json.RawMessage, name string) (id ids.Object, named bool, e
 		text = self[strings.LastIndexByte(self, '/')+1:]
 	}
 	if id, err = ids.ParseObject(text); err != nil {
-		return 0, false, fmt.Errorf("%w: %s.id %q is not a valid managed object ID", ErrShape, name, text)
+		return 0, false, wrongShape("%s.id %q is not a valid managed object ID", name, text)
 	}
 	return id, true, nil
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -119,7 +118,7 @@ func (f Fragments) KeptBy(m *ManagedObject) error {
 			continue
 		}
 		if shown == nil || !(Fragment{name, raw}).same(shown) {
-			return fmt.Errorf("%w: %s is set by the server and cannot be changed", ErrShape, name)
+			return wrongShape("%s is set by the server and cannot be changed", Field(name))
 		}
 	}
 	return nil
@@ -145,7 +144,7 @@ func CheckUserBody(body []byte, u *User) error {
 	}
 	r := reader{fragments: f}
 	if name := r.text("userName"); r.err == nil && name != "" && !strings.EqualFold(name, u.Name) {
-		return fmt.Errorf("%w: userName cannot be changed", ErrShape)
+		return wrongShape("%s cannot be changed", Field("userName"))
 	}
 	shown, err := ParseFragments(Encode(u))
 	if err == nil {
@@ -176,7 +175,7 @@ func CheckTenantBody(body []byte, t *Tenant) error {
 // shown, which is the object as the API returns it.
 func (f Fragments) checkUnchangedExcept(taken []string, shown Fragments) error {
 	if name := f.Without(taken...).Other(shown); name != "" {
-		return fmt.Errorf("%w: the field %.60q cannot be set, because this server does not store it", ErrShape, name)
+		return wrongShape("the field %.60q cannot be set, because this server does not store it", name)
 	}
 	return nil
 }

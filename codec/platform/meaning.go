@@ -1,7 +1,6 @@
 package platform
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -44,10 +43,10 @@ func (n NewOperation) ForLwM2M() (NewOperation, error) {
 		case err != nil:
 			return n, err
 		case slices.Contains(unsupportedOperations, f.Name):
-			return n, fmt.Errorf("%w: %s is not supported for LwM2M devices yet: "+
-				"use %s to write the corresponding resources", ErrShape, f.Name, commandName)
+			return n, wrongShape("%s is not supported for LwM2M devices yet: "+
+				"use %s to write the corresponding resources", f.Name, commandName)
 		case known && n.Text != "" && strings.TrimSpace(n.Text) != text:
-			return n, fmt.Errorf("%w: %s and %s request different actions: create a separate operation for each", ErrShape, asks, f.Name)
+			return n, wrongShape("%s and %s request different actions: create a separate operation for each", asks, f.Name)
 		case known:
 			n.Text = text
 			asks = f.Name
@@ -56,8 +55,8 @@ func (n NewOperation) ForLwM2M() (NewOperation, error) {
 		}
 	}
 	if n.Text == "" || asks != commandName && strings.HasPrefix(strange, "c8y_") {
-		return n, fmt.Errorf("%w: %s is not an operation that LwM2M devices support; "+
-			"the supported operations are %s", ErrShape, strange, strings.Join(SupportedOperations(), ", "))
+		return n, wrongShape("%s is not an operation that LwM2M devices support; "+
+			"the supported operations are %s", strange, strings.Join(SupportedOperations(), ", "))
 	}
 	return n, nil
 }

@@ -66,7 +66,7 @@ func ParseNewMeasurement(body []byte) (Measurement, error) {
 	}
 	err = (&series.Shape{Type: m.Type, Series: m.Series}).CheckTexts()
 	if err != nil {
-		return Measurement{}, fmt.Errorf("%w: %w", ErrShape, err)
+		return Measurement{}, wrongShape("%w", err)
 	}
 	return m, nil
 }
@@ -82,7 +82,7 @@ func (r *reader) source() ids.Object {
 	}
 	object, err := ids.ParseObject(id)
 	if err != nil {
-		r.fault(fmt.Errorf("%w: source.id %.40q is not a valid managed object ID", ErrShape, id))
+		r.fault(wrongShape("source.id %.40q is not a valid managed object ID", id))
 	}
 	return object
 }
@@ -111,11 +111,11 @@ func (m *Measurement) takeFragment(g Fragment) (rest json.RawMessage, err error)
 		}
 		n, err := series.ParseNumber(string(value))
 		if err != nil {
-			return nil, fmt.Errorf("%w: %s.%s.value must be a number, but is %.40s", ErrShape, g.Name, s.Name, value)
+			return nil, wrongShape("%s.%s.value must be a number, but is %.40s", g.Name, s.Name, value)
 		}
 		unit, err := parts.Text("unit")
 		if err != nil {
-			return nil, fmt.Errorf("%w: %s.%s.unit must be a string", ErrShape, g.Name, s.Name)
+			return nil, wrongShape("%s.%s.unit must be a string", g.Name, s.Name)
 		}
 		m.Series = append(m.Series, series.Series{Fragment: g.Name, Name: s.Name, Unit: unit})
 		m.Values = append(m.Values, n)

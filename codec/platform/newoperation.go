@@ -2,7 +2,6 @@ package platform
 
 import (
 	"encoding/json"
-	"fmt"
 
 	"dormouse/codec/ids"
 )
@@ -34,7 +33,7 @@ func ParseNewOperation(body []byte) (NewOperation, error) {
 	f = f.Without(nulls(f)...)
 	n.Fragments = n.Fragments.Without(nulls(n.Fragments)...)
 	if n.Text == "" && (f.Get(commandName) != nil || len(n.Fragments.Without(annotations...)) == 0) {
-		return NewOperation{}, fmt.Errorf("%w: %s.text is missing", ErrShape, commandName)
+		return NewOperation{}, wrongShape("%s is missing", Field(commandName+".text"))
 	}
 	return n, nil
 }

@@ -2,7 +2,6 @@ package platform
 
 import (
 	"encoding/json"
-	"fmt"
 	"time"
 
 	"dormouse/codec/ids"
@@ -24,7 +23,7 @@ func ParseStatus(s string) (Status, error) {
 	case Pending, Executing, Successful, Failed:
 		return status, nil
 	}
-	return "", fmt.Errorf("%w: status %q is not valid: it must be PENDING, EXECUTING, SUCCESSFUL or FAILED", ErrShape, s)
+	return "", wrongShape("status %q is not valid: it must be PENDING, EXECUTING, SUCCESSFUL or FAILED", s)
 }
 
 // Operation is one operation of the device control API: a shell command.
@@ -133,7 +132,7 @@ func ParseOperation(body []byte) (p Operation, err error) {
 		return Operation{}, err
 	}
 	if p.ID, err = ids.ParseOperation(id); err != nil {
-		return Operation{}, fmt.Errorf("%w: the id %q is not valid: %w", ErrShape, id, err)
+		return Operation{}, wrongShape("the id %q is not valid: %w", id, err)
 	}
 	if p.Status, err = ParseStatus(status); err != nil {
 		return Operation{}, err
@@ -155,12 +154,12 @@ func takeCommand(f Fragments) (n NewOperation, result string, err error) {
 		return n, "", r.err
 	}
 	if n.Device, err = ids.ParseObject(device); err != nil {
-		return NewOperation{}, "", fmt.Errorf("%w: deviceId %q is not a valid managed object ID", ErrShape, device)
+		return NewOperation{}, "", wrongShape("%s %q is not a valid managed object ID", Field("deviceId"), device)
 	}
 	var command Fragments
 	if raw := f.Get(commandName); raw != nil && !isNull(raw) {
 		if command, err = ParseFragments(raw); err != nil {
-			return NewOperation{}, "", fmt.Errorf("%w: %s must be an object with the field \"text\"", ErrShape, commandName)
+			return NewOperation{}, "", wrongShape("%s must be an object with the field %q", Field(commandName), Field("text"))
 		}
 	}
 	r = reader{fragments: command}

@@ -1,7 +1,5 @@
 package platform
 
-import "fmt"
-
 // OperationChange is an API client's update to an operation. The server executes the operations of
 // LwM2M devices itself, so a client may change only their status, in order to end them. Operations of
 // other devices are executed by external agents, which use updates to report the outcome.
@@ -35,7 +33,7 @@ func ParseOperationChange(body []byte) (c OperationChange, err error) {
 	return c, nil
 }
 
-var errNoStatus = fmt.Errorf("%w: the field status is missing", ErrShape)
+var errNoStatus = wrongShape("the field status is missing")
 
 // reservedOperationFields lists the JSON fields that are left out of OperationChange.Fragments, because they
 // are read-only or have their own field in OperationChange. Read-only fields are ignored rather than
@@ -53,8 +51,8 @@ func (c OperationChange) Ends(p *Operation) error {
 	}
 	// Ignore the result, which may have arrived after the client read the operation.
 	if name := withoutResult(c.Fragments).Other(withoutResult(shown)); name != "" {
-		return fmt.Errorf("%w: %s cannot be changed: "+
-			"the only change allowed for an operation of an LwM2M device is to set its status to FAILED", ErrShape, name)
+		return wrongShape("%s cannot be changed: "+
+			"the only change allowed for an operation of an LwM2M device is to set its status to FAILED", Field(name))
 	}
 	if c.Status == "" {
 		return errNoStatus
@@ -81,13 +79,13 @@ func (c OperationChange) Report(p *Operation) (result *string, kept Fragments, e
 	}
 	command, err := ParseFragments(raw)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: %s must be an object", ErrShape, commandName)
+		return nil, nil, wrongShape("%s must be an object", Field(commandName))
 	}
 	r := reader{fragments: command}
 	text := r.pointer("text")
 	result = r.pointer("result")
 	if r.err == nil && text != nil && *text != p.Text {
-		r.err = fmt.Errorf("%w: %s.text cannot be changed", ErrShape, commandName)
+		r.err = wrongShape("%s cannot be changed", Field(commandName+".text"))
 	}
 	rest := command.Without("text", "result")
 	change := c.Fragments.Without(commandName)

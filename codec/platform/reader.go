@@ -2,7 +2,6 @@ package platform
 
 import (
 	"encoding/json"
-	"fmt"
 	"time"
 )
 
@@ -21,7 +20,7 @@ func newReader(body []byte) reader {
 // require notes that a member is missing, unless it is given.
 func (r *reader) require(name string, given bool) {
 	if !given {
-		r.fault(fmt.Errorf("%w: %s is missing", ErrShape, name))
+		r.fault(wrongShape("%s is missing", Field(name)))
 	}
 }
 
@@ -62,7 +61,7 @@ func (r *reader) object(name string) json.RawMessage {
 		return nil
 	}
 	if raw[0] != '{' {
-		r.fault(fmt.Errorf("%w: %s must be an object", ErrShape, name))
+		r.fault(wrongShape("%s must be an object", Field(name)))
 		return nil
 	}
 	return raw
@@ -107,7 +106,7 @@ func (r *reader) names(name string) (names []string) {
 	}
 	err := json.Unmarshal(raw, &names)
 	if err != nil || len(names) > MaxMembers {
-		r.fault(fmt.Errorf("%w: %s must be a list of names", ErrShape, name))
+		r.fault(wrongShape("%s must be a list of names", Field(name)))
 	}
 	return names
 }

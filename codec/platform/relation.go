@@ -127,7 +127,7 @@ func ParseReferences(body []byte) (objects []ids.Object, many bool, err error) {
 func parseReferences(raw json.RawMessage) (objects []ids.Object, err error) {
 	var list []json.RawMessage
 	if err := json.Unmarshal(raw, &list); err != nil {
-		return nil, fmt.Errorf("%w: the field \"references\" must be an array", ErrShape)
+		return nil, wrongShape("the field %q must be an array", Field("references"))
 	}
 	if len(list) > MaxReferences {
 		return nil, fmt.Errorf("%w: the request has %d references, but the limit is %d", ErrBounds, len(list), MaxReferences)
@@ -149,7 +149,7 @@ func parseReferences(raw json.RawMessage) (objects []ids.Object, err error) {
 func parseReference(f Fragments) (ids.Object, error) {
 	id, named, err := parseSource(f.Get("managedObject"), "managedObject")
 	if err == nil && !named {
-		err = fmt.Errorf("%w: managedObject is missing", ErrShape)
+		err = wrongShape("managedObject is missing")
 	}
 	return id, cmp.Or(err, f.Only("managedObject", "self"))
 }

@@ -1,7 +1,6 @@
 package platform
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 )
@@ -62,7 +61,7 @@ func ParseRetentionRule(body []byte, old *RetentionRule) (rule RetentionRule, er
 		if text := r.text(member.name); strings.TrimSpace(text) != "" {
 			*member.to = text
 		} else if raw := f.Get(member.name); len(raw) > 0 && raw[0] == '"' { // an unset script variable must not make the rule delete more
-			return RetentionRule{}, fmt.Errorf("%w: %s must not be empty: use * to match any value, or omit the field", ErrShape, member.name)
+			return RetentionRule{}, wrongShape("%s must not be empty: use * to match any value, or omit the field", Field(member.name))
 		} else if *member.to == "" {
 			*member.to = "*"
 		}
@@ -87,14 +86,14 @@ func ParseRetentionRule(body []byte, old *RetentionRule) (rule RetentionRule, er
 func (r *RetentionRule) Check() error {
 	switch {
 	case !slices.Contains(RetainedData, r.DataType):
-		return fmt.Errorf("%w: dataType %.40q is not valid: it must be one of %s; "+
-			"see the documentation for how long other data is kept", ErrShape, r.DataType, strings.Join(RetainedData, ", "))
+		return wrongShape("%s %.40q is not valid: it must be one of %s; "+
+			"see the documentation for how long other data is kept", Field("dataType"), r.DataType, strings.Join(RetainedData, ", "))
 	case r.MaximumAge < 1 || r.MaximumAge > maxDays:
-		return fmt.Errorf("%w: maximumAge must be a number of days from 1 to %d", ErrShape, maxDays)
+		return wrongShape("%s must be a number of days from 1 to %d", Field("maximumAge"), maxDays)
 	case r.DataType == "ALARM" && r.Fragment != "*":
-		return fmt.Errorf("%w: fragmentType must be * in a rule for alarms", ErrShape)
+		return wrongShape("%s must be * in a rule for alarms", Field("fragmentType"))
 	case r.DataType == RetainedOperations && r.Type != "*":
-		return fmt.Errorf("%w: type must be * in a rule for operations, which have no type; select them with fragmentType", ErrShape)
+		return wrongShape("%s must be * in a rule for operations, which have no type; select them with %s", Field("type"), Field("fragmentType"))
 	}
 	return nil
 }

@@ -209,7 +209,7 @@ func softwareCommand(f Fragment, all Fragments) (string, error) {
 		err = u.Check()
 	}
 	if err != nil {
-		return "", fmt.Errorf("%w: %s: %w", ErrShape, f.Name, err)
+		return "", wrongShape("%s: %w", Field(f.Name), err)
 	}
 	if complete := all.SoftwareUpdate(); complete.completes(u) {
 		u = complete

@@ -3,7 +3,6 @@ package platform
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"strings"
 )
 
@@ -121,7 +120,7 @@ func ParseTenantChange(body []byte) (c TenantChange, err error) {
 
 func (c *TenantChange) check() error {
 	if c.Status != nil && *c.Status != TenantActive && *c.Status != TenantSuspended {
-		return fmt.Errorf("%w: status %.40q is not valid: it must be ACTIVE or SUSPENDED", ErrShape, string(*c.Status))
+		return wrongShape("status %.40q is not valid: it must be ACTIVE or SUSPENDED", string(*c.Status))
 	}
 	var faults []error
 	if c.ID != nil {
@@ -138,7 +137,7 @@ func (c *TenantChange) check() error {
 		value *string
 	}{{"domain", c.Domain}, {"company", c.Company}, {"adminEmail", c.AdminEmail}, {"contactName", c.ContactName}, {"contactPhone", c.ContactPhone}} {
 		if t.value != nil && len(*t.value) > maxTenantText {
-			faults = append(faults, fmt.Errorf("%w: %s has %d bytes, but the limit is %d", ErrShape, t.name, len(*t.value), maxTenantText))
+			faults = append(faults, wrongShape("%s has %d bytes, but the limit is %d", Field(t.name), len(*t.value), maxTenantText))
 		}
 	}
 	return cmp.Or(faults...)
@@ -153,8 +152,8 @@ func CheckTenantID(id string) error {
 	letter := func(c byte) bool { return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' }
 	for i := range len(id) {
 		if c := id[i]; !letter(c) && (i == 0 || (c < '0' || c > '9') && !strings.ContainsRune("-_", rune(c))) {
-			return fmt.Errorf("%w: id %q is not a valid tenant ID: it must begin with a letter, "+
-				"and contain only letters, digits, - and _", ErrShape, id)
+			return wrongShape("id %q is not a valid tenant ID: it must begin with a letter, "+
+				"and contain only letters, digits, - and _", id)
 		}
 	}
 	return nil

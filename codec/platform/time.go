@@ -30,8 +30,8 @@ func ParseTimeIn(s string, zone *time.Location) (time.Time, error) {
 	c := clock{text: s}
 	t := c.read()
 	if c.fault != "" {
-		return time.Time{}, fmt.Errorf("%w: %.60q is not a valid time (at byte %d, %s); "+
-			"use the format 2026-01-31T12:00:00.000Z", ErrShape, s, c.at, c.fault)
+		return time.Time{}, wrongShape("%.60q is not a valid time (at byte %d, %s); "+
+			"use the format 2026-01-31T12:00:00.000Z", s, c.at, c.fault)
 	}
 	if c.zoned || zone == time.UTC {
 		return t, nil

@@ -115,9 +115,9 @@ func ParseNewUser(body []byte) (UserChange, error) {
 	case err != nil:
 		return UserChange{}, err
 	case c.Name == nil:
-		return UserChange{}, fmt.Errorf("%w: userName is missing", ErrShape)
+		return UserChange{}, wrongShape("%s is missing", Field("userName"))
 	case c.Password == nil && !c.SendPasswordURL:
-		return UserChange{}, fmt.Errorf("%w: password is missing", ErrShape)
+		return UserChange{}, wrongShape("%s is missing", Field("password"))
 	}
 	return c, nil
 }
@@ -155,12 +155,12 @@ func (c *UserChange) check() error {
 		value *string
 	}{{"firstName", c.FirstName}, {"lastName", c.LastName}, {"email", c.Email}, {"phone", c.Phone}} {
 		if t.value != nil && len(*t.value) > maxPerson {
-			return fmt.Errorf("%w: %s has %d bytes, but the limit is %d", ErrShape, t.name, len(*t.value), maxPerson)
+			return wrongShape("%s has %d bytes, but the limit is %d", Field(t.name), len(*t.value), maxPerson)
 		}
 	}
 	if c.Email != nil && *c.Email != "" {
 		if a, err := mail.ParseAddress(*c.Email); err != nil || a.Address != *c.Email {
-			return fmt.Errorf("%w: email must be an address such as ann@example.org", ErrShape)
+			return wrongShape("%s must be an address such as ann@example.org", Field("email"))
 		}
 	}
 	return nil
@@ -173,7 +173,7 @@ func CheckUserName(name string) error {
 		return err
 	}
 	if i := strings.IndexFunc(name, func(c rune) bool { return c <= ' ' || c == 0x7f || strings.ContainsRune("/+$:\u00a0\u2028\u2029", c) }); i >= 0 {
-		return fmt.Errorf("%w: userName must not contain %q: white space, /, +, $ and colons are not allowed", ErrShape, string([]rune(name[i:])[0]))
+		return wrongShape("%s must not contain %q: white space, /, +, $ and colons are not allowed", Field("userName"), string([]rune(name[i:])[0]))
 	}
 	return nil
 }

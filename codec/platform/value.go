@@ -3,7 +3,6 @@ package platform
 import (
 	"encoding/hex"
 	"encoding/json"
-	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -71,14 +70,14 @@ func ParseLastValue(body []byte) (v LastValue, err error) {
 		return LastValue{}, r.err
 	}
 	if v.Path, err = lwm2m.ParsePath(path); err != nil {
-		return LastValue{}, fmt.Errorf("%w: the path %q is not valid: %w", ErrShape, path, err)
+		return LastValue{}, wrongShape("the path %q is not valid: %w", path, err)
 	}
 	k, err := lwm2m.ParseKind(kind)
 	if kind == lwm2m.KindNone.String() {
 		k, err = lwm2m.KindNone, nil
 	}
 	if err != nil {
-		return LastValue{}, fmt.Errorf("%w: %w", ErrShape, err)
+		return LastValue{}, wrongShape("%w", err)
 	}
 	if v.Value, err = parseValue(r.fragments.Get("value"), k); err != nil {
 		return LastValue{}, err
@@ -90,17 +89,17 @@ func ParseLastValue(body []byte) (v LastValue, err error) {
 // parseValue reads what AppendValue wrote for a value of that kind.
 func parseValue(raw json.RawMessage, k lwm2m.Kind) (lwm2m.Value, error) {
 	if raw == nil || isNull(raw) != (k == lwm2m.KindNone) {
-		return lwm2m.Value{}, fmt.Errorf("%w: %s is not a valid value of the type %s", ErrShape, raw, k)
+		return lwm2m.Value{}, wrongShape("%s is not a valid value of the type %s", raw, k)
 	}
 	text := string(raw)
 	if raw[0] == '"' {
 		if err := json.Unmarshal(raw, &text); err != nil {
-			return lwm2m.Value{}, fmt.Errorf("%w: %w", ErrShape, err)
+			return lwm2m.Value{}, wrongShape("%w", err)
 		}
 	}
 	v, err := valueOf(text, k)
 	if err != nil {
-		return lwm2m.Value{}, fmt.Errorf("%w: %q is not a valid value of the type %s", ErrShape, text, k)
+		return lwm2m.Value{}, wrongShape("%q is not a valid value of the type %s", text, k)
 	}
 	return v, nil
 }

@@ -13,11 +13,11 @@ import (
 
 // ErrMalformed is wrapped where a parameter, attribute or argument cannot be
 // read or is not allowed: the answer to a device is 4.00.
-var ErrMalformed = errors.New("query: malformed parameter")
+var ErrMalformed = errors.New("malformed parameter")
 
 // ErrVersion is wrapped where the enabler version is not 1.0, 1.1 or 1.2: the
 // answer is 4.12, on which clients step down to an older version.
-var ErrVersion = errors.New("query: unsupported LwM2M version")
+var ErrVersion = errors.New("unsupported LwM2M version")
 
 // DefaultLifetime is the lifetime of a Register without lt, in seconds (OMA
 // Core 1.0, 5.3.1).

@@ -155,4 +155,4 @@ func AppendPathsJSON(dst []byte, paths []lwm2m.Path, root string) ([]byte, error
 	return append(dst, ']'), nil
 }
 
-var errNoPaths = errors.New("senml: a composite request must contain at least one path")
+var errNoPaths = errors.New("a composite request must contain at least one path")

@@ -12,8 +12,8 @@ import (
 // wrap what codec/jsontext and codec/cbor have, those about paths and numbers
 // what codec/nodes has. ErrValue is about a value that cannot be written.
 var (
-	ErrMalformed = errors.New("senml: malformed pack")
-	ErrValue     = errors.New("senml: value cannot be written")
+	ErrMalformed = errors.New("malformed pack")
+	ErrValue     = errors.New("value cannot be written")
 )
 
 // record is one SenML record as it was read.

@@ -91,7 +91,7 @@ func (r record) resolvedUnit() lwm2m.Unit {
 // result returns the nodes, unless reading the pack has ended with the error err.
 func (s *resolver) result(err error) ([]lwm2m.Node, error) {
 	if err != nil {
-		return nil, fmt.Errorf("senml: cannot decode %s: %w", s.base, err)
+		return nil, fmt.Errorf("cannot decode %s: %w", s.base, err)
 	}
 	return s.list.Nodes(), nil
 }
@@ -126,7 +126,7 @@ func paths(read reader, payload []byte, root string) ([]lwm2m.Path, error) {
 		err = fmt.Errorf("%w: the pack contains no path", ErrMalformed)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("senml: cannot decode paths: %w", err)
+		return nil, fmt.Errorf("cannot decode paths: %w", err)
 	}
 	return list, nil
 }
@@ -136,7 +136,7 @@ func paths(read reader, payload []byte, root string) ([]lwm2m.Path, error) {
 func writable(at lwm2m.Path, list []lwm2m.Node) (empty bool, err error) {
 	for _, n := range list {
 		if err := nodes.Check(at, n); err != nil {
-			return false, fmt.Errorf("senml: cannot encode %s: %w", at, err)
+			return false, fmt.Errorf("cannot encode %s: %w", at, err)
 		}
 	}
 	return len(list) == 0 || len(list) == 1 && list[0] == (lwm2m.Node{Path: at}), nil

@@ -29,7 +29,7 @@ func ParseInterval(s string) (Interval, error) {
 			return Interval{n, unit}, nil
 		}
 	}
-	return Interval{}, fmt.Errorf("series: %.20q is not a valid interval: it must be a number followed by s, m, h, d, w, M, q or y, "+
+	return Interval{}, fmt.Errorf("%.20q is not a valid interval: it must be a number followed by s, m, h, d, w, M, q or y, "+
 		"such as 25m, 7d or 1M", s)
 }
 
@@ -76,7 +76,7 @@ func ParseFunction(s string) (Function, error) {
 		}
 		names[i] = string(f)
 	}
-	return "", fmt.Errorf("series: %.20q is not a valid aggregation function: it must be one of %s", s, strings.Join(names, ", "))
+	return "", fmt.Errorf("%.20q is not a valid aggregation function: it must be one of %s", s, strings.Join(names, ", "))
 }
 
 // Extent holds the count, the limits and the mean of some values. The zero value contains no values.

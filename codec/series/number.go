@@ -13,10 +13,10 @@ import (
 
 // ErrNumber is returned for a value that is not a valid JSON number, or that cannot be represented as a
 // finite 64-bit number.
-var ErrNumber = errors.New("series: the value is not a finite 64-bit number")
+var ErrNumber = errors.New("the value is not a finite 64-bit number")
 
 // ErrRecord is returned for a stored record or key that is truncated or malformed.
-var ErrRecord = errors.New("series: malformed record")
+var ErrRecord = errors.New("malformed record")
 
 // Number is one value of a measurement series: a decimal with up to maxPlaces decimal places, a signed
 // or unsigned 64-bit integer, or a float. Numbers are normalized, so equal values compare equal with

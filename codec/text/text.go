@@ -14,8 +14,8 @@ import (
 // ErrMalformed is wrapped by errors about a payload that is not what the model
 // says, ErrValue by those about a value that the format cannot carry.
 var (
-	ErrMalformed = errors.New("text: malformed payload")
-	ErrValue     = errors.New("text: value cannot be written")
+	ErrMalformed = errors.New("malformed payload")
+	ErrValue     = errors.New("value cannot be written")
 )
 
 // DecodeText reads text/plain as the type of the resource at base (OMA Core

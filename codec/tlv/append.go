@@ -17,11 +17,11 @@ func Append(dst []byte, base lwm2m.Path, list []lwm2m.Node, types lwm2m.Types) (
 	}
 	typed, err := nodes.Typed(list, types)
 	if err != nil {
-		return dst, fmt.Errorf("tlv: %w", err)
+		return dst, err
 	}
 	sorted, err := nodes.Sorted(base, typed)
 	if err != nil {
-		return dst, fmt.Errorf("tlv: cannot encode %s: %w", base, err)
+		return dst, fmt.Errorf("cannot encode %s: %w", base, err)
 	}
 	if !base.IsResource() && len(sorted) == 1 && sorted[0].Path == base && sorted[0].Value.Kind() == lwm2m.KindNone {
 		return dst, nil // an empty container: no entries

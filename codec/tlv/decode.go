@@ -23,7 +23,7 @@ func Decode(base lwm2m.Path, payload []byte, types lwm2m.Types) ([]lwm2m.Node, e
 	}
 	d := decoder{list: nodes.NewList(base, types)}
 	if err := d.entries(payload, base, false); err != nil {
-		return nil, fmt.Errorf("tlv: cannot decode %s: %w", base, err)
+		return nil, fmt.Errorf("cannot decode %s: %w", base, err)
 	}
 	return d.list.Distinct()
 }

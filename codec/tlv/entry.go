@@ -8,8 +8,8 @@ import (
 // ErrMalformed is wrapped by errors about the bytes of a payload, ErrValue by
 // those about a value that cannot be written.
 var (
-	ErrMalformed = errors.New("tlv: malformed payload")
-	ErrValue     = errors.New("tlv: value cannot be written")
+	ErrMalformed = errors.New("malformed payload")
+	ErrValue     = errors.New("value cannot be written")
 )
 
 // Kinds of entries, as they stand in the type byte (bits 7 and 6).

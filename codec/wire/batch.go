@@ -146,7 +146,7 @@ type Batch struct {
 }
 
 // ErrBatch is returned for bytes that are no batch.
-var ErrBatch = errors.New("wire: malformed batch")
+var ErrBatch = errors.New("malformed batch")
 
 // Put sets a record. Key and value are copied.
 func (b *Batch) Put(c Class, key, value []byte) {

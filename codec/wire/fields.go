@@ -10,7 +10,7 @@ import (
 
 // ErrFields is returned for a stored record that is cut or holds more than
 // its fields.
-var ErrFields = errors.New("wire: malformed record")
+var ErrFields = errors.New("malformed record")
 
 // Fields cuts a stored record. After the first fault every field is zero, and
 // Err reports it: a reader checks once, at the end.

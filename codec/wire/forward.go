@@ -10,7 +10,7 @@ import (
 )
 
 // ErrForward: a forwarded datagram is cut, or has what nobody writes.
-var ErrForward = errors.New("wire: malformed forwarded datagram")
+var ErrForward = errors.New("malformed forwarded datagram")
 
 // MaxHops is how many links between nodes a datagram may cross: one where the
 // first node knew the owner, two where its topology was old, three where that

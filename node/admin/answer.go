@@ -94,8 +94,11 @@ func (s *site) refuse(w http.ResponseWriter, r *http.Request, area string, err e
 	if v.Retry != "" {
 		w.Header().Set("Retry-After", v.Retry)
 	}
-	fault := platform.Fault{Error: area + "/" + http.StatusText(v.Status), Message: sentence, Info: v.Info()}
-	fault.FieldErrors = api.RejectedFields(err)
+	fault := api.FaultOf(err)
+	if sentence != fault.Message {
+		fault = platform.Fault{Message: sentence}
+	}
+	fault.Error, fault.Info = area+"/"+http.StatusText(v.Status), v.Info()
 	fault.Unconfirmed = api.UnconfirmedEffects(err)
 	fault.Plan = api.UnconfirmedPlan(err)
 	answer{status: v.Status, media: platform.MediaError, body: platform.Encode(fault)}.write(w, r)

@@ -42,7 +42,7 @@ func (s *site) credentialsRoutes() []route {
 func credentialsEndpoint(r *http.Request) (string, error) {
 	name := r.PathValue("endpointId")
 	if name == "" || !utf8.ValidString(name) {
-		return "", api.Refuse(api.ErrNotFound, "endpointId %q is not a valid endpoint name.", name)
+		return "", api.Refuse(api.ErrNotFound, "%s %q is not a valid endpoint name.", platform.Field("endpointId"), name)
 	}
 	return name, nil
 }

@@ -77,7 +77,7 @@ func (s *labels) apply(r *labelRecord, c *LabelChange) error {
 	if r.Filter == "" {
 		return api.RefuseField(api.ErrUnprocessable, "filter", "is required. The filter * selects all devices.")
 	}
-	if _, err := groups.ParseSelection("filter: ", r.Filter); err != nil {
+	if _, err := groups.ParseSelection(groups.InFilterField, r.Filter); err != nil {
 		return err
 	}
 	return search.CheckLevel(r.Filter, s.group.FormatLevel())

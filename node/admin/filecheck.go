@@ -70,6 +70,6 @@ func refuseFile(err error) error {
 	if !slices.ContainsFunc(ofFile, func(kind error) bool { return errors.Is(err, kind) }) {
 		return err
 	}
-	_, text, _ := strings.Cut(err.Error(), ": ")
+	text := err.Error()
 	return api.Refuse(api.ErrUnprocessable, "%s.", strings.ToUpper(text[:1])+text[1:])
 }

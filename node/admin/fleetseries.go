@@ -132,7 +132,7 @@ func (p *parameters) chartQuery() fleetseries.Query {
 	if text := p.text("aggregationInterval"); text != "" {
 		var err error
 		if query.Interval, err = series.ParseInterval(text); err != nil {
-			p.reject("aggregationInterval", "%s", strings.TrimPrefix(err.Error(), "series: "))
+			p.reject("aggregationInterval", "%v", err)
 		}
 	}
 	return query

@@ -81,7 +81,7 @@ type keyHandlers struct {
 
 func checkKeySelection(r *http.Request, s credentials.RotationSelection) error {
 	if (s.Filter == "") == (s.Endpoint == "") {
-		return api.Refuse(api.ErrUnprocessable, "Select the devices with either a filter or an endpointId. The filter * selects all devices.")
+		return api.Refuse(api.ErrUnprocessable, "Select the devices with either a filter or an %s. The filter * selects all devices.", platform.Field("endpointId"))
 	}
 	if s.Filter != "" {
 		_, err := rollout.ParseFilter(s.Filter) // a filter without a condition would select all devices

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"dormouse/actors/command"
@@ -115,7 +114,7 @@ func refuseMapping(err error) (answer, error) {
 	for i, f := range faults {
 		list[i] = platform.Remark{Member: f.Member, Text: f.Text}
 	}
-	return refuseWithFaults(api.Refuse(api.ErrUnprocessable, "%s", strings.TrimPrefix(faults.Error(), "protocol: ")), list)
+	return refuseWithFaults(api.Refuse(api.ErrUnprocessable, "%v", faults), list)
 }
 
 // refuseWithFaults returns the API's error response for err, with faults added as the JSON field
@@ -182,7 +181,7 @@ func (t *mappingTrial) tryText(text string) api.TriedValue {
 	v, err := command.ParseValue(t.resource.Type, text)
 	if err != nil {
 		quoted, _ := json.Marshal(text) // encoding a string cannot fail
-		return api.TriedValue{Value: quoted, Refused: strings.TrimPrefix(err.Error(), "command: "), Becomes: []api.MappingEffect{}}
+		return api.TriedValue{Value: quoted, Refused: err.Error(), Becomes: []api.MappingEffect{}}
 	}
 	p := lwm2m.NewPath(t.object.ID, 0, t.resource.ID)
 	one := t.tryValue(lwm2m.Node{Path: p, Value: v}, p, nil, "")

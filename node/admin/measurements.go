@@ -239,14 +239,14 @@ func (s *site) getSeries(w http.ResponseWriter, r *http.Request) (answer, error)
 	if text := q.text("aggregationInterval"); text != "" {
 		interval, err := series.ParseInterval(text)
 		if err != nil {
-			q.reject("aggregationInterval", "%s", strings.TrimPrefix(err.Error(), "series: "))
+			q.reject("aggregationInterval", "%v", err)
 		}
 		query.Interval = interval
 	}
 	for _, name := range q.list("aggregationFunction") {
 		function, err := series.ParseFunction(name)
 		if err != nil {
-			q.reject("aggregationFunction", "%s", strings.TrimPrefix(err.Error(), "series: "))
+			q.reject("aggregationFunction", "%v", err)
 		}
 		query.Functions = append(query.Functions, function)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 )
@@ -137,7 +138,7 @@ func (o overview) dismissProblem(w http.ResponseWriter, r *http.Request) (answer
 	case wanted.ID == "" || wanted.Aside == nil:
 		return answer{}, api.Refuse(api.ErrUnprocessable, "To dismiss or restore a problem on the overview, the request body must have the fields \"id\" and \"aside\", as in %s.", asideExample)
 	case !wanted.Until.IsZero() && wanted.Until.Before(time.Now()):
-		return answer{}, api.Refuse(api.ErrUnprocessable, "The field \"until\", which specifies how long the problem stays dismissed, must not be a time in the past.")
+		return answer{}, api.Refuse(api.ErrUnprocessable, "The field %q, which specifies how long the problem stays dismissed, must not be a time in the past.", platform.Field("until"))
 	case *wanted.Aside:
 		aside = &api.Aside{By: callerOf(r).User, Until: wanted.Until.UTC()}
 	}
@@ -161,8 +162,8 @@ func (o overview) putSweep(w http.ResponseWriter, r *http.Request) (answer, erro
 		return answer{}, err
 	}
 	if wanted.StarvedAfter != present.StarvedAfter {
-		return answer{}, api.Refuse(api.ErrUnprocessable, "The field starvedAfter (the time after which an operation counts as stuck) cannot be changed with this request. "+
-			"Change the node setting --starved-after instead.")
+		return answer{}, api.Refuse(api.ErrUnprocessable, "The field %s (the time after which an operation counts as stuck) cannot be changed with this request. "+
+			"Change the node setting --starved-after instead.", platform.Field("starvedAfter"))
 	}
 	return jsonAnswer("", wanted, o.upkeep.SetSweep(r.Context(), callerOf(r), wanted.Enabled))
 }

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -86,7 +85,7 @@ func (s *site) checkSettings(r *http.Request, id ids.Object, c platform.ObjectCh
 		added := !m.Has(setting.Name) && string(setting.Raw) != "null"
 		changed := platform.Fragments{setting}.Other(m.Fragments) != ""
 		if added || changed {
-			return fmt.Errorf("%w; %s is part of the device configuration", forbidden, setting.Name)
+			return platform.Messagef("%w; %s is part of the device configuration", forbidden, platform.Field(setting.Name))
 		}
 	}
 	return nil

@@ -2,7 +2,6 @@ package admin
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"net/url"
 	"slices"
@@ -52,7 +51,7 @@ func (p *parameters) fault(format string, args ...any) {
 
 // reject is like fault for an invalid value of the named parameter.
 func (p *parameters) reject(name, format string, args ...any) {
-	p.fault("%v", msgcode.RejectField(name, fmt.Sprintf(format, args...)))
+	p.fault("%v", msgcode.RejectField(name, platform.Messagef(format, args...)))
 }
 
 // heard is told which parameters are asked for; the test of the OpenAPI document sets it.
@@ -114,7 +113,7 @@ func (p *parameters) time(name string) time.Time {
 	}
 	t, err := platform.ParseTimeIn(s, cmp.Or(p.local, time.UTC))
 	if err != nil {
-		p.reject(name, "%s", strings.TrimPrefix(err.Error(), platform.ErrShape.Error()+": "))
+		p.reject(name, "%v", err)
 	}
 	if t.IsZero() && strings.HasSuffix(name, "To") { // the zero time would mean that there is no end
 		return t.Add(time.Nanosecond)

@@ -19,7 +19,7 @@ func (s *site) checkRegistration(r *http.Request, body []byte) (answer, error) {
 	}
 	c := api.RegistrationCheck{Faults: []api.FieldFault{}}
 	for _, f := range faults {
-		c.Faults = append(c.Faults, api.FieldFault{Field: f.Name, Reason: f.Reason})
+		c.Faults = append(c.Faults, api.FieldFault{Field: f.Name, Reason: f.Reason, Mentions: f.Message().Mentions})
 	}
 	taken, err := b.Taken(r.Context(), d.Device)
 	if err != nil {

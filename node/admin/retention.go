@@ -122,7 +122,7 @@ func (s *site) putRetention(w http.ResponseWriter, r *http.Request, old *platfor
 		return answer{}, err
 	}
 	if source, err := ids.ParseObject(wanted.Source); wanted.Source != "*" && (err != nil || source == 0) {
-		return answer{}, api.Refuse(api.ErrUnprocessable, "The field \"source\" must be the ID of a managed object, or *.")
+		return answer{}, api.Refuse(api.ErrUnprocessable, "The field %q must be the ID of a managed object, or *.", platform.Field("source"))
 	}
 	loss, err := s.Retention.ReviewRule(r.Context(), callerOf(r), wanted)
 	if err != nil {

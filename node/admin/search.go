@@ -204,10 +204,10 @@ func (p *parameters) resources(name string) (paths []lwm2m.Path) {
 		path, ok := search.ParseResource(text)
 		switch {
 		case !ok:
-			p.unprocessable("%s: %.80q is not a valid resource path, such as /3303/0/5700.", name, text)
+			p.unprocessable("%s: %.80q is not a valid resource path, such as /3303/0/5700.", platform.Field(name), text)
 		case slices.Contains(paths, path):
 		case len(paths) == api.MaxFoundValues:
-			p.unprocessable("%s: a device list can show at most %d resources.", name, api.MaxFoundValues)
+			p.unprocessable("%s: a device list can show at most %d resources.", platform.Field(name), api.MaxFoundValues)
 		default:
 			paths = append(paths, path)
 		}

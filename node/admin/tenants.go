@@ -159,7 +159,7 @@ func (s *site) createTenant(w http.ResponseWriter, r *http.Request) (answer, err
 	}
 	first := access.NewUser{Name: deref(c.AdminName), Email: deref(c.AdminEmail), Password: access.Secret(deref(c.AdminPassword)), Roles: access.RoleTenantAdmin}
 	if (first.Name == "") != (first.Password == "") {
-		return answer{}, api.Refuse(api.ErrUnprocessable, "adminName and adminPass must be specified together, because this server does not send emails for setting a password.")
+		return answer{}, api.Refuse(api.ErrUnprocessable, "%s and %s must be specified together, because this server does not send emails for setting a password.", platform.Field("adminName"), platform.Field("adminPass"))
 	}
 	if c.Status != nil && *c.Status != platform.TenantActive {
 		return answer{}, api.RefuseField(api.ErrUnprocessable, "status", "a new tenant must be ACTIVE. You can suspend the tenant after creating it.")
@@ -200,7 +200,7 @@ func (s *site) updateTenant(w http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, err
 	}
 	if c.ID != nil && !strings.EqualFold(*c.ID, is.ID) || c.AdminPassword != nil {
-		return answer{}, api.Refuse(api.ErrUnprocessable, "This request cannot change a tenant's id or adminPass. To change a password, update the user instead.")
+		return answer{}, api.Refuse(api.ErrUnprocessable, "This request cannot change a tenant's id or %s. To change a password, update the user instead.", platform.Field("adminPass"))
 	}
 	before := detailsOf(&is)
 	if c.Domain != nil && before.Domain == "" && strings.EqualFold(*c.Domain, is.ID) {

@@ -2,7 +2,6 @@ package admin
 
 import (
 	"encoding/json"
-	"fmt"
 	"net/http"
 	"time"
 
@@ -81,7 +80,7 @@ func (s *site) createToken(w http.ResponseWriter, r *http.Request, body []byte) 
 		return answer{}, err
 	} else if expires != "" {
 		if n.Expires, err = platform.ParseTime(expires); err != nil {
-			return answer{}, fmt.Errorf("expires: %w", err)
+			return answer{}, platform.Messagef("%s: %w", platform.Field("expires"), err)
 		}
 	}
 	t, text, err := s.Access.MakeToken(r.Context(), callerOf(r), n)

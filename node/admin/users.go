@@ -170,7 +170,7 @@ func (s *site) createUser(w http.ResponseWriter, r *http.Request, by *access.Pri
 		return answer{}, err
 	}
 	if c.Password == nil {
-		return answer{}, api.Refuse(api.ErrUnprocessable, "The field \"password\" is required, because this server does not send emails for setting a password.")
+		return answer{}, api.Refuse(api.ErrUnprocessable, "The field %q is required, because this server does not send emails for setting a password.", platform.Field("password"))
 	}
 	roles, err := rolesIn(c.AccessRoles)
 	if err != nil {

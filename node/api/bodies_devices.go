@@ -41,9 +41,10 @@ type RegistrationCheck struct {
 // FieldFault is one validation error in a device configuration. Field is "" if the error concerns
 // several fields.
 type FieldFault struct {
-	Field  string             `json:"field,omitempty"`
-	Reason string             `json:"reason"` // continues a sentence that begins with the name of the field
-	Device *ConflictingDevice `json:"device,omitempty"`
+	Field    string             `json:"field,omitempty"`
+	Reason   string             `json:"reason"`             // continues a sentence that begins with the name of the field
+	Mentions []platform.Mention `json:"mentions,omitempty"` // the other fields that the reason names
+	Device   *ConflictingDevice `json:"device,omitempty"`
 }
 
 // ConflictingDevice identifies the existing device that already uses a requested endpoint name or

@@ -2,7 +2,6 @@ package api
 
 import (
 	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -14,24 +13,53 @@ import (
 
 // RefuseField is like [Refuse] for a request with one invalid field. The formatted text is the reason.
 func RefuseField(kind error, field, format string, args ...any) error {
-	return Refuse(kind, "%v", msgcode.RejectField(field, fmt.Sprintf(format, args...)))
+	return Refuse(kind, "%v", msgcode.RejectField(field, platform.Messagef(format, args...)))
 }
 
-// RejectedFields returns the invalid fields that an error names, or nil if it names none.
-func RejectedFields(err error) []platform.FieldError {
+// FaultOf returns the message that [Judge] gives an error, with its code, its mentions and the invalid fields.
+func FaultOf(err error) platform.Fault {
 	v, message := Judge(err)
-	if fields := DetailsOf(err).Fields; len(fields) > 0 && v.Status < http.StatusInternalServerError {
-		return fields
+	d := DetailsOf(err)
+	f := platform.Fault{Message: message, Code: d.Code, Mentions: d.Mentions}
+	if v.Status >= http.StatusInternalServerError {
+		return f
 	}
-	return recoverFields(v, message)
+	f.FieldErrors = d.Fields
+	if len(d.Fields) > 0 || len(d.Mentions) == 0 {
+		return f
+	}
+	// A message that begins with a mention rejects that field, if a colon follows or if the field is a device's setting.
+	field := d.Mentions[0].Field
+	reason, isRejected := strings.CutPrefix(message, field+": ")
+	if isRejected {
+		f.Code = string(msgcode.InvalidField)
+	} else if v.Kind == ErrUnprocessable && isConfigurationField(field) {
+		reason, isRejected = strings.CutPrefix(message, field+" ")
+	}
+	if isRejected {
+		f.FieldErrors = []platform.FieldError{{Field: field, Reason: strings.TrimSuffix(reason, ".")}}
+	}
+	return f
 }
 
-// DetailsOf returns the fields that an error of [Refuse] carries. The result is empty for other errors.
+// MessageOf returns the message that [Judge] gives an error, for use as an argument of another message.
+func MessageOf(err error) *platform.Message {
+	f := FaultOf(err)
+	return &platform.Message{Text: f.Message, Code: f.Code, Mentions: f.Mentions}
+}
+
+// DetailsOf returns the details of the message that [Judge] gives an error.
 func DetailsOf(err error) msgcode.Details {
-	if r, ok := errors.AsType[*refusal](err); ok {
+	if err == nil {
+		return msgcode.Details{}
+	}
+	_, message := Judge(err)
+	r, isRefusal := errors.AsType[*refusal](err)
+	if isRefusal && r.sentence == message {
 		return r.details
 	}
-	return msgcode.Details{}
+	m := SentenceOf(err).Part(message)
+	return msgcode.Details{Code: m.Code, Mentions: m.Mentions}
 }
 
 // WithDetails adds the details that another node has sent to an error of [Described]. It returns other errors unchanged.
@@ -40,19 +68,6 @@ func WithDetails(err error, details msgcode.Details) error {
 		return &refusal{kind: r.kind, sentence: r.sentence, details: details}
 	}
 	return err
-}
-
-// recoverFields returns the rejected fields that a message of [Judge] names, or nil if it names none. It is for
-// rejections that carry only a message.
-func recoverFields(v Verdict, message string) (list []platform.FieldError) {
-	if v.Status >= http.StatusInternalServerError {
-		return nil
-	}
-	list = msgcode.RecoverField(message)
-	if list != nil || v.Kind != ErrUnprocessable {
-		return list
-	}
-	return msgcode.RecoverSettings(message, isConfigurationField)
 }
 
 // isConfigurationField reports whether name is a JSON field of a device configuration, or a part of its server list.

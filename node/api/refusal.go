@@ -20,29 +20,29 @@ import (
 
 // The kinds of errors with which a Backend rejects a request. Each kind maps to an HTTP status code.
 var (
-	ErrBadRequest    = errors.New("backend: bad request")
-	ErrNotFound      = errors.New("backend: not found")
-	ErrConflict      = errors.New("backend: the request conflicts with the current state of the resource")
-	ErrUnprocessable = errors.New("backend: the content of the request cannot be processed")
-	ErrKeyReused     = errors.New("backend: the idempotency key was already used for a request with a different body")
-	ErrLimit         = errors.New("backend: the request was rejected because a limit has been reached")
-	ErrBusy          = errors.New("backend: the node is overloaded; try again later")
+	ErrBadRequest    = errors.New("bad request")
+	ErrNotFound      = errors.New("not found")
+	ErrConflict      = errors.New("the request conflicts with the current state of the resource")
+	ErrUnprocessable = errors.New("the content of the request cannot be processed")
+	ErrKeyReused     = errors.New("the idempotency key was already used for a request with a different body")
+	ErrLimit         = errors.New("the request was rejected because a limit has been reached")
+	ErrBusy          = errors.New("the node is overloaded; try again later")
 	// ErrUnknown means that the outcome of a request is unknown: the change may have been made, or may still
 	// be made later.
-	ErrUnknown = errors.New("backend: it is unknown whether the requested change was applied")
-	ErrFull    = errors.New("backend: the disk is full")
+	ErrUnknown = errors.New("it is unknown whether the requested change was applied")
+	ErrFull    = errors.New("the disk is full")
 	// ErrTooLarge means that a request body, or the file in it, exceeds its size limit.
-	ErrTooLarge = errors.New("backend: the request body is too large")
+	ErrTooLarge = errors.New("the request body is too large")
 )
 
 // The kinds of errors that the HTTP layer detects itself, without calling a Backend.
 var (
-	ErrForbidden     = errors.New("backend: forbidden")
-	ErrMethod        = errors.New("backend: method not allowed")
-	ErrNotAcceptable = errors.New("backend: not acceptable")
-	ErrMediaType     = errors.New("backend: unsupported media type")
-	ErrPrecondition  = errors.New("backend: the resource does not match If-Match")
-	ErrMisdirected   = errors.New("backend: this node does not accept requests for that host name")
+	ErrForbidden     = errors.New("forbidden")
+	ErrMethod        = errors.New("method not allowed")
+	ErrNotAcceptable = errors.New("not acceptable")
+	ErrMediaType     = errors.New("unsupported media type")
+	ErrPrecondition  = errors.New("the resource does not match If-Match")
+	ErrMisdirected   = errors.New("this node does not accept requests for that host name")
 )
 
 // refusal is the error for a rejected request. It combines an error kind, such as ErrNotFound, with a message
@@ -54,18 +54,23 @@ type refusal struct {
 }
 
 func (r *refusal) Error() string { return r.kind.Error() + ": " + r.sentence }
-func (r *refusal) Unwrap() error { return r.kind }
+func (r *refusal) Unwrap() []error {
+	return []error{r.kind, &platform.Message{Text: r.sentence, Code: r.details.Code, Mentions: r.details.Mentions}}
+}
 
 // Refuse returns an error that rejects an API request. The error wraps kind, such as ErrNotFound, which
-// determines the HTTP status. The formatted message is shown to the client. If the only argument is an
-// error that names rejected fields, the result names them too (see [RejectedFields]).
+// determines the HTTP status. The message is formatted by [platform.Messagef] and shown to the client. If the only
+// argument is an error that names rejected fields, the result names them too (see [FaultOf]).
 func Refuse(kind error, format string, args ...any) error {
-	r := &refusal{kind: kind, sentence: fmt.Sprintf(format, args...)}
+	m := platform.Messagef(format, args...)
+	r := &refusal{kind: kind, sentence: m.Text}
 	if len(args) == 1 {
-		if cause, ok := args[0].(*msgcode.Rejection); ok {
-			r.details = cause.Details
+		cause, _ := args[0].(error)
+		if rejection, ok := errors.AsType[*msgcode.Rejection](cause); ok && strings.HasPrefix(m.Text, rejection.Text) {
+			r.details = rejection.Details
 		}
 	}
+	r.details.Code, r.details.Mentions = m.Code, m.Mentions
 	return r
 }
 
@@ -144,9 +149,9 @@ func Judge(err error) (Verdict, string) {
 		}
 		switch {
 		case errors.As(err, &r):
-			return v, errortext.Plain(r.sentence)
+			return v, r.sentence
 		case v.sentence == "":
-			return v, SentenceOf(err) // a parser's, which speaks of the body or the query alone, or that of access
+			return v, SentenceOf(err).Text // a parser's, which speaks of the body or the query alone, or that of access
 		}
 		return v, v.sentence
 	}
@@ -156,15 +161,14 @@ func Judge(err error) (Verdict, string) {
 // accessErrors are the kinds of errors whose text is a whole sentence, but lacks the capital letter and the full stop.
 var accessErrors = []error{access.ErrUnauthorized, access.ErrForbidden, access.ErrThrottled, access.ErrInvalid, access.ErrRecord}
 
-// SentenceOf returns the text of an error for display to a client, without prefixes that name Go packages,
-// such as "access: ".
-func SentenceOf(err error) string {
-	text := errortext.Plain(err.Error())
+// SentenceOf returns the message of an error for display to a client.
+func SentenceOf(err error) *platform.Message {
+	m := platform.MessageOf(err)
 	isAboutAccess := slices.ContainsFunc(accessErrors, func(kind error) bool { return errors.Is(err, kind) })
-	if isAboutAccess && text != "" {
-		return strings.ToUpper(text[:1]) + text[1:] + "."
+	if isAboutAccess && m.Text != "" {
+		m.Text = strings.ToUpper(m.Text[:1]) + m.Text[1:] + "."
 	}
-	return text
+	return m
 }
 
 // unknownOutcome is the message for a client whose request timed out and may or may not have been carried

@@ -58,19 +58,6 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-// No sentence names a package, however the error has come.
-func TestSentencesNameNoPackage(t *testing.T) {
-	for _, v := range verdicts {
-		name, _, hasName := strings.Cut(v.Kind.Error(), ": ")
-		wrapped := fmt.Errorf("%w: why", v.Kind)
-		for _, err := range []error{v.Kind, wrapped, fmt.Errorf("fleet: reading: %w", wrapped), Refuse(ErrConflict, "Not saved: %v.", wrapped)} {
-			if _, sentence := Judge(err); hasName && strings.Contains(sentence, name+": ") || strings.Contains(sentence, "fleet") {
-				t.Errorf("%q is answered with %q", err, sentence)
-			}
-		}
-	}
-}
-
 // A single node that is starved of CPU gives this answer too.
 func TestAnUnknownOutcomeBlamesNoLostNode(t *testing.T) {
 	_, sentence := Judge(fmt.Errorf("%w: %v", ErrUnknown, context.DeadlineExceeded))

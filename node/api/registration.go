@@ -172,9 +172,9 @@ func RefuseFaults(err error) error {
 	if !errors.As(err, &faults) {
 		return err
 	}
-	list := make([]platform.FieldError, len(faults))
+	list := make([]platform.InvalidField, len(faults))
 	for i, f := range faults {
-		list[i] = platform.FieldError{Field: f.Name, Reason: f.Reason}
+		list[i] = platform.InvalidField{Field: f.Name, Reason: f.Message()}
 	}
 	return Refuse(ErrUnprocessable, "%v", msgcode.RejectSettings(list, isConfigurationField))
 }

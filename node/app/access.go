@@ -47,11 +47,11 @@ func (a *App) openAccess(given Options) error {
 		o.StoredIndex = func(ctx context.Context) (uint64, error) { return a.engine.StoredIndex(ctx, ids.System) }
 	}
 	if err := a.config.SingleSignOn.Check(a.config.OIDCIssuer); err != nil {
-		return fmt.Errorf("app: %w", err)
+		return err
 	}
 	if c := a.config; c.OIDCIssuer != "" && (c.OIDCAudience != "" || c.SingleSignOn.ClientID == "") {
 		if c.OIDCAudience == "" {
-			return errors.New("app: oidc-audience is required with oidc-issuer; without it, tokens issued for other applications would be accepted")
+			return errors.New("oidc-audience is required with oidc-issuer; without it, tokens issued for other applications would be accepted")
 		}
 		names := login.OIDCNames(c.OIDCNames)
 		o.Bearer = login.NewOIDCVerifier(login.OIDCOptions{Issuer: c.OIDCIssuer, Audience: c.OIDCAudience, TenantClaim: c.OIDCTenantClaim, UserClaim: c.OIDCUserClaim, Names: &names})
@@ -115,7 +115,7 @@ func (a *App) keepAccess(ctx context.Context) {
 	}
 	err := keeper.Run(ctx)
 	if errors.Is(err, login.ErrCommonPassword) {
-		a.fail(errors.New("app: the password in admin-password is very common; choose another one, or remove the setting to get a random password"))
+		a.fail(errors.New("the password in admin-password is very common; choose another one, or remove the setting to get a random password"))
 	}
 }
 

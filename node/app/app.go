@@ -409,7 +409,7 @@ func (a *App) allShards() wire.Reader {
 }
 
 // ErrStopped is returned by Start after Stop.
-var ErrStopped = errors.New("app: the node was stopped")
+var ErrStopped = errors.New("the node was stopped")
 
 // Start leads the shards and serves HTTP and CoAP. Called again it returns what
 // it returned. It must not be called while Stop runs.
@@ -419,7 +419,7 @@ func (a *App) Start() error {
 }
 
 // ErrInterrupted is returned by New and Start where Options.Context ended.
-var ErrInterrupted = errors.New("app: the start was interrupted")
+var ErrInterrupted = errors.New("the start was interrupted")
 
 func (a *App) interrupted() error {
 	if a.starts.Err() != nil {

@@ -122,7 +122,7 @@ func obeyed(c config.Config) (endpoint.Config, error) {
 	for id, text := range c.Profiles {
 		list, err := link.ParseObjects([]byte(text))
 		if err != nil {
-			return endpoint.Config{}, fmt.Errorf("app: the object list of the profile %q is not valid: %w", id, err)
+			return endpoint.Config{}, fmt.Errorf("the object list of the profile %q is not valid: %w", id, err)
 		}
 		profiles[id] = list
 	}

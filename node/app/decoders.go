@@ -25,7 +25,7 @@ func (a *App) allowedTargets(own string) (decoder.Targets, error) {
 func (a *App) newDecoders(group *system.Group) (err error) {
 	targets, err := a.allowedTargets(a.config.DecoderTargets)
 	if err != nil {
-		return fmt.Errorf("app: the setting \"decoder-targets\" or \"outbound-targets\" is not valid: %w", err)
+		return fmt.Errorf("the setting \"decoder-targets\" or \"outbound-targets\" is not valid: %w", err)
 	}
 	a.decoders = decoders.New(decoders.Options{
 		Env: a.env, Door: a.door, Group: group, Logger: a.logger,

@@ -36,7 +36,7 @@ func (a *App) newDownloads(state wire.Reader) (err error) {
 	c := a.config.Downloads
 	targets, err := a.allowedTargets(c.Targets)
 	if err != nil {
-		return fmt.Errorf("app: the setting \"firmware-targets\" or \"outbound-targets\" is not valid: %w", err)
+		return fmt.Errorf("the setting \"firmware-targets\" or \"outbound-targets\" is not valid: %w", err)
 	}
 	a.downloads.Service = images.New(images.Options{
 		Door: a.door, State: state, Holds: a.fleet.Updates(), Logger: a.logger, Targets: targets,
@@ -74,7 +74,7 @@ func (a *App) openDownloads(Options) (err error) {
 		return nil
 	}
 	if a.downloads.certificate, err = a.downloadCertificate(secure); err != nil {
-		return fmt.Errorf("app: cannot load the certificate for firmware downloads over HTTPS: %w", err)
+		return fmt.Errorf("cannot load the certificate for firmware downloads over HTTPS: %w", err)
 	}
 	a.listenForDownloads("https", secure, a.downloads.certificate.TLS())
 	return nil
@@ -122,7 +122,7 @@ func (a *App) reloadDownloads() error {
 		return nil
 	}
 	if err := a.downloads.certificate.Reload(); err != nil {
-		return fmt.Errorf("app: cannot reload the certificate for firmware downloads over HTTPS, so the previous one stays in use: %w", err)
+		return fmt.Errorf("cannot reload the certificate for firmware downloads over HTTPS, so the previous one stays in use: %w", err)
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ func (a *App) openFormats(o Options) (err error) {
 		return err
 	}
 	if a.formats, err = peers.OpenFormats(format.Program(), a.store, told); err != nil {
-		return fmt.Errorf("app: cannot open %s: %w", a.config.Data, err)
+		return fmt.Errorf("cannot open %s: %w", a.config.Data, err)
 	}
 	a.logger.Info("this release supports the format level of the stored data", "format_level", int(a.formats.Level()), "supported", a.formats.Program().String())
 	return a.storeFloor()

@@ -59,7 +59,7 @@ func newNodeID() (n ids.Node) {
 // writeNode stores what the node knows of itself.
 func (a *App) writeNode(b *wire.Batch) error {
 	if err := a.store.Commit([]wire.ShardBatch{{Shard: ids.System, Batch: b}}, true); err != nil {
-		return fmt.Errorf("app: cannot store the node's own record: %w", err)
+		return fmt.Errorf("cannot store the node's own record: %w", err)
 	}
 	return nil
 }

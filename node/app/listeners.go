@@ -24,7 +24,7 @@ func (a *App) openSockets(Options) (err error) {
 		Slack: func(now time.Time) time.Duration { return a.engine.IntakeDelay(now) },
 	})
 	if err != nil {
-		return fmt.Errorf("app: cannot listen for CoAP: %w", err)
+		return fmt.Errorf("cannot listen for CoAP: %w", err)
 	}
 	a.egress.Sockets = a.sockets
 	return nil

@@ -49,7 +49,7 @@ func (a *App) join() (ids.Shards, ids.Key, error) {
 		return 0, ids.Key{}, err
 	}
 	if n := ids.Shards(a.config.Shards); n != defaultShards && n != w.Shards {
-		return 0, ids.Key{}, fmt.Errorf("app: the cluster has %d shards, but this node is configured for %d", w.Shards, n)
+		return 0, ids.Key{}, fmt.Errorf("the cluster has %d shards, but this node is configured for %d", w.Shards, n)
 	}
 	a.welcome = &w
 	return w.Shards, w.Key, nil
@@ -95,12 +95,12 @@ func (a *App) openPeers(o Options) error {
 	host, port, _ := net.SplitHostPort(a.config.Cluster) // an IPv4 address may stand in brackets, too
 	bind, err := netip.ParseAddrPort(net.JoinHostPort(host, port))
 	if err != nil {
-		return fmt.Errorf("app: the setting \"cluster\" is not a valid IP address and port: %w", err)
+		return fmt.Errorf("the setting \"cluster\" is not a valid IP address and port: %w", err)
 	}
 	advertise := bind
 	if a.config.Advertise != "" {
 		if advertise, err = netip.ParseAddrPort(a.config.Advertise); err != nil {
-			return fmt.Errorf("app: the setting \"advertise\" is not a valid IP address and port: %w", err)
+			return fmt.Errorf("the setting \"advertise\" is not a valid IP address and port: %w", err)
 		}
 	}
 	forwarded := a.dispatcher.Forwarded
@@ -140,7 +140,7 @@ func (a *App) welcomed() peers.Welcome {
 
 func (a *App) serveOther(ctx context.Context, from ids.Node, kind byte, request []byte) ([]byte, error) {
 	if a.door == nil {
-		return nil, errors.New("app: the node is starting")
+		return nil, errors.New("the node is starting")
 	}
 	return a.door.Serve(ctx, from, kind-peers.FirstKind, request)
 }

@@ -21,7 +21,7 @@ const vitalsEvery = 2 * time.Second
 
 // ErrStopAsked is the error that [App.Failed] delivers when a user has asked the node to stop. It does not
 // indicate a failure.
-var ErrStopAsked = errors.New("app: the node was asked to stop")
+var ErrStopAsked = errors.New("the node was asked to stop")
 
 // recordVitals periodically records the node's resource usage and the state of the cluster's nodes, until
 // ctx is done.

@@ -47,7 +47,7 @@ func (a *App) reloadSettings() error {
 		err = a.obey(next)
 	}
 	if err != nil {
-		return fmt.Errorf("app: cannot reload the settings, so the previous settings stay in use: %w", err)
+		return fmt.Errorf("cannot reload the settings, so the previous settings stay in use: %w", err)
 	}
 	for _, c := range config.Changes(a.again.inForce, next) {
 		if c.Live {
@@ -94,7 +94,7 @@ func (a *App) reloadCertificate() error {
 		return nil
 	}
 	if err := a.identity.Reload(); err != nil {
-		return fmt.Errorf("app: cannot reload the cluster certificate, so the previous one (valid until %s) stays in use: %w", a.identity.Until().Format(time.DateOnly), err)
+		return fmt.Errorf("cannot reload the cluster certificate, so the previous one (valid until %s) stays in use: %w", a.identity.Until().Format(time.DateOnly), err)
 	}
 	a.again.clusterCAs = a.digestClusterCAs()
 	return nil
@@ -109,7 +109,7 @@ func (a *App) reloadClusterKeys() error {
 		err = a.peers.SetKeys(keys)
 	}
 	if err != nil {
-		return fmt.Errorf("app: cannot reload the cluster keys, so the previous keys stay in use: %w", err)
+		return fmt.Errorf("cannot reload the cluster keys, so the previous keys stay in use: %w", err)
 	}
 	a.again.clusterKeys = a.digestKeys(keys)
 	return nil

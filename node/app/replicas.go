@@ -99,7 +99,7 @@ func (a *App) ledShard(id ids.Shard, term uint64) {
 			a.leadAgainLater(id, term)
 			err = nil // the other shards can be served
 		default:
-			a.fail(fmt.Errorf("app: cannot take over as the leader of shard %d: %w", id, err))
+			a.fail(fmt.Errorf("cannot take over as the leader of shard %d: %w", id, err))
 		}
 		a.heard()
 		select {

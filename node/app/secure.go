@@ -35,7 +35,7 @@ func (a *App) openFront(o Options) (err error) {
 	}
 	a.allowResumption(&options)
 	if a.front, err = dtls.New(options); err != nil {
-		return fmt.Errorf("app: cannot prepare for DTLS handshakes: %w", err)
+		return fmt.Errorf("cannot prepare for DTLS handshakes: %w", err)
 	}
 	a.handshakeRate = a.newHandshakeRate()
 	return nil

@@ -16,11 +16,11 @@ import (
 func (a *App) openSubscriptions() error {
 	targets, err := a.allowedTargets("")
 	if err != nil {
-		return fmt.Errorf("app: the setting \"outbound-targets\" is not valid: %w", err)
+		return fmt.Errorf("the setting \"outbound-targets\" is not valid: %w", err)
 	}
 	mail, err := a.mailServer()
 	if err != nil {
-		return fmt.Errorf("app: %w", err)
+		return err
 	}
 	a.subscriptions = subscriptions.New(subscriptions.Options{
 		Mail: mail, Attributes: a.fleet.AttributesOf, API: a.commandsAPI(),

@@ -41,7 +41,7 @@ func (a *App) openTCP(Options) error {
 		},
 	})
 	if err != nil {
-		return fmt.Errorf("app: cannot listen for CoAP over TCP: %w", err)
+		return fmt.Errorf("cannot listen for CoAP over TCP: %w", err)
 	}
 	a.tcp.Store(server)
 	return nil

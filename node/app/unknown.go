@@ -11,7 +11,7 @@ func (a *App) checkUnknown(c config.Config) error {
 	if !c.AcceptUnknown || c.UnknownTenant == "" || a.hasTenant(c.UnknownTenant) {
 		return nil
 	}
-	return fmt.Errorf("app: accept-unknown: the tenant %q does not exist; create it first with \"dormouse tenants add %s\" on a running node", c.UnknownTenant, c.UnknownTenant)
+	return fmt.Errorf("accept-unknown: the tenant %q does not exist; create it first with \"dormouse tenants add %s\" on a running node", c.UnknownTenant, c.UnknownTenant)
 }
 
 // followUnknown turns the setting --accept-unknown on or off, depending on whether the tenant that it names

@@ -74,7 +74,7 @@ func (a *App) openWeb() (err error) {
 	c := a.config
 	switch {
 	case (c.HTTPCert == "") != (c.HTTPKey == ""):
-		return errors.New("app: http-cert and http-key must be specified together")
+		return errors.New("http-cert and http-key must be specified together")
 	case !c.HTTPS():
 		return nil
 	case c.HTTPCert != "":
@@ -87,7 +87,7 @@ func (a *App) openWeb() (err error) {
 		a.web, err = certs.OwnWeb(c.Data, hosts)
 	}
 	if err != nil {
-		return fmt.Errorf("app: cannot load the HTTPS certificate: %w", err)
+		return fmt.Errorf("cannot load the HTTPS certificate: %w", err)
 	}
 	a.logger.Info("loaded the HTTPS certificate", "until", a.web.Until().Format(time.DateOnly), "sha256", a.web.Fingerprint())
 	return nil
@@ -135,7 +135,7 @@ func (a *App) reloadWeb() error {
 		return nil
 	}
 	if err := a.web.Reload(); err != nil {
-		return fmt.Errorf("app: cannot reload the HTTPS certificate, so the previous one (valid until %s) stays in use: %w", a.web.Until().Format(time.DateOnly), err)
+		return fmt.Errorf("cannot reload the HTTPS certificate, so the previous one (valid until %s) stays in use: %w", a.web.Until().Format(time.DateOnly), err)
 	}
 	return nil
 }
@@ -144,6 +144,6 @@ func (a *App) reloadWeb() error {
 func (a *App) watch(server *admin.Server) {
 	go func() {
 		<-server.Done()
-		a.fail(errors.New("app: the HTTP server stopped unexpectedly")) // read by nobody when the node is stopping
+		a.fail(errors.New("the HTTP server stopped unexpectedly")) // read by nobody when the node is stopping
 	}()
 }

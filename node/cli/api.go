@@ -268,7 +268,7 @@ func (a *nodeAPI) explain(err error) error {
 	case malformed != nil || fault.Message == "":
 		return apiError{answer.Status, fmt.Errorf("the server responded with HTTP status %d %s", answer.Status, http.StatusText(answer.Status))}
 	}
-	return apiError{answer.Status, errors.New(fault.Message)}
+	return apiError{answer.Status, answer.Wording()}
 }
 
 // statusOf is the HTTP status that an error comes from, 0 where nobody answered.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/internal/util/cmdtree"
-	"dormouse/internal/util/errortext"
 	"dormouse/internal/util/human"
 	"dormouse/node/cli/configfiles"
 	"dormouse/node/client"
@@ -108,7 +107,7 @@ func (c *configurationCommand) diff() error {
 		_, err = io.WriteString(c.Out, plan.Diff())
 	}
 	if err != nil {
-		_ = c.say("dormouse diff: %s", errortext.Plain(c.printProblems(err).Error()))
+		_ = c.say("dormouse diff: %s", c.printProblems(err).Error())
 		return ending(diffFailed)
 	}
 	created, changed, removed := plan.Count()

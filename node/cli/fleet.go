@@ -111,7 +111,7 @@ func decodeDeviceFile(file []byte, encoding string) ([]byte, error) {
 	if err == nil {
 		return text, nil
 	}
-	message := strings.TrimPrefix(err.Error(), "provision: ")
+	message := err.Error()
 	_, isInvalid := errors.AsType[*textfile.Error](err)
 	if isInvalid {
 		message += ", with --encoding"
@@ -273,7 +273,7 @@ func parts(text []byte, most int) (list []part, _ error) {
 	}
 	r, err := provision.NewReader(bytes.NewReader(text), provision.Options{Names: true, MaxFile: int64(len(text))})
 	if errors.Is(err, provision.ErrSecondHeader) { // the node would see it in only one part
-		return nil, errors.New(strings.TrimPrefix(err.Error(), "provision: "))
+		return nil, err
 	}
 	if err != nil {
 		return []part{{bytes.ToValidUTF8(text[:most], nil), 0}}, nil // the node says what is wrong with the header

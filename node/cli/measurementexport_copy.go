@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/core/readingfile"
 	"dormouse/node/core/scope"
@@ -51,11 +52,11 @@ func (x *measurementExport) copyAll(ctx context.Context, query url.Values) error
 
 // adviseSelection makes the refusal for a user who is limited to groups name the command's flags instead of a parameter.
 func adviseSelection(err error) error {
-	reason, needsSource := strings.CutSuffix(err.Error(), scope.AdviceToNameSource)
-	if !needsSource {
+	if platform.MessageOf(err).Code != scope.SourceRequired {
 		return err
 	}
-	return apiError{statusOf(err), errors.New(reason + "Name a device, or specify --group.")}
+	return apiError{statusOf(err), errors.New("A user who is limited to device groups can list measurements only for selected devices. " +
+		"Name a device, or specify --group.")}
 }
 
 // exportQuery returns a copy of the query with the parameters that only the export has.

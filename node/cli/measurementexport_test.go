@@ -26,9 +26,9 @@ func TestABrokenStreamLeavesOnlyWholeRows(t *testing.T) {
 func TestAUserWhoIsLimitedToGroupsIsToldHowToSelectAnExport(t *testing.T) {
 	status, _, told := runAgainst(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusForbidden)
-		fmt.Fprintf(w, `{"error":"security/Forbidden","message":"You are limited. %s"}`, scope.AdviceToNameSource)
+		fmt.Fprintf(w, `{"error":"security/Forbidden","message":"Specify a parameter.","code":%q}`, scope.SourceRequired)
 	}, "measurements", "export")
-	if status != Failed || !strings.Contains(told, "You are limited. Name a device, or specify --group") || strings.Contains(told, "parameter") {
+	if status != Failed || !strings.Contains(told, "selected devices. Name a device, or specify --group") || strings.Contains(told, "parameter") {
 		t.Errorf("status %d, %s", status, told)
 	}
 }

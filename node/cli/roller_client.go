@@ -21,7 +21,7 @@ const (
 	maxAnswer  = 4 << 20 // bytes; etcd stores no larger object
 )
 
-var errNotFound = errors.New("roller: Kubernetes did not find the requested object")
+var errNotFound = errors.New("Kubernetes did not find the requested object")
 
 // kubernetesClient calls the Kubernetes API server with the credentials of a service account.
 type kubernetesClient struct {

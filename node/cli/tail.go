@@ -93,7 +93,7 @@ func (inv *invocation) newStreamReporter() func(error) {
 		case err == nil:
 			_ = inv.say("Reconnected.")
 		case !broken:
-			_ = inv.say("dormouse: %s; reconnecting", strings.TrimPrefix(inv.api.explain(err).Error(), "client: "))
+			_ = inv.say("dormouse: %s; reconnecting", inv.api.explain(err))
 		}
 		began = true
 		broken = err != nil

@@ -194,7 +194,7 @@ func (t *typesCommand) addFile(name string, text []byte) error {
 	upload.media = "application/xml"
 	body, err := upload.do(http.MethodPost, api.ProtocolsPath+"?"+query.Encode(), text)
 	if err != nil {
-		return suggestFlagsInError(err)
+		return err
 	}
 	var u api.UploadedProtocolsJSON
 	if err := json.Unmarshal(body, &u); err != nil {
@@ -270,7 +270,7 @@ func (t *typesCommand) remove() error {
 		return err
 	}
 	if _, err := t.api.do(http.MethodDelete, path, nil); err != nil {
-		return suggestFlagsInError(err)
+		return err
 	}
 	if len(t.arguments) == 2 {
 		return t.say("The mapping of resource %s of object %s was removed.", t.arguments[1], t.arguments[0])

@@ -2,9 +2,7 @@ package cli
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -12,15 +10,6 @@ import (
 	"dormouse/internal/domain/devicetype"
 	"dormouse/node/api"
 )
-
-// suggestFlagsInError rewrites the message of a 409 error about device types, so that it suggests this command's
-// flags instead of the API's query parameters. It returns other errors unchanged.
-func suggestFlagsInError(err error) error {
-	if statusOf(err) != http.StatusConflict {
-		return err
-	}
-	return apiError{http.StatusConflict, errors.New(strings.NewReplacer("replace=true", "--replace", "by version=", "by --version").Replace(err.Error()))}
-}
 
 // predictUpload corrects the server's dry-run response (the argument answer) for one object definition file.
 // In a real run, the command's earlier files would already be stored, but the server's dry run has not seen

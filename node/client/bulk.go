@@ -43,7 +43,7 @@ func (c *Client) CreateBulkOperation(ctx context.Context, o BulkOptions, r Reque
 	if members := r.members(); len(members) > 0 {
 		prototype, err := json.Marshal(members)
 		if err != nil {
-			return nil, fmt.Errorf("client: cannot encode the operation: %w", err)
+			return nil, fmt.Errorf("cannot encode the operation: %w", err)
 		}
 		body.Prototype = prototype
 	}

@@ -37,7 +37,7 @@ type Client struct{ config Config }
 func New(c Config) (*Client, error) {
 	u, err := url.Parse(c.URL)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || strings.ContainsAny(c.URL, "?#") {
-		return nil, errors.New("client: the URL must look like http://127.0.0.1:8080, without credentials or a query")
+		return nil, errors.New("the URL must look like http://127.0.0.1:8080, without credentials or a query")
 	}
 	c.URL = strings.TrimRight(c.URL, "/")
 	if c.Transport == nil {
@@ -54,11 +54,11 @@ func New(c Config) (*Client, error) {
 // was cut off, even if a proxy hides that.
 func (c *Client) Send(ctx context.Context, method, path string, header http.Header, body io.Reader) (*http.Response, error) {
 	if !strings.HasPrefix(path, "/") {
-		return nil, fmt.Errorf("client: the path %q must begin with a slash", path)
+		return nil, fmt.Errorf("the path %q must begin with a slash", path)
 	}
 	r, err := http.NewRequestWithContext(ctx, method, c.config.URL+path, body)
 	if err != nil {
-		return nil, fmt.Errorf("client: cannot create the request %s %s: %w", method, path, err)
+		return nil, fmt.Errorf("cannot create the request %s %s: %w", method, path, err)
 	}
 	r.Header.Set("Accept", "application/json")
 	r.Header.Set(endmark.Header, "true")
@@ -79,7 +79,7 @@ func (c *Client) Send(ctx context.Context, method, path string, header http.Head
 	guardPreview(r.Header)
 	response, err := c.config.Transport.RoundTrip(r)
 	if err != nil {
-		return nil, fmt.Errorf("client: the request %s %s failed: %w", method, path, err)
+		return nil, fmt.Errorf("the request %s %s failed: %w", method, path, err)
 	}
 	if response.StatusCode >= http.StatusMultipleChoices {
 		defer response.Body.Close()
@@ -102,7 +102,7 @@ func (c *Client) do(ctx context.Context, method, path string, header http.Header
 	if body != nil {
 		text, err := json.Marshal(body)
 		if err != nil {
-			return fmt.Errorf("client: cannot encode the body of the request %s %s: %w", method, path, err)
+			return fmt.Errorf("cannot encode the body of the request %s %s: %w", method, path, err)
 		}
 		content = bytes.NewReader(text)
 	}
@@ -116,7 +116,7 @@ func (c *Client) do(ctx context.Context, method, path string, header http.Header
 		err = json.Unmarshal(text, result)
 	}
 	if err != nil {
-		return fmt.Errorf("client: cannot read the response to %s %s: %w", method, path, err)
+		return fmt.Errorf("cannot read the response to %s %s: %w", method, path, err)
 	}
 	return nil
 }

@@ -33,12 +33,23 @@ type Error struct {
 }
 
 // Error returns the status and the message.
-func (e *Error) Error() string { return fmt.Sprintf("client: status %d: %s", e.Status, e.Message) }
+func (e *Error) Error() string { return fmt.Sprintf("status %d: %s", e.Status, e.Message) }
 
 // FieldErrors returns the rejected fields that the response names, or nil if it names none.
 func (e *Error) FieldErrors() []platform.FieldError {
 	fault, _ := platform.ParseFault([]byte(e.Body)) // any other body names no fields
 	return fault.FieldErrors
+}
+
+// Wording returns the message with its code, and with the places where it mentions fields.
+func (e *Error) Wording() *platform.Message {
+	fault, _ := platform.ParseFault([]byte(e.Body)) // any other body has neither
+	sent := &platform.Message{Text: fault.Message, Code: fault.Code, Mentions: fault.Mentions}
+	before, after, isExtended := strings.Cut(e.Message, sent.Text)
+	if isExtended {
+		return platform.Messagef("%s%v%s", before, sent, after)
+	}
+	return sent.Part(e.Message)
 }
 
 // Unconfirmed returns the harmful effects for which the node has rejected the request, or nil if the request failed for

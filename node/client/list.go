@@ -29,7 +29,7 @@ func GetPage[T any](ctx context.Context, c *Client, path, member string, query u
 		return Page[T]{}, err
 	}
 	if members[member] == nil {
-		return Page[T]{}, fmt.Errorf("client: the response to GET %s does not contain the list %q", path, member)
+		return Page[T]{}, fmt.Errorf("the response to GET %s does not contain the list %q", path, member)
 	}
 	var page Page[T]
 	err := json.Unmarshal(members[member], &page.Items)
@@ -37,7 +37,7 @@ func GetPage[T any](ctx context.Context, c *Client, path, member string, query u
 		page.Next, err = nextQuery(members, query)
 	}
 	if err != nil {
-		return Page[T]{}, fmt.Errorf("client: cannot read the response to GET %s: %w", path, err)
+		return Page[T]{}, fmt.Errorf("cannot read the response to GET %s: %w", path, err)
 	}
 	return page, nil
 }

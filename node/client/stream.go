@@ -96,7 +96,7 @@ func (c *Client) Stream(ctx context.Context, o StreamOptions) iter.Seq2[Change, 
 }
 
 // errBadStream is wrapped by the stream errors that reconnecting would not fix.
-var errBadStream = errors.New("client: cannot read the event stream")
+var errBadStream = errors.New("cannot read the event stream")
 
 // stream holds the state of one call of Client.Stream. Its options.After is updated with each event ID
 // that arrives, so that a new connection resumes from there.
@@ -142,9 +142,9 @@ func (s *stream) follow(ctx context.Context) error {
 		event = nil
 	}
 	if err := lines.Err(); err != nil {
-		return fmt.Errorf("client: the event stream was interrupted: %w", err)
+		return fmt.Errorf("the event stream was interrupted: %w", err)
 	}
-	return errors.New("client: the node ended the stream")
+	return errors.New("the node ended the stream")
 }
 
 // connect requests the event stream, resuming after options.After if that is set. It returns

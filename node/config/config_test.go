@@ -234,7 +234,7 @@ func TestRefusals(t *testing.T) {
 		{"--zzzzzz 1", "", "", "unknown flag --zzzzzz"},
 		{"serve", "", "", `unexpected argument "serve"`},
 		{"--max-awake", "", "", "--max-awake requires a value"},
-		{"--config absent.yaml", "", "", "config: open absent.yaml: file does not exist"},
+		{"--config absent.yaml", "", "", "open absent.yaml: file does not exist"},
 		{"--max-awake many", "", "", `max-awake (--max-awake): "many" is not valid: it must be a whole number`},
 		{"", "DORMOUSE_MAX_AWAKE=-1", "", `max-awake (DORMOUSE_MAX_AWAKE): "-1" is not valid: it must be a whole number`},
 		{"--oidc-tenant acme --oidc-tenant example.com=acme", "", "", "either a single tenant"},

@@ -24,11 +24,11 @@ func (l *Loaded) readFile(read func(string) ([]byte, error)) error {
 		return nil
 	}
 	if err := localpath.Check(l.File); err != nil {
-		return fmt.Errorf("%s: %w", fileName, err)
+		return err
 	}
 	data, err := read(l.File)
 	if err != nil {
-		return fmt.Errorf("%s: %w", fileName, err)
+		return err
 	}
 	if err := l.parseFile(data); err != nil {
 		return fmt.Errorf("in the file %s:\n%w", l.File, err)

@@ -18,7 +18,7 @@ func System(args []string) Sources {
 }
 
 // ErrHelp is returned where the arguments ask for the help text.
-var ErrHelp = errors.New("config: help was requested")
+var ErrHelp = errors.New("help was requested")
 
 // Load reads all sources and validates the result. Its error names every key
 // that is wrong, a line each.

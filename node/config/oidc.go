@@ -51,7 +51,7 @@ func addOIDCTenants(c *Config, list string) (err error) {
 	if list == auto || list == "" || strings.Contains(list, "=") {
 		err = addPairs(&names.Tenants, list, access.ParseTenantID)
 	} else if names.Tenant, err = access.ParseTenantID(list); err != nil {
-		return withoutSentinel(err)
+		return err
 	}
 	if err == nil && (hadTenant || names.Tenant != "" && len(names.Tenants) > 0) {
 		return errors.New("specify either a single tenant for all tokens, or only VALUE=ID pairs such as example.com=acme")
@@ -74,7 +74,7 @@ func addPairs(pairs *map[string]string, list string, parseName func(string) (str
 		}
 		name, err := parseName(pair[at+1:])
 		if err != nil {
-			return withoutSentinel(err)
+			return err
 		}
 		if *pairs == nil {
 			*pairs = map[string]string{}
@@ -96,10 +96,4 @@ func showPairs(pairs map[string]string) string {
 		list = append(list, value+"="+pairs[value])
 	}
 	return strings.Join(list, ",")
-}
-
-// withoutSentinel returns an error with the message of err, minus the prefix that access.ErrInvalid
-// adds.
-func withoutSentinel(err error) error {
-	return errors.New(strings.TrimPrefix(err.Error(), access.ErrInvalid.Error()+": "))
 }

@@ -74,7 +74,7 @@ func addGroupGrants(c *Config, list string) error {
 		}
 		grant, err := parseGroupGrant(tenant, role)
 		if err != nil {
-			return fmt.Errorf("%q: %w", item, withoutSentinel(err))
+			return fmt.Errorf("%q: %w", item, err)
 		}
 		group := strings.TrimSpace(item[:at])
 		if _, twice := (*groups)[group]; twice {

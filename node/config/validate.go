@@ -118,7 +118,7 @@ func (c *Config) checkAdminPassword() string {
 		return ""
 	}
 	if err := access.CheckPassword("admin", access.Secret(c.AdminPassword)); err != nil {
-		return strings.TrimPrefix(err.Error(), access.ErrInvalid.Error()+": ")
+		return err.Error()
 	}
 	return ""
 }

@@ -16,7 +16,7 @@ func Load(name string) (*Ring, error) {
 		return nil, fmt.Errorf("%w: %w", ErrRing, err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("seal: cannot read the key file: %w", err)
+		return nil, fmt.Errorf("cannot read the key file: %w", err)
 	}
 	r, err := Parse(string(text))
 	if err != nil {
@@ -36,7 +36,7 @@ func LoadOrGenerate(name string) (r *Ring, generated bool, err error) {
 	key := make([]byte, KeySize)
 	rand.Read(key) // never fails (crypto/rand)
 	if err := WriteKeyFile(name, []byte(hex.EncodeToString(key)+"\n"), 0o600); err != nil {
-		return nil, false, fmt.Errorf("seal: cannot write a new key file: %w", err)
+		return nil, false, fmt.Errorf("cannot write a new key file: %w", err)
 	}
 	r, err = Load(name)
 	return r, true, err

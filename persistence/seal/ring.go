@@ -27,11 +27,11 @@ const (
 
 var (
 	// ErrKey: the text was sealed under a key that is not in the ring.
-	ErrKey = errors.New("seal: the data was encrypted with a different key")
+	ErrKey = errors.New("the data was encrypted with a different key")
 	// ErrSealed: the text is cut, was changed, or belongs somewhere else.
-	ErrSealed = errors.New("seal: the encrypted data is damaged")
+	ErrSealed = errors.New("the encrypted data is damaged")
 	// ErrRing is wrapped by errors about key files.
-	ErrRing = errors.New("seal: malformed key ring")
+	ErrRing = errors.New("malformed key ring")
 )
 
 // Ring holds the keys. Only Replace changes it, and it may be used concurrently.
@@ -84,11 +84,11 @@ func New(keys ...[]byte) (*Ring, error) {
 		}
 		block, err := aes.NewCipher(key)
 		if err != nil {
-			return nil, fmt.Errorf("seal: cannot create a cipher from key %d: %w", i+1, err)
+			return nil, fmt.Errorf("cannot create a cipher from key %d: %w", i+1, err)
 		}
 		aead, err := cipher.NewGCM(block)
 		if err != nil {
-			return nil, fmt.Errorf("seal: cannot create a cipher from key %d: %w", i+1, err)
+			return nil, fmt.Errorf("cannot create a cipher from key %d: %w", i+1, err)
 		}
 		sum := sha256.Sum256(key)
 		id := keyID(sum[:idSize])

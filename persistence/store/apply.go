@@ -15,13 +15,13 @@ import (
 var (
 	// ErrFull: the disk is full, or nearly so that what is left is needed to
 	// keep what is there. It passes when there is room again.
-	ErrFull = errors.New("store: disk is full")
+	ErrFull = errors.New("disk is full")
 	// ErrClosed: Close was called.
-	ErrClosed = errors.New("store: the data store has been closed")
+	ErrClosed = errors.New("the data store has been closed")
 	// ErrShard: a shard at or beyond the number of shards.
-	ErrShard = errors.New("store: no such shard")
+	ErrShard = errors.New("no such shard")
 	// ErrClass: a class whose records cannot be kept.
-	ErrClass = errors.New("store: unknown record class")
+	ErrClass = errors.New("unknown record class")
 )
 
 // Apply writes the batches in order, all or none, and returns when they are on

@@ -41,7 +41,7 @@ type Events struct {
 // got it was not applied.
 type FatalError struct{ Err error }
 
-func (e *FatalError) Error() string { return "store: stopped after a fatal error: " + e.Err.Error() }
+func (e *FatalError) Error() string { return "stopped after a fatal error: " + e.Err.Error() }
 
 // Unwrap is the reason.
 func (e *FatalError) Unwrap() error { return e.Err }

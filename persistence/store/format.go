@@ -15,11 +15,11 @@ import (
 // Errors of Open.
 var (
 	// ErrLocked: another process, or another Store of this one, has the directory open.
-	ErrLocked = errors.New("store: the directory is in use")
+	ErrLocked = errors.New("the directory is in use")
 	// ErrVersion: the data was written by a program of another layout.
-	ErrVersion = errors.New("store: unknown data format")
+	ErrVersion = errors.New("unknown data format")
 	// ErrShards: the number of shards is not the one that the data was created with.
-	ErrShards = errors.New("store: the number of shards cannot be changed")
+	ErrShards = errors.New("the number of shards cannot be changed")
 )
 
 // layout is the version of what docs/formats/store.md describes.

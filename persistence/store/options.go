@@ -116,13 +116,13 @@ func (o Options) withDefaults() Options {
 func (o Options) validate() error {
 	switch {
 	case o.Dir == "":
-		return errors.New("store: a data directory is required")
+		return errors.New("a data directory is required")
 	case o.Shards > ids.MaxShards:
-		return fmt.Errorf("store: %d shards exceed the limit of %d", o.Shards, ids.MaxShards)
+		return fmt.Errorf("%d shards exceed the limit of %d", o.Shards, ids.MaxShards)
 	case o.CacheBytes < minCache:
-		return fmt.Errorf("store: the cache size of %d bytes is below the minimum of %d", o.CacheBytes, minCache)
+		return fmt.Errorf("the cache size of %d bytes is below the minimum of %d", o.CacheBytes, minCache)
 	case o.MemTableBytes < minMemTable:
-		return fmt.Errorf("store: the memtable size of %d bytes is below the minimum of %d", o.MemTableBytes, minMemTable)
+		return fmt.Errorf("the memtable size of %d bytes is below the minimum of %d", o.MemTableBytes, minMemTable)
 	}
 	return o.checkWatermarks()
 }
@@ -134,7 +134,7 @@ func (o *Options) watermarks() {
 
 func (o *Options) checkWatermarks() error {
 	if o.LowSpace < o.FullSpace {
-		return fmt.Errorf("store: the low-space threshold (%d) must not be below the disk-full threshold (%d)", o.LowSpace, o.FullSpace)
+		return fmt.Errorf("the low-space threshold (%d) must not be below the disk-full threshold (%d)", o.LowSpace, o.FullSpace)
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func (s *Store) ShardBytes(shard ids.Shard) (sum int64, err error) {
 	for _, class := range wire.StateClasses {
 		size, err := s.db.EstimateDiskUsage(appendKey(nil, shard, class, nil), appendEnd(nil, shard, class, nil))
 		if err != nil {
-			return 0, fmt.Errorf("store: cannot estimate the size of shard %d: %w", shard, err)
+			return 0, fmt.Errorf("cannot estimate the size of shard %d: %w", shard, err)
 		}
 		sum += int64(size)
 	}

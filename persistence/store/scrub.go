@@ -8,7 +8,7 @@ import (
 	"slices"
 )
 
-var errInterrupted = errors.New("store: the verification was interrupted")
+var errInterrupted = errors.New("the verification was interrupted")
 
 // ScrubProgress says how far VerifyFiles has come.
 type ScrubProgress struct {

@@ -28,7 +28,7 @@ func (s *Store) StateBytes(shard ids.Shard) (int64, error) {
 		span := pebble.WithKeyRangeFilter(appendKey(nil, shard, class, nil), appendEnd(nil, shard, class, nil))
 		levels, err := s.db.SSTables(span, pebble.WithProperties(), pebble.WithApproximateSpanBytes())
 		if err != nil {
-			return 0, fmt.Errorf("store: cannot estimate the size of shard %d: %w", shard, err)
+			return 0, fmt.Errorf("cannot estimate the size of shard %d: %w", shard, err)
 		}
 		for _, table := range slices.Concat(levels...) {
 			p := table.Properties

@@ -97,7 +97,7 @@ func (i inspection) inspect(tables []pebble.SSTableInfo) ([]Damage, error) {
 	return found, nil
 }
 
-var errInvalidTable = errors.New("store: the table is invalid")
+var errInvalidTable = errors.New("the table is invalid")
 
 // findDamagedSpans returns the spans around damaged data blocks. It fails if any other part of the file is damaged.
 func (i inspection) findDamagedSpans(name string, tables []pebble.SSTableInfo) (spans []keySpan, err error) {

@@ -15,7 +15,7 @@ import (
 )
 
 // ErrNoData indicates that a data directory does not exist or contains no files of a store.
-var ErrNoData = errors.New("store: the directory has no data")
+var ErrNoData = errors.New("the directory has no data")
 
 // Verify checks the integrity of a store that no process has open, by reading all of its data. It writes
 // nothing. If the data is intact, Verify calls the function read, which may use only the store's Get and Scan

@@ -10,7 +10,6 @@ import (
 	"dormouse/actors/campaign"
 	"dormouse/actors/command"
 	"dormouse/actors/operations"
-	"dormouse/internal/util/errortext"
 )
 
 // Join makes the device a participant of a campaign, and reports whether it has created an operation. A device that
@@ -128,7 +127,7 @@ func (w Work) retry(now time.Time, p *Part, fx *agenda.Effects) {
 		op := w.host.Operations().Create(now, p.Command, fx)
 		w.beginAttempt(now, p, p.Command, op, fx)
 	case errors.Is(err, agenda.ErrCommand):
-		p.Fail(campaign.Refused, errortext.Plain(err.Error()))
+		p.Fail(campaign.Refused, err.Error())
 	default:
 		p.PostponeRetry(now.Add(retryPause))
 	}

@@ -30,7 +30,7 @@ const (
 	restoredVersion = 4
 )
 
-var errRecord = fmt.Errorf("participation: cannot decode the stored record of a device's campaigns: %w", wire.ErrFields)
+var errRecord = fmt.Errorf("cannot decode the stored record of a device's campaigns: %w", wire.ErrFields)
 
 // AppendParts appends the stored encoding of a device's state in each of its campaigns to dst. It uses the lowest
 // record version that can represent that state.

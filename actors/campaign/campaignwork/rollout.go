@@ -13,7 +13,6 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/nodes"
-	"dormouse/internal/util/errortext"
 	"dormouse/internal/util/msgcode"
 )
 
@@ -71,7 +70,7 @@ func (w Work) continueRollout(now time.Time, p *Part, op *operations.Operation, 
 	}
 	err := queue.AppendLines(now, op, text)
 	if err != nil {
-		reason := errortext.Plain(err.Error())
+		reason := err.Error()
 		p.Fail(campaign.Refused, reason)
 		queue.End(now, op, operations.Failed, reason, fx)
 		return true

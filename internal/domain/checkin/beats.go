@@ -9,7 +9,7 @@ import (
 )
 
 // ErrBeats is returned by Beats.Parse for bytes that are not a valid encoding of Beats.
-var ErrBeats = errors.New("rhythm: malformed check-in pattern")
+var ErrBeats = errors.New("malformed check-in pattern")
 
 const (
 	// HoursKept is the number of recent clock hours for which Beats records whether the device sent a

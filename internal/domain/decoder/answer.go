@@ -19,7 +19,7 @@ import (
 
 // ErrAnswer is wrapped by the errors that ParseAnswer returns for a decoder response that cannot be
 // stored.
-var ErrAnswer = errors.New("decoder: malformed response")
+var ErrAnswer = errors.New("malformed response")
 
 // MaxItems is the maximum total number of measurements, events, alarms, alarm updates and fragments in
 // one decoder response.

@@ -8,7 +8,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/rule"
-	"dormouse/internal/util/errortext"
 	"dormouse/internal/util/jsonobject"
 )
 
@@ -144,9 +143,9 @@ func (o *Output) readFields(r *jsonobject.Reader) {
 		switch {
 		case err != nil:
 			faults, _ := errors.AsType[devicetype.Faults](err)
-			r.FailWithin(member.Name, faults.Members(), errortext.Plain(err.Error()))
+			r.FailWithin(member.Name, faults.Members(), err.Error())
 		case m.UnitFromDevice, m.Alarm != nil && m.Alarm.When != nil && m.Alarm.When.Type == rule.ObjectLink:
-			r.Fail(member.Name, "unitFromDevice and objectLink cannot be used for a decoded field, because they read other resources")
+			r.Fail(member.Name, "%s and %s cannot be used for a decoded field, because they read other resources", platform.Field("unitFromDevice"), platform.Field("objectLink"))
 		case m.Measurement != nil:
 			at := place{scopeOf(name), columnOf(m.Measurement)}
 			if other, found := taken[at]; found {

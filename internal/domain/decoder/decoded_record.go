@@ -10,7 +10,7 @@ import (
 )
 
 // ErrRecord is returned when a stored record of this package is malformed.
-var ErrRecord = errors.New("decoded: malformed record")
+var ErrRecord = errors.New("malformed record")
 
 const stateVersion = 1
 

@@ -31,7 +31,7 @@ func (f Faults) Error() string {
 	for i, one := range f {
 		texts[i] = strings.TrimPrefix(one.Member+": "+one.Text, ": ")
 	}
-	return "protocol: " + strings.Join(texts, "; ")
+	return strings.Join(texts, "; ")
 }
 
 // asError returns f as an error, or nil if f is empty.
@@ -60,7 +60,7 @@ func open(raw []byte, at string, faults *Faults) (b *body, ok bool) {
 	}
 	members, err := platform.ParseFragments(raw)
 	if err != nil {
-		text := strings.TrimPrefix(err.Error(), "platform: ")
+		text := err.Error()
 		if errors.Is(err, platform.ErrShape) && raw[0] != '{' {
 			text = "expected a JSON object"
 		}

@@ -43,7 +43,7 @@ type Raised struct {
 
 // ErrState is returned for a stored MappingState or Owners that is truncated, malformed or written in a later
 // format version.
-var ErrState = errors.New("mapping: malformed state")
+var ErrState = errors.New("malformed state")
 
 const stateVersion = 1
 

@@ -139,7 +139,7 @@ func TestParseMappings(t *testing.T) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	_, err = ParseMappings([]byte(`{"x":{},"01":{},"9":{},"1":{"event":{"type":"a"}}}`), o)
-	const says = `protocol: x: is not a valid resource ID; 01: is not a valid resource ID; 9: object 40000 "Pump" version 1.0 does not define this resource; 1.event.text: is required`
+	const says = `x: is not a valid resource ID; 01: is not a valid resource ID; 9: object 40000 "Pump" version 1.0 does not define this resource; 1.event.text: is required`
 	if err == nil || err.Error() != says {
 		t.Errorf("%v", err)
 	}

@@ -16,7 +16,7 @@ import (
 
 // ErrRecord is returned for a stored record or key that is truncated, malformed or written in a later
 // format version.
-var ErrRecord = errors.New("protocol: malformed record")
+var ErrRecord = errors.New("malformed record")
 
 // Key identifies one version of an LwM2M object.
 type Key struct {

@@ -9,7 +9,7 @@ import (
 )
 
 // ErrRecord is returned for bytes that are not a stored diary.
-var ErrRecord = errors.New("diary: malformed record")
+var ErrRecord = errors.New("malformed record")
 
 // ShardKey is the key of a shard's diary in wire.ClassMeta.
 var ShardKey = []byte("diary")

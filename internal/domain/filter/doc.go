@@ -39,11 +39,11 @@ const (
 
 var (
 	// ErrSyntax is wrapped where a text is none of the language.
-	ErrSyntax = errors.New("filter: malformed query")
+	ErrSyntax = errors.New("malformed query")
 	// ErrBounds is wrapped where a query is beyond one of the bounds.
-	ErrBounds = errors.New("filter: query out of bounds")
+	ErrBounds = errors.New("the query is too large")
 	// ErrUnsupported is wrapped where a query asks for what is not offered here.
-	ErrUnsupported = errors.New("filter: unsupported query")
+	ErrUnsupported = errors.New("unsupported query")
 	// ErrParameter is wrapped where a plain parameter has a wrong value.
-	ErrParameter = errors.New("filter: wrong parameter")
+	ErrParameter = errors.New("wrong parameter")
 )

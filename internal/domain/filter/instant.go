@@ -39,7 +39,7 @@ func (n *comparison) timeless() string {
 	if err == nil {
 		return n.path.String() + " must be compared with a time in single quotes"
 	}
-	return n.path.String() + " must be compared with a time, but " + strings.TrimPrefix(err.Error(), platform.ErrShape.Error()+": ")
+	return n.path.String() + " must be compared with a time, but " + err.Error()
 }
 
 // date converts v to a time value, for a query path that ends in ".date". It returns false unless v is

@@ -1,7 +1,6 @@
 package filter
 
 import (
-	"fmt"
 	"net/url"
 	"slices"
 
@@ -108,7 +107,7 @@ func (l Language) Selection(values url.Values) (Selection, error) {
 	for _, name := range []string{"query", "q"} {
 		q, err := l.Parse(r.one(name))
 		if err != nil {
-			return Selection{}, fmt.Errorf("%s: %w", name, err)
+			return Selection{}, platform.Messagef("%s: %w", platform.Field(name), err)
 		}
 		s.Query = s.Query.And(q)
 	}

@@ -14,7 +14,7 @@ import (
 const maxSortText = 80
 
 // ErrKey says that bytes are no sort key.
-var ErrKey = errors.New("filter: malformed sort key")
+var ErrKey = errors.New("malformed sort key")
 
 // bare is what Compare needs of a value and no more.
 func (v Value) bare() Value {

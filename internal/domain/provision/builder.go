@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 )
@@ -40,6 +41,14 @@ func (b *builder) fault(f *Field, at, reason string) {
 func (b *builder) about(name, reason string) {
 	if !b.faulty(name) {
 		b.fault(&devices.columns[devices.names[name]].Field, "", reason)
+	}
+}
+
+// against is like about for a reason that mentions another field, for which the format has one verb.
+func (b *builder) against(name, format, other string) {
+	if !b.faulty(name) {
+		b.about(name, fmt.Sprintf(format, other))
+		b.faults[len(b.faults)-1].Other = other
 	}
 }
 

@@ -1,6 +1,10 @@
 package provision
 
-import "strings"
+import (
+	"strings"
+
+	"dormouse/codec/platform"
+)
 
 // Fault is one thing that is wrong with a registration. Neither it nor the
 // Reason quotes a value.
@@ -8,6 +12,16 @@ type Fault struct {
 	Column string // in CSV; "": of no one column, or JSON alone has the field
 	Name   string // in JSON, such as servers[1].uri; "": of no one field
 	Reason string // a sentence's second half, whose subject is the field
+	Other  string // the JSON name of another field that Reason mentions, or ""
+}
+
+// Message returns the reason with its mention.
+func (f Fault) Message() *platform.Message {
+	m := &platform.Message{Text: f.Reason}
+	if f.Other != "" {
+		m.Mentions = []platform.Mention{{Field: f.Other, Offset: strings.Index(f.Reason, f.Other)}}
+	}
+	return m
 }
 
 // Error implements error by the name that a reader of CSV knows.
@@ -30,7 +44,7 @@ func (f Faults) Error() string {
 	for i := range f {
 		texts[i] = f[i].Error()
 	}
-	return "provision: " + strings.Join(texts, "; ")
+	return strings.Join(texts, "; ")
 }
 
 // AsError is nil where there are none.

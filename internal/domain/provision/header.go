@@ -13,7 +13,7 @@ import (
 
 // ErrHeader is wrapped where the first line of a file does not name columns: no
 // line can be read then.
-var ErrHeader = errors.New("provision: the header")
+var ErrHeader = errors.New("the header")
 
 // ErrSecondHeader is wrapped, together with ErrHeader, if a file has several tables with different columns.
 var ErrSecondHeader = errors.New("differs from the first one, so the lines below it have other columns: import each table from a file of its own")

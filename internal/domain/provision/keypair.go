@@ -225,11 +225,12 @@ func (b *builder) checkKeyPair() {
 	private, err := pemfile.PrivateKey(d.PrivateKey.Bytes())
 	switch key, missing := x509.ParsePKIXPublicKey(public); {
 	case missing != nil:
-		b.about("x509ClientPrivateKey", "must not be specified without "+field)
+		b.against("x509ClientPrivateKey", "must not be specified without %s", field)
 	case err != nil || !pemfile.Matches(private, key):
-		b.about("x509ClientPrivateKey", "does not match "+field)
+		b.against("x509ClientPrivateKey", "does not match %s", field)
 	case d.BootstrapSecurity() == NoSec:
-		b.about("x509ClientPrivateKey", "must not be specified with bootstrapSecurityMode NO_SEC, because bootstrap would send the key unencrypted")
+		b.against("x509ClientPrivateKey", "must not be specified with %s NO_SEC, because bootstrap would send the key unencrypted",
+			"bootstrapSecurityMode")
 	}
 }
 

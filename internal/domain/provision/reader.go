@@ -18,7 +18,7 @@ const (
 )
 
 // ErrTooLarge is wrapped where a file goes on behind its bound.
-var ErrTooLarge = errors.New("provision: the file is too large")
+var ErrTooLarge = errors.New("the file is too large")
 
 // Options of a Reader.
 type Options struct {

@@ -33,7 +33,7 @@ func readAll(t *testing.T, r io.Reader, o Options) (list []string, end error) {
 			list = append(list, fmt.Sprint(line.Number, " ", line.Device.Endpoint))
 			continue
 		}
-		text, _ := strings.CutPrefix(line.Faults.Error(), "provision: ")
+		text := line.Faults.Error()
 		list = append(list, fmt.Sprint(line.Number, " ", text))
 	}
 }

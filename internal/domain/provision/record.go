@@ -15,9 +15,9 @@ const privateKeyVersion = 2
 
 var (
 	// ErrRecord is wrapped where bytes are no record.
-	ErrRecord = errors.New("provision: malformed record")
+	ErrRecord = errors.New("malformed record")
 	// ErrVersion is wrapped where a record has a version that is not known here.
-	ErrVersion = errors.New("provision: unknown record version")
+	ErrVersion = errors.New("unknown record version")
 )
 
 // AppendRecord appends the device without its keys, see docs/formats/provision.md.

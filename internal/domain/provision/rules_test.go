@@ -163,7 +163,7 @@ func TestServerPublicKey(t *testing.T) {
 
 func TestFaultTexts(t *testing.T) {
 	f := Faults{{Column: "lwm2m psk_id", Name: "lwm2mPskId", Reason: "is missing"}, {Name: "servers[0].uri", Reason: "is no URI"}, {Reason: "has too few columns"}}
-	if got := f.Error(); got != "provision: lwm2m psk_id is missing; servers[0].uri is no URI; has too few columns" {
+	if got := f.Error(); got != "lwm2m psk_id is missing; servers[0].uri is no URI; has too few columns" {
 		t.Error(got)
 	}
 	if (Faults{}).AsError() != nil || f.AsError() == nil {

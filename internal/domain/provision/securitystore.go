@@ -7,7 +7,7 @@ import (
 
 // ErrSecurityStore is wrapped where a file is not of the format that it is taken for, or ends in
 // the middle.
-var ErrSecurityStore = errors.New("securitystore: the file")
+var ErrSecurityStore = errors.New("the file")
 
 // SecurityStore is a file that is read device by device.
 type SecurityStore struct {

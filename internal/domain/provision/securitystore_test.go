@@ -18,7 +18,7 @@ func read(s *SecurityStore, err error) string {
 			break
 		}
 		if line.Faults != nil {
-			fmt.Fprintf(&b, "%d %s\n", line.Number, strings.TrimPrefix(line.Faults.Error(), "provision: "))
+			fmt.Fprintf(&b, "%d %s\n", line.Number, line.Faults.Error())
 			continue
 		}
 		d := line.Device
@@ -58,12 +58,12 @@ func TestLeshan(t *testing.T) {
 		"\xef\xbb\xbf{\"ep\":\"a\",\"id\":\"i\",\"psk\":\"01\"}\n{\"ep\":\"b\"}": "1 a PSK \"i\" 01\n2 b NO_SEC \"\" \n",
 		`[]`:                                    "",
 		`[{"endpoint":7},{"endpoint":"a"},{}]`:  "1 has a field of the wrong type: endpoint; endpoint id is missing; securityMode is missing\n2 a NO_SEC \"\" \n3 endpoint id is missing\n",
-		`[{"endpoint":"a"}`:                     "1 a NO_SEC \"\" \nsecuritystore: the file ends in the middle of a list\n",
-		`[{"endpoint":"a"},{"endpoint":"secret`: "1 a NO_SEC \"\" \nsecuritystore: the file contains invalid JSON after byte 17, in device 2\n",
-		"":                                      "securitystore: the file is empty\n",
-		`[{"endpoint":"caf` + "\xe9" + `"}]`: "provision: the file cannot be read, because line 1 is not valid UTF-8: save the file as UTF-8, " +
+		`[{"endpoint":"a"}`:                     "1 a NO_SEC \"\" \nthe file ends in the middle of a list\n",
+		`[{"endpoint":"a"},{"endpoint":"secret`: "1 a NO_SEC \"\" \nthe file contains invalid JSON after byte 17, in device 2\n",
+		"":                                      "the file is empty\n",
+		`[{"endpoint":"caf` + "\xe9" + `"}]`: "the file cannot be read, because line 1 is not valid UTF-8: save the file as UTF-8, " +
 			"or name its encoding, such as windows-1252 (Western Europe) or windows-1250 (Central Europe)\n",
-		"a;b\n": "securitystore: the file is not a Leshan security store: it is neither JSON nor a Java serialization stream\n",
+		"a;b\n": "the file is not a Leshan security store: it is neither JSON nor a Java serialization stream\n",
 	} {
 		if got := read(Leshan([]byte(file), Rules{})); got != want {
 			t.Errorf("%s\n got %s\nwant %s", file, got, want)
@@ -84,7 +84,7 @@ func TestJavaStream(t *testing.T) {
 		t.Errorf("got %s\nwant %s", got, want)
 	}
 	for n := range file { // an end in the middle is told, whatever was read before
-		if got := read(Leshan(file[:n], Rules{})); !strings.Contains(got, ": the file ") {
+		if got := read(Leshan(file[:n], Rules{})); !strings.Contains(got, "the file ") {
 			t.Fatalf("%d bytes: %s", n, got)
 		}
 	}

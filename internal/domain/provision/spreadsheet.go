@@ -13,7 +13,7 @@ import (
 )
 
 // ErrNotText is wrapped by the errors of Decode.
-var ErrNotText = errors.New("provision: the file cannot be read")
+var ErrNotText = errors.New("the file cannot be read")
 
 // Decode returns an uploaded file of devices as UTF-8 text (see textfile.DecodeAs), except for Leshan's binary
 // security store, which it returns unchanged. The argument encoding may be empty.

@@ -85,7 +85,7 @@ type Fault struct {
 	Text   string
 }
 
-func (f *Fault) Error() string { return "rule: " + f.Member + ": " + f.Text }
+func (f *Fault) Error() string { return f.Member + ": " + f.Text }
 
 // New validates a rule's definition and returns the rule. kind is the data type of the resource that
 // the rule applies to, or KindNone if unknown. Every error is a *Fault.

@@ -50,4 +50,4 @@ const (
 )
 
 // ErrBounds is wrapped by the error that Parse returns if a search filter exceeds one of the limits.
-var ErrBounds = errors.New("words: search out of bounds")
+var ErrBounds = errors.New("the search is too long")

@@ -3,6 +3,8 @@ package waking
 import (
 	"strings"
 	"unicode"
+
+	"dormouse/codec/platform"
 )
 
 // ClientSecret is the name of the secret that belongs to OAuth.ClientID.
@@ -25,13 +27,13 @@ func (o OAuth) CheckWith(t *Template) error {
 	case o == OAuth{}:
 		return nil
 	case o.TokenURL == "":
-		return invalid("tokenUrl", "is required with clientId, scope or audience")
+		return invalid("tokenUrl", "is required with %s, scope or audience", platform.Field("clientId"))
 	case !fixedOrigin.MatchString(o.TokenURL):
 		return invalid("tokenUrl", "must begin with https:// or http:// and a host")
 	case literalSecret.MatchString(o.TokenURL):
 		return invalid("tokenUrl", "must not contain a secret; enter the secret %s instead", ClientSecret)
 	case o.ClientID == "":
-		return invalid("clientId", "is required with tokenUrl")
+		return invalid("clientId", "is required with %s", platform.Field("tokenUrl"))
 	}
 	for _, f := range [][2]string{{"tokenUrl", o.TokenURL}, {"clientId", o.ClientID}, {"scope", o.Scope}, {"audience", o.Audience}} {
 		if len(f[1]) > maxOAuthField || strings.Contains(f[1], "{{") || strings.ContainsFunc(f[1], unicode.IsControl) {
@@ -40,7 +42,7 @@ func (o OAuth) CheckWith(t *Template) error {
 	}
 	for name := range t.Headers {
 		if strings.EqualFold(name, "Authorization") {
-			return invalid("headers", "must not have Authorization together with tokenUrl, because that header carries the access token")
+			return invalid("headers", "must not have Authorization together with %s, because that header carries the access token", platform.Field("tokenUrl"))
 		}
 	}
 	return nil

@@ -48,7 +48,7 @@ type Request struct {
 func ParseRequest(key, value []byte) (Request, error) {
 	tenant, rest, _ := bytes.Cut(key[1:], []byte{0})
 	if len(rest) != 9 || len(value) != 8 {
-		return Request{}, fmt.Errorf("waking: cannot decode a stored request: %w", wire.ErrFields)
+		return Request{}, fmt.Errorf("cannot decode a stored request: %w", wire.ErrFields)
 	}
 	lane := Lane{string(tenant), rest[0] == 1}
 	return Request{lane, ids.Operation(binary.BigEndian.Uint64(rest[1:])), ids.Endpoint(binary.BigEndian.Uint64(value))}, nil
@@ -131,7 +131,7 @@ func encode(record any) []byte { return append([]byte{recordVersion}, platform.E
 
 func decode(value []byte, record any) error {
 	if len(value) == 0 || value[0] != recordVersion || json.Unmarshal(value[1:], record) != nil {
-		return fmt.Errorf("waking: cannot decode a stored record: %w", wire.ErrFields)
+		return fmt.Errorf("cannot decode a stored record: %w", wire.ErrFields)
 	}
 	return nil
 }

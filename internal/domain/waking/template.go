@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"encoding/xml"
 	"errors"
-	"fmt"
 	"maps"
 	"mime"
 	"net/url"
@@ -15,6 +14,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"dormouse/codec/platform"
 )
 
 // Template describes the HTTP request that wakes a device. The path and query of URL, the values of Headers and Body
@@ -56,12 +57,10 @@ func (v *Values) byName() map[string]string {
 func Fields() []string { return slices.Sorted(maps.Keys(new(Values).byName())) }
 
 // FieldError says which field of a Template is at fault. It never quotes a secret.
-type FieldError struct{ Field, Reason string }
-
-func (e *FieldError) Error() string { return e.Field + ": " + e.Reason }
+type FieldError = platform.InvalidField
 
 func invalid(field, format string, args ...any) error {
-	return &FieldError{field, fmt.Sprintf(format, args...)}
+	return &FieldError{Field: field, Reason: platform.Messagef(format, args...)}
 }
 
 const maxBody, maxSecrets = 8192, 16

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"dormouse/codec/jsontext"
-	"dormouse/internal/util/errortext"
+	"dormouse/codec/platform"
 	"dormouse/internal/util/usertext"
 )
 
@@ -60,7 +60,7 @@ func (t Tree) Run(system System, name string, words []string) int {
 	}
 	// Escape control characters, because the error may quote a name that a device or another user
 	// chose.
-	fmt.Fprintf(system.Err, "%s: %s\n", cmd.CommandPath(), jsontext.EscapeControls(errortext.Plain(err.Error())))
+	fmt.Fprintf(system.Err, "%s: %s\n", cmd.CommandPath(), jsontext.EscapeControls(err.Error()))
 	if _, ok := errors.AsType[UsageError](err); ok {
 		fmt.Fprintf(system.Err, "Usage: see %s --help\n", cmd.CommandPath())
 		return statusUsage
@@ -100,7 +100,26 @@ func execute(cmd *cobra.Command, words []string) error {
 	}
 	checkSiblingFlags(cmd, line.flags)
 	root.SetArgs(line.standardForm(cmd))
-	return root.Execute()
+	return withFlagNames(cmd, root.Execute())
+}
+
+// withFlagNames makes an error of the API name the command's flags. It renames a field such as timeZone if the user has
+// given --time-zone, and advice such as replace=true if the command has --replace.
+func withFlagNames(cmd *cobra.Command, err error) error {
+	if err == nil {
+		return nil
+	}
+	text := platform.MessageOf(err).Reword(func(field string) (name string) {
+		field, _, isAdvice := strings.Cut(field, "=")
+		cmd.Flags().VisitAll(func(f *pflag.Flag) {
+			isSame := strings.EqualFold(strings.ReplaceAll(f.Name, "-", ""), field)
+			if isSame && (isAdvice || f.Changed && f.Name != field) {
+				name = "--" + f.Name
+			}
+		})
+		return name
+	})
+	return (&platform.Message{Text: text}).OfKind(err)
 }
 
 // refuseRepeats returns a UsageError if one of the named string flags of cmd is given twice with

@@ -20,7 +20,7 @@ const (
 
 const epochVersion = 1
 
-var errRecord = errors.New("journal: malformed record")
+var errRecord = errors.New("malformed record")
 
 // Epoch is the index of the log entry that began an epoch. The value 0 means none.
 type Epoch uint64

@@ -109,7 +109,7 @@ func faultAt(path, reason string) error {
 	if path == "" {
 		return &Fault{Text: "The JSON is not valid: " + reason + "."}
 	}
-	return newFault(path, reason)
+	return Invalid(path, "%s", reason)
 }
 
 // Path joins the field names and list indexes that lead to a JSON value, as in "targets[1].port". It shortens long names.

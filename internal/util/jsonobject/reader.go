@@ -6,13 +6,11 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/util/errortext"
 	"dormouse/internal/util/msgcode"
 )
 
@@ -30,15 +28,15 @@ type Fault = msgcode.Rejection
 
 // Invalid returns a Fault for the named field, with a message formatted as by fmt.Sprintf.
 func Invalid(member, format string, args ...any) error {
-	return newFault(member, fmt.Sprintf(format, args...))
+	return newFault(member, platform.Messagef(format, args...))
 }
 
-func newFault(member, reason string) *Fault {
-	text := strings.TrimSuffix(reason, ".")
-	if !strings.HasSuffix(text, "?") {
-		text += "."
+func newFault(member string, reason *platform.Message) *Fault {
+	reason.Text = strings.TrimSuffix(reason.Text, ".")
+	if !strings.HasSuffix(reason.Text, "?") {
+		reason.Text += "."
 	}
-	return msgcode.RejectField(member, text)
+	return msgcode.RejectField(member, reason)
 }
 
 // Read parses a JSON object by passing a [Reader] for its fields to the given callback. It returns a [Fault]
@@ -68,7 +66,7 @@ func (r *Reader) Fail(name, format string, args ...any) {
 
 // FailWithin is like Fail for a field that another parser has read. The paths of its faults are relative to the field.
 func (r *Reader) FailWithin(name string, paths []string, reason string) {
-	fault := newFault(r.path+name, reason)
+	fault := newFault(r.path+name, &platform.Message{Text: reason})
 	for _, path := range paths {
 		fault.Within = append(fault.Within, r.path+name+"."+path)
 	}
@@ -151,7 +149,7 @@ func (r *Reader) Time(name string, into *time.Time) {
 	if text != "" {
 		var err error
 		if *into, err = platform.ParseTime(text); err != nil {
-			r.Fail(name, "%s", errortext.Plain(err.Error()))
+			r.Fail(name, "%v", err)
 		}
 	}
 }
@@ -167,7 +165,7 @@ func (r *Reader) Object(name string, raw json.RawMessage, read func(*Reader)) {
 	}
 	members, err := platform.ParseFragments(raw)
 	if err != nil {
-		r.Fail(name, "%s", errortext.Plain(err.Error()))
+		r.Fail(name, "%v", err)
 		return
 	}
 	inner := Reader{path: r.path + name + ".", Members: members}

@@ -38,7 +38,7 @@ const (
 
 // The forms of a [Rejection].
 const (
-	invalidField   Code = "INVALID_FIELD"
+	InvalidField   Code = "INVALID_FIELD"
 	unknownField   Code = "UNKNOWN_FIELD"
 	invalidSetting Code = "INVALID_SETTING"
 	rejectedValue  Code = "REJECTED_VALUE"

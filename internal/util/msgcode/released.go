@@ -2,12 +2,9 @@ package msgcode
 
 import (
 	"regexp"
-	"strconv"
 	"strings"
 
 	"dormouse/codec/model"
-	"dormouse/codec/platform"
-	"dormouse/internal/util/errortext"
 )
 
 // releasedTexts holds the wording that releases up to 0.4.0 have stored. Their records and backups
@@ -76,50 +73,6 @@ func OfImportedLine(stored Code, reason string) Code {
 // command line as successful.
 func ListsSucceededLines(reason string) bool {
 	return strings.Contains(reason, ". "+releasedTexts[LinesSucceeded]+": line ")
-}
-
-var (
-	invalidFieldMessage = regexp.MustCompile(`(?s)^(The )?([a-z]\w*(?:\.[^\s:]+|\[[^\]]*\])*): (.+)`)
-	unknownFieldMessage = regexp.MustCompile(`^Unknown field "(\w+)[.\[]`)
-)
-
-// looksLikePackage reports whether errortext.Plain would mistake a field name for a package name, and remove it.
-func looksLikePackage(field string) bool { return errortext.Plain(field+": ") == "" }
-
-// RecoverField returns the Fields of [RejectField] or [RejectUnknownField] for a rejection of which only the
-// message is known. It returns nil if the message has another form.
-func RecoverField(message string) []platform.FieldError {
-	message = strings.TrimSuffix(message, ".")
-	if m := unknownFieldMessage.FindStringSubmatch(message); m != nil {
-		return []platform.FieldError{{Field: m[1], Reason: message}}
-	}
-	m := invalidFieldMessage.FindStringSubmatch(message)
-	if m == nil || m[1] != "" && !looksLikePackage(m[2]) {
-		return nil
-	}
-	return []platform.FieldError{{Field: m[2], Reason: m[3]}}
-}
-
-// RecoverSettings returns the Fields of [RejectSettings] for a rejection of which only the message is known.
-func RecoverSettings(message string, isField func(string) bool) (list []platform.FieldError) {
-	for fault := range strings.SplitSeq(strings.TrimSuffix(message, "."), "; ") {
-		if field, reason, _ := strings.Cut(fault, " "); isField(field) {
-			list = append(list, platform.FieldError{Field: field, Reason: reason})
-		}
-	}
-	return list
-}
-
-// RecoverSubject returns the Subject of [RejectValue] for a rejection of which only the message is known. If the
-// message has another form, the result has no field, and its reason is the whole message.
-func RecoverSubject(message string) platform.FieldError {
-	message = strings.TrimSuffix(message, ".")
-	field, rest, _ := strings.Cut(message, " ")
-	quoted, err := strconv.QuotedPrefix(rest)
-	if err != nil {
-		return platform.FieldError{Reason: message}
-	}
-	return platform.FieldError{Field: field, Reason: strings.TrimSpace(rest[len(quoted):])}
 }
 
 var (

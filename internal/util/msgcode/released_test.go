@@ -2,10 +2,7 @@ package msgcode
 
 import (
 	"maps"
-	"slices"
 	"testing"
-
-	"dormouse/codec/platform"
 )
 
 // These texts are those of release 0.4.0. Never adapt them to a new wording.
@@ -66,22 +63,5 @@ func TestReleasedSentencesAreRecognized(t *testing.T) {
 		if got := c.of("", c.text); got != c.want || c.of("OTHER", c.text) != "OTHER" {
 			t.Errorf("%q: got %q, want %q unless a code is stored", c.text, got, c.want)
 		}
-	}
-}
-
-func TestDetailsCanBeRecoveredFromTheMessage(t *testing.T) {
-	for _, r := range []*Rejection{RejectField("waves[1].percent", "too large."), RejectField("firmware", "is missing.")} {
-		if got := RecoverField(r.Text); !slices.Equal(got, r.Fields) {
-			t.Errorf("%q: got %v", r.Text, got)
-		}
-	}
-	isField := func(name string) bool { return name == "a" }
-	r := RejectSettings([]platform.FieldError{{Reason: "no good"}, {Field: "a", Reason: "is missing"}}, isField)
-	if got := RecoverSettings(r.Text, isField); len(got) != 1 || !slices.Equal(got, r.Fields) {
-		t.Errorf("%q: got %v", r.Text, got)
-	}
-	r = RejectValue("a", `x " y`, "is taken")
-	if got := RecoverSubject(r.Text); got != r.Subject {
-		t.Errorf("%q: got %v", r.Text, got)
 	}
 }

@@ -1,8 +1,7 @@
 package msgcode
 
 // texts holds the current wording of each code's message, or of the part of it that does not vary. The manual
-// promises the text of AnswerUnknown to API clients, and [RecoverField], [RecoverSettings] and [RecoverSubject] parse
-// the forms of a [Rejection]. Nothing else depends on these texts.
+// promises the text of AnswerUnknown to API clients. Nothing else depends on these texts.
 var texts = map[Code]string{
 	AnswerUnknown:  "sent, answer unknown",
 	DeviceSilent:   "The device has been silent since the installation began",
@@ -12,12 +11,8 @@ var texts = map[Code]string{
 	MayHaveRun:     "The server was restored from a backup, and checks whether the update has run since.",
 	MayRepeat: "Devices may have run the operation after the backup. If the campaign continues, a command runs on them a second time, " +
 		"and a device that has got a newer version since is downgraded.",
-	ChecksDevices:  "When you resume, a device that shows signs of an update since the backup does not get the update again.",
-	PausedByUser:   "has paused it",
-	Differs:        ", and differs: ",
-	InOtherGroups:  ". The device also remains in ",
-	invalidField:   "%s: %s",
-	unknownField:   "Unknown field %.40q%s",
-	invalidSetting: "%s %s",
-	rejectedValue:  "%s %q %s.",
+	ChecksDevices: "When you resume, a device that shows signs of an update since the backup does not get the update again.",
+	PausedByUser:  "has paused it",
+	Differs:       ", and differs: ",
+	InOtherGroups: ". The device also remains in ",
 }

@@ -43,7 +43,7 @@ func Reserve(host netip.Addr) (b *Block, err error) {
 			return b, nil
 		}
 	}
-	return nil, fmt.Errorf("ports: cannot find free ports at %s: %w", host, err)
+	return nil, fmt.Errorf("cannot find free ports at %s: %w", host, err)
 }
 
 func reserveAt(first netip.AddrPort) (b *Block, err error) {

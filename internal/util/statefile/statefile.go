@@ -15,7 +15,7 @@ import (
 )
 
 // ErrInvalid means that the file is damaged.
-var ErrInvalid = errors.New("statefile: the checksum is wrong")
+var ErrInvalid = errors.New("the checksum is wrong")
 
 func checksumOf(body []byte) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE(body)) }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 )
 
 // MaxScopeGroups is the maximum number of device groups to which one user can be limited.
@@ -112,9 +113,9 @@ func (s DeviceScope) check(roles Roles) error {
 	case len(s.groups)%scopeGroupBytes != 0:
 		return invalid("the list of a user's device groups is malformed")
 	case n > MaxScopeGroups:
-		return invalid("deviceGroups: a user can be limited to at most %d groups, but %d were given", MaxScopeGroups, n)
+		return invalid("%s: a user can be limited to at most %d groups, but %d were given", platform.Field("deviceGroups"), MaxScopeGroups, n)
 	case s.limited && roles&^ScopedRoles != 0:
-		return invalid("deviceGroups: a user who is limited to device groups can be a reader or an operator, but not a %s",
+		return invalid("%s: a user who is limited to device groups can be a reader or an operator, but not a %s", platform.Field("deviceGroups"),
 			(roles &^ ScopedRoles).Names()[0])
 	}
 	return nil

@@ -4,20 +4,22 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"dormouse/codec/platform"
 )
 
 var (
 	// ErrUnauthorized says that nobody is logged in by what came (HTTP 401). It
 	// never says why.
-	ErrUnauthorized = errors.New("access: not logged in")
+	ErrUnauthorized = errors.New("not logged in")
 	// ErrForbidden says that who is logged in may not do that (HTTP 403).
-	ErrForbidden = errors.New("access: forbidden")
+	ErrForbidden = errors.New("forbidden")
 	// ErrThrottled is what every *Throttled is.
-	ErrThrottled = errors.New("access: too many requests")
+	ErrThrottled = errors.New("too many requests")
 	// ErrInvalid says that a name, a field or a password is not as it must be.
-	ErrInvalid = errors.New("access: invalid")
+	ErrInvalid = errors.New("invalid")
 	// ErrRecord says that bytes are no record of this package.
-	ErrRecord = errors.New("access: malformed record")
+	ErrRecord = errors.New("malformed record")
 )
 
 // Throttled says that nothing was looked at, for there were too many attempts or
@@ -30,9 +32,9 @@ type Throttled struct {
 
 func (t *Throttled) Error() string {
 	if t.Locked {
-		return fmt.Sprintf("access: the login is locked after too many failed attempts, try again in %d s", t.Seconds())
+		return fmt.Sprintf("the login is locked after too many failed attempts, try again in %d s", t.Seconds())
 	}
-	return fmt.Sprintf("access: too many requests, try again in %d s", t.Seconds())
+	return fmt.Sprintf("too many requests, try again in %d s", t.Seconds())
 }
 
 // Is makes it an ErrThrottled.
@@ -47,5 +49,5 @@ func Forbid(format string, args ...any) error {
 }
 
 func invalid(format string, args ...any) error {
-	return fmt.Errorf("%w: %s", ErrInvalid, fmt.Sprintf(format, args...))
+	return platform.Messagef(format, args...).OfKind(ErrInvalid)
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"dormouse/codec/platform"
 )
 
 // Management is the tenant that is always there.
@@ -81,9 +83,9 @@ func alphanumeric(c byte) bool { return 'a' <= c && c <= 'z' || '0' <= c && c <=
 func checkText(field, s string) error {
 	switch {
 	case len(s) > MaxText:
-		return invalid("%s must not be longer than %d bytes", field, MaxText)
+		return invalid("%s must not be longer than %d bytes", platform.Field(field), MaxText)
 	case !utf8.ValidString(s) || strings.ContainsFunc(s, unicode.IsControl):
-		return invalid("%s must be valid UTF-8 without control characters", field)
+		return invalid("%s must be valid UTF-8 without control characters", platform.Field(field))
 	}
 	return nil
 }

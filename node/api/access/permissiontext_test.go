@@ -9,7 +9,7 @@ func TestRefusalsExplainThePermission(t *testing.T) {
 		}
 	}
 	p := Principal{Home: "acme", User: "bob", Permissions: reader}
-	const want = "access: forbidden: acme/bob may not see users. This requires the permission user:read, which the role tenant-admin has"
+	const want = "forbidden: acme/bob may not see users. This requires the permission user:read, which the role tenant-admin has"
 	if err := p.Must(UserRead | DataRead); err == nil || err.Error() != want {
 		t.Error(err)
 	}

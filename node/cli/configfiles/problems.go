@@ -10,7 +10,6 @@ import (
 
 	"dormouse/codec/model"
 	"dormouse/internal/domain/devicetype"
-	"dormouse/internal/util/errortext"
 	"dormouse/internal/util/msgcode"
 	"dormouse/internal/util/yamlfile"
 )
@@ -104,7 +103,7 @@ func (s *session) reportSyntax(file string, err error) {
 
 func (s *session) reportAt(file string, line int, message string) {
 	message = strings.TrimPrefix(message, fmt.Sprintf("line %d: ", line))
-	message = strings.ReplaceAll(errortext.Plain(message), "\n", "; ")
+	message = strings.ReplaceAll(message, "\n", "; ")
 	if problem := fmt.Sprintf("%s:%d: %s", s.pathOf(file), line, message); !slices.Contains(s.problems, problem) {
 		s.problems = append(s.problems, problem)
 	}

@@ -102,7 +102,7 @@ func (t *test) decodePayload(b []byte, f lwm2m.Format, base string) values {
 		return nil
 	}
 	found, err := content.Decode(f, path(base), b, t.content())
-	t.expect(err == nil, fmt.Sprintf("values of %s as %v", base, f), strings.TrimPrefix(fmt.Sprint(err), "content: "))
+	t.expect(err == nil, fmt.Sprintf("values of %s as %v", base, f), fmt.Sprint(err))
 	for _, n := range found {
 		want := t.content().Types.KindOf(n.Path)
 		got := n.Value.Kind()

@@ -30,13 +30,13 @@ const (
 // this node does not support.
 type RequestError string
 
-func (e RequestError) Error() string { return "owner: " + string(e) }
+func (e RequestError) Error() string { return string(e) }
 
 // Code returns the error code that the transport sends to the calling node together with the message.
 func (RequestError) Code() uint16 { return 1 }
 
 // ErrAnswer indicates that the response from another node cannot be parsed.
-var ErrAnswer = errors.New("owner: malformed response")
+var ErrAnswer = errors.New("malformed response")
 
 // sentinelErrors lists the credential and session errors that errors.Is can still match after they have
 // been sent to another node. Package api does the same for its own errors.
@@ -75,7 +75,7 @@ func decodeError(from ids.Node, kind, sentence string) error {
 	if err, ok := api.Described(kind, sentence); ok {
 		return err
 	}
-	err := fmt.Errorf("owner: node %s responded with the error %q: %s", from, kind, sentence)
+	err := fmt.Errorf("node %s responded with the error %q: %s", from, kind, sentence)
 	if kind == "" { // the other node has failed, and the sentence is the one that it would show to its own clients
 		return errortext.WithPublicSentence(err, sentence)
 	}
@@ -146,9 +146,9 @@ func (d *Door) Ask(ctx context.Context, to ids.Node, kind byte, request []byte) 
 	var rejection interface{ Code() uint16 }
 	switch {
 	case errors.As(err, &delivery) && delivery.NotSent():
-		return nil, notSentError{fmt.Errorf("owner: cannot send a request to node %s: %w", to, err)}
+		return nil, notSentError{fmt.Errorf("cannot send a request to node %s: %w", to, err)}
 	case errors.As(err, &rejection):
-		return nil, fmt.Errorf("owner: node %s did not understand the request: %w", to, err)
+		return nil, fmt.Errorf("node %s did not understand the request: %w", to, err)
 	}
 	return nil, fmt.Errorf("%w: the request to node %s failed: %v", api.ErrUnknown, to, err)
 }

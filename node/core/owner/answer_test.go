@@ -55,13 +55,13 @@ func TestRefusalsTravel(t *testing.T) {
 }
 
 func TestRejectedFieldsTravel(t *testing.T) {
-	cause := msgcode.RejectField("name", "is taken.")
-	cause.Text = "Any wording."
-	const want = "\x11\x08conflict\x0cAny wording." + `{"fields":[{"field":"name","reason":"is taken"}]}`
+	cause := msgcode.RejectField("name", errors.New("is taken."))
+	cause.Text = "name taken."
+	const want = "\x11\x08conflict\x0bname taken." + `{"code":"INVALID_FIELD","mentions":[{"field":"name","offset":0}],"fields":[{"field":"name","reason":"is taken"}]}`
 	d := NewDoor(Options{Logger: slog.New(slog.DiscardHandler)})
 	answer := d.appendErrorAnswer(nil, 0, api.Refuse(api.ErrConflict, "%v", cause))
 	_, err := parseAnswer(7, answer)
-	if got := api.RejectedFields(err); string(answer) != want || !slices.Equal(got, cause.Fields) {
+	if got := api.FaultOf(err).FieldErrors; string(answer) != want || !slices.Equal(got, cause.Fields) {
 		t.Errorf("%q names the fields %v", answer, got)
 	}
 }

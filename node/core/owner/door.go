@@ -34,7 +34,7 @@ type singleNode struct{}
 func (singleNode) Owner(ids.Shard) (ids.Node, bool, bool) { return 0, true, true }
 func (singleNode) Read(_ ids.Shard, done func(error))     { done(nil) }
 func (singleNode) Call(context.Context, ids.Node, byte, []byte) ([]byte, error) {
-	return nil, errors.New("owner: cannot forward the request, because there is no other node")
+	return nil, errors.New("cannot forward the request, because there is no other node")
 }
 
 // Gate passes changes to the shards that this node leads. Package actors/shell implements it.
@@ -125,7 +125,7 @@ func (d *Door) Led(shard ids.Shard) (Here, bool) {
 func (h Here) Shard() ids.Shard { return h.shard }
 
 // errWrongShard indicates that a method tried to change data outside the shard in which it runs.
-var errWrongShard = errors.New("owner: internal error: a request that runs in one shard tried to change the data of another shard")
+var errWrongShard = errors.New("internal error: a request that runs in one shard tried to change the data of another shard")
 
 // Post queues an event for an endpoint (the state of one device) in the handle's shard. It does not
 // wait for the event to be processed.

@@ -116,7 +116,7 @@ func Encode(dst []byte, v any) ([]byte, error) {
 	e := json.NewEncoder(b)
 	e.SetEscapeHTML(false)
 	if err := e.Encode(v); err != nil {
-		return nil, fmt.Errorf("owner: cannot encode a value of type %T: %w", v, err)
+		return nil, fmt.Errorf("cannot encode a value of type %T: %w", v, err)
 	}
 	return b.Bytes(), nil
 }
@@ -227,7 +227,7 @@ func (m *Method[S, A, R]) serve(ctx context.Context, d *Door, tenant string, arg
 	}
 	s, found := findService[S](d.targets.Load().services)
 	if !found {
-		return shard, nil, fmt.Errorf("owner: no service on this node implements %s", m.name)
+		return shard, nil, fmt.Errorf("no service on this node implements %s", m.name)
 	}
 	result, err := m.runLocally(ctx, d, s.In(tenant), shard, &a)
 	if err != nil {

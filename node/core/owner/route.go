@@ -22,7 +22,7 @@ const (
 )
 
 // errNoLeader indicates that this node does not know which node leads the shard.
-var errNoLeader = errors.New("owner: the shard has no known leader")
+var errNoLeader = errors.New("the shard has no known leader")
 
 // Elsewhere is the error returned when the node that received a request does not lead the shard. The
 // request was not carried out.
@@ -31,7 +31,7 @@ type Elsewhere struct {
 	Hint ids.Node // the leader according to the responding node, or 0 if unknown
 }
 
-func (e *Elsewhere) Error() string { return "owner: " + e.By + " does not lead the shard" }
+func (e *Elsewhere) Error() string { return e.By + " does not lead the shard" }
 func (e *Elsewhere) Unwrap() error { return endpoint.ErrElsewhere }
 
 // notSentError wraps the error of a request that the other node never started to process, so that the

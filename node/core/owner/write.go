@@ -10,6 +10,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/replacement"
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 )
 
@@ -130,25 +131,21 @@ func Translate(err error) error {
 		{endpoint.ErrStatus, api.ErrConflict},
 	} {
 		if errors.Is(err, t.from) {
-			return api.Refuse(t.to, "%s", clientMessage(err, t.from))
+			return api.Refuse(t.to, "%v", clientMessage(err, t.from))
 		}
 	}
 	for _, t := range []struct{ from, to error }{
 		{endpoint.ErrElsewhere, endpoint.ErrElsewhere}, {endpoint.ErrMoved, endpoint.ErrElsewhere}, {endpoint.ErrClosed, endpoint.ErrClosed},
 	} {
 		if errors.Is(err, t.from) {
-			return fmt.Errorf("%w (%w)", api.Refuse(api.ErrBusy, "%s", clientMessage(err, t.from)), t.to)
+			return fmt.Errorf("%w (%w)", api.Refuse(api.ErrBusy, "%v", clientMessage(err, t.from)), t.to)
 		}
 	}
 	return err
 }
 
-// clientMessage returns the text of err without its internal prefix, for an API client. The prefix is either
-// the text of the sentinel error given as kind, or the package name "endpoint: ".
-func clientMessage(err, kind error) string {
-	text := err.Error()
-	if rest, ok := strings.CutPrefix(text, kind.Error()+": "); ok && rest != "" {
-		return rest
-	}
-	return strings.TrimPrefix(text, "endpoint: ")
+// clientMessage returns the message of err for an API client, without the text of the sentinel error given as kind,
+// unless that is all.
+func clientMessage(err, kind error) error {
+	return platform.MessageOf(err).Part(strings.TrimPrefix(err.Error(), kind.Error()+": "))
 }

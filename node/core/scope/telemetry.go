@@ -21,12 +21,14 @@ var _ api.Telemetry = Telemetry{}
 // Telemetry restricts the tenant's measurements, events and alarms to the scope of b.
 func (b Backend) Telemetry(t api.Telemetry) Telemetry { return Telemetry{b, t} }
 
-// AdviceToNameSource ends the refusal of a list that names no source. The command line replaces it with its own advice.
-const AdviceToNameSource = "Specify the parameter source, device, group or filter."
+// SourceRequired is the code of the refusal of a list that names no source.
+const SourceRequired = "SOURCE_REQUIRED"
 
 func errNeedsSource(what string) error {
-	return api.Refuse(api.ErrForbidden,
-		"A user who is limited to device groups can list %s only for selected devices. %s", what, AdviceToNameSource)
+	m := platform.Messagef("A user who is limited to device groups can list %s only for selected devices. "+
+		"Specify the parameter source, device, group or filter.", what)
+	m.Code = SourceRequired
+	return api.Refuse(api.ErrForbidden, "%v", m)
 }
 
 func errNoRecord(what, id string) error {

@@ -25,7 +25,7 @@ type Edit struct {
 func (k *Kind[T]) Storing(name string, record T, revision uint64) Edit {
 	raw, err := json.Marshal(record)
 	if err != nil {
-		err = fmt.Errorf("system: cannot encode the %s for storage: %w", k.name, err)
+		err = fmt.Errorf("cannot encode the %s for storage: %w", k.name, err)
 	}
 	return Edit{editRequest{Kind: k.name, Name: name, Revision: revision, Record: raw}, err}
 }
@@ -82,7 +82,7 @@ func (k *Kind[T]) After(all map[string]Defined[T], edits []Edit) (map[string]Def
 			delete(after, d.Name)
 		default:
 			if err := json.Unmarshal(e.request.Record, &d.Record); err != nil {
-				return nil, fmt.Errorf("system: cannot decode the new %s %q: %w", k.name, d.Name, err)
+				return nil, fmt.Errorf("cannot decode the new %s %q: %w", k.name, d.Name, err)
 			}
 			after[d.Name] = d
 		}
@@ -140,7 +140,7 @@ func (g *Group) applyEdits(ctx context.Context, at owner.Here, by *access.Princi
 		d := &(*want)[i]
 		k := kinds[d.Kind]
 		if k == nil || by == nil {
-			return 0, fmt.Errorf("system: cannot change a definition of the unknown kind %q", d.Kind)
+			return 0, fmt.Errorf("cannot change a definition of the unknown kind %q", d.Kind)
 		}
 		if err := by.Must(k.needs); err != nil {
 			return 0, err

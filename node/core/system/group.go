@@ -71,7 +71,7 @@ func (g *Group) System() *Group { return g }
 
 // ErrElsewhere means that another node leads the system group, and that nothing was done. It wraps
 // endpoint.ErrElsewhere, which makes the caller forward the request.
-var ErrElsewhere = fmt.Errorf("system: the system group is led by another node: %w", endpoint.ErrElsewhere)
+var ErrElsewhere = fmt.Errorf("the system group is led by another node: %w", endpoint.ErrElsewhere)
 
 // Elsewhere returns an error that wraps ErrElsewhere and carries a message that asks API clients to try
 // again.
@@ -93,7 +93,7 @@ func Refusal(err error) error {
 func (g *Group) Get(class wire.Class, key []byte) (value []byte, found bool, err error) {
 	value, found, err = g.o.Store.Get(ids.System, class, key, nil)
 	if err != nil {
-		err = fmt.Errorf("system: cannot read a record of class %q: %w", class, err)
+		err = fmt.Errorf("cannot read a record of class %q: %w", class, err)
 	}
 	return value, found, err
 }
@@ -110,7 +110,7 @@ func (g *Group) Scan(class wire.Class, prefix, from []byte, reverse bool, f func
 	}
 	err := wire.Walk(g.o.Store, ids.System, class, from, end, reverse, f)
 	if err != nil {
-		return fmt.Errorf("system: cannot scan the records of class %q: %w", class, err)
+		return fmt.Errorf("cannot scan the records of class %q: %w", class, err)
 	}
 	return nil
 }

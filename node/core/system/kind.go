@@ -173,10 +173,10 @@ func (k *Kind[T]) parse(name string, value []byte) (d Defined[T], err error) {
 	d.Name = name
 	d.Revision = f.Uvarint()
 	if f.CutOff() || version != definitionVersion {
-		return d, fmt.Errorf("system: cannot decode the stored %s %q: %w", k.name, name, wire.ErrFields)
+		return d, fmt.Errorf("cannot decode the stored %s %q: %w", k.name, name, wire.ErrFields)
 	}
 	if err := json.Unmarshal(f.Rest(), &d.Record); err != nil {
-		return d, fmt.Errorf("system: cannot decode the stored %s %q: %w", k.name, name, err)
+		return d, fmt.Errorf("cannot decode the stored %s %q: %w", k.name, name, err)
 	}
 	return d, nil
 }
@@ -289,7 +289,7 @@ func (k *kindRules) validate(d *editRequest) error {
 func (g *Group) CheckRoom(by *access.Principal, kind string, added int) error {
 	k := kinds[kind]
 	if k == nil {
-		return fmt.Errorf("system: there is no kind %q", kind)
+		return fmt.Errorf("there is no kind %q", kind)
 	}
 	if err := by.Must(k.needs); err != nil || added == 0 {
 		return err

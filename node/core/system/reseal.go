@@ -70,7 +70,7 @@ func (g *Group) Reseal(ctx context.Context) (count int, err error) {
 		}
 		if failure != nil {
 			tenant, k, name := splitKey(key)
-			err = errors.Join(err, fmt.Errorf("system: cannot re-encrypt the secrets of the %s %q of tenant %s: %w", k.name, name, tenant, failure))
+			err = errors.Join(err, fmt.Errorf("cannot re-encrypt the secrets of the %s %q of tenant %s: %w", k.name, name, tenant, failure))
 		}
 	}
 	return count, err

@@ -35,7 +35,7 @@ type Change struct {
 // start until that commit has finished.
 func (g *Group) Turn(ctx context.Context, at owner.Here, by *access.Principal, f func(c *Change) error) error {
 	if at.Shard() != ids.System {
-		return errors.New("system: the transaction was started outside the system group")
+		return errors.New("the transaction was started outside the system group")
 	}
 	if err := g.lock(ctx); err != nil {
 		return err

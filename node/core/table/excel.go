@@ -154,7 +154,7 @@ func (s *workbookStream) Close() error {
 
 func (s *workbookStream) failure() error {
 	if s.err != nil {
-		return fmt.Errorf("table: cannot write the workbook: %w", s.err)
+		return fmt.Errorf("cannot write the workbook: %w", s.err)
 	}
 	return nil
 }

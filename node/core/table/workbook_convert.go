@@ -75,7 +75,7 @@ type list struct {
 
 // findLists reads the first rows of each visible sheet, and returns the sheets that have a header.
 func (b *book) findLists() (lists []list, _ error) {
-	errEnough := errors.New("workbook: no header can follow")
+	errEnough := errors.New("no header can follow")
 	for _, s := range b.sheets {
 		if s.isHidden {
 			continue

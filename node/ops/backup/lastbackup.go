@@ -99,7 +99,7 @@ func parseTime(value []byte, what string) (time.Time, error) {
 	v := f.Byte()
 	stored := f.Time()
 	if f.Err() != nil || v != version {
-		return time.Time{}, fmt.Errorf("lastbackup: the stored %s of the last backup (%x) cannot be decoded", what, value)
+		return time.Time{}, fmt.Errorf("the stored %s of the last backup (%x) cannot be decoded", what, value)
 	}
 	return stored, nil
 }

@@ -75,7 +75,7 @@ func WasRestored(state wire.Reader) (int64, error) {
 		return 0, err
 	}
 	if len(value) != 9 || value[0] != version {
-		return 0, fmt.Errorf("lastbackup: the stored time of the restore (%x) cannot be decoded", value)
+		return 0, fmt.Errorf("the stored time of the restore (%x) cannot be decoded", value)
 	}
 	return int64(binary.BigEndian.Uint64(value[1:])), nil
 }
@@ -90,7 +90,7 @@ func (s *Tracker) readDestinations(id string) (wanted Destination, others []Dest
 	text, isKnown := bytes.CutPrefix(value, []byte{version})
 	err = json.Unmarshal(text, &others)
 	if err != nil || !isKnown {
-		return wanted, nil, errors.New("lastbackup: the stored destinations cannot be decoded")
+		return wanted, nil, errors.New("the stored destinations cannot be decoded")
 	}
 	if i := slices.IndexFunc(others, func(d Destination) bool { return d.ID == id }); i >= 0 {
 		wanted = others[i]

@@ -153,14 +153,14 @@ func newTemplate(name string, lifetime time.Duration) *x509.Certificate {
 func sign(template, ca *x509.Certificate, caKey crypto.Signer) (certificate, key []byte, err error) {
 	own, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, nil, fmt.Errorf("certs: cannot generate a key: %w", err)
+		return nil, nil, fmt.Errorf("cannot generate a key: %w", err)
 	}
 	if caKey == nil {
 		caKey = own
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, ca, own.Public(), caKey)
 	if err != nil {
-		return nil, nil, fmt.Errorf("certs: cannot sign the certificate: %w", err)
+		return nil, nil, fmt.Errorf("cannot sign the certificate: %w", err)
 	}
 	key, err = keyPEM(own)
 	return certificatePEM(der), key, err
@@ -170,7 +170,7 @@ func sign(template, ca *x509.Certificate, caKey crypto.Signer) (certificate, key
 func loadCA(dir string) (ca *x509.Certificate, key crypto.Signer, text []byte, err error) {
 	path := filepath.Join(dir, CAFile)
 	if text, err = os.ReadFile(path); err != nil {
-		return nil, nil, nil, fmt.Errorf("certs: cannot read the CA: %w", err)
+		return nil, nil, nil, fmt.Errorf("cannot read the CA: %w", err)
 	}
 	keyText, err := readSecret(filepath.Join(dir, CAKeyFile))
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 
 // ErrName is wrapped where a certificate is not one of the node; the text is a
 // sentence for people.
-var ErrName = errors.New("certs: the certificate does not belong to the node")
+var ErrName = errors.New("the certificate does not belong to the node")
 
 // MayBe says whether a certificate may speak as the node of that name: it must be
 // the subject's common name or one of the DNS names, letter by letter. A wildcard

@@ -24,11 +24,11 @@ const (
 
 var (
 	// ErrExists is wrapped where a file would be overwritten.
-	ErrExists = errors.New("certs: the file already exists")
+	ErrExists = errors.New("the file already exists")
 	// ErrFile is wrapped where a file is not what it should be.
-	ErrFile = errors.New("certs: unusable file")
+	ErrFile = errors.New("unusable file")
 	// ErrAsked is wrapped where what is asked for makes no sense.
-	ErrAsked = errors.New("certs: invalid value")
+	ErrAsked = errors.New("invalid value")
 )
 
 // file is one to be written.
@@ -53,7 +53,7 @@ func vacant(force bool, dir string, names ...string) error {
 		if _, err := os.Lstat(path); err == nil {
 			return fmt.Errorf("%w: %s", ErrExists, path)
 		} else if !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("certs: cannot check whether %s exists: %w", path, err)
+			return fmt.Errorf("cannot check whether %s exists: %w", path, err)
 		}
 	}
 	return nil
@@ -64,7 +64,7 @@ func vacant(force bool, dir string, names ...string) error {
 func writeAll(dir string, files ...file) error {
 	for _, f := range files {
 		if err := seal.WriteKeyFile(filepath.Join(dir, f.name), f.text, f.mode); err != nil {
-			return fmt.Errorf("certs: cannot write %s: %w", filepath.Join(dir, f.name), err)
+			return fmt.Errorf("cannot write %s: %w", filepath.Join(dir, f.name), err)
 		}
 	}
 	return nil
@@ -77,7 +77,7 @@ func readSecret(path string) ([]byte, error) {
 		return nil, fmt.Errorf("%w: %w", ErrFile, err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("certs: cannot read a key: %w", err)
+		return nil, fmt.Errorf("cannot read a key: %w", err)
 	}
 	return text, nil
 }
@@ -89,7 +89,7 @@ func certificatePEM(der []byte) []byte {
 func keyPEM(key *ecdsa.PrivateKey) ([]byte, error) {
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
-		return nil, fmt.Errorf("certs: cannot encode a key: %w", err)
+		return nil, fmt.Errorf("cannot encode a key: %w", err)
 	}
 	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), nil
 }

@@ -100,7 +100,7 @@ func (i *Identity) read() (*stream.Credentials, error) {
 	}
 	ca, err := os.ReadFile(i.ca)
 	if err != nil {
-		return nil, fmt.Errorf("certs: cannot read the CA: %w", err)
+		return nil, fmt.Errorf("cannot read the CA: %w", err)
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(ca) {

@@ -65,7 +65,7 @@ func (w *Web) Reload() error {
 func readPair(certificateFile, keyFile string) (*tls.Certificate, error) {
 	certificate, err := os.ReadFile(certificateFile)
 	if err != nil {
-		return nil, fmt.Errorf("certs: cannot read the certificate: %w", err)
+		return nil, fmt.Errorf("cannot read the certificate: %w", err)
 	}
 	key, err := readSecret(keyFile)
 	if err != nil {

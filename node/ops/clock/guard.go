@@ -168,7 +168,7 @@ func (g *Guard) FutureDate() time.Time {
 func readRecord(store Store, class wire.Class, into any) (found bool, err error) {
 	value, found, err := store.Get(ids.System, class, recordKey, nil)
 	if err == nil && found && (len(value) == 0 || value[0] != recordVersion || json.Unmarshal(value[1:], into) != nil) {
-		err = fmt.Errorf("clockguard: the stored maintenance time (%q) cannot be decoded", value)
+		err = fmt.Errorf("the stored maintenance time (%q) cannot be decoded", value)
 	}
 	return found, err
 }

@@ -173,7 +173,7 @@ func (e *exam) checkCondition(node string, c api.Condition) {
 		e.add(warning, c.Finding.Code, "{Nodes} {is} still catching up with the cluster's data, and {is} not ready yet.", c.Finding.Cure, node)
 	default:
 		cause := strings.TrimSuffix(cmp.Or(c.Finding.Sentence, c.Detail, c.Name), ".")
-		cause = strings.NewReplacer("stream: the peer answered: ", "", "peers: ", "").Replace(cause)
+		cause = strings.ReplaceAll(cause, "the peer answered: ", "")
 		e.add(fault, "not_ready", "{Nodes} {is} not ready: "+cause+".", "If this persists, read the log of {nodes}, and run dormouse doctor against another node.", node)
 	}
 }

@@ -25,11 +25,11 @@ const (
 
 var (
 	// ErrNoNode: there is no such node.
-	ErrNoNode = codedError{1, "peers: no such node"}
+	ErrNoNode = codedError{1, "no such node"}
 	// ErrAlive: a node that is there must be drained, not removed.
-	ErrAlive = codedError{2, "peers: the node is still running; drain it or stop it first"}
+	ErrAlive = codedError{2, "the node is still running; drain it or stop it first"}
 	// ErrFormat: a node does not read what the cluster writes, or would write.
-	ErrFormat = codedError{3, "peers: format levels"}
+	ErrFormat = codedError{3, "format levels"}
 )
 
 // codedError is known again at the node that asked.
@@ -67,7 +67,7 @@ func (p *Peers) act(ctx context.Context, act byte, name string) ([]byte, error) 
 	}
 	owner, known := p.Owner(ids.System)
 	if !known || owner == p.o.Self.ID {
-		return nil, errors.New("peers: the system group currently has no leader")
+		return nil, errors.New("the system group currently has no leader")
 	}
 	answer, err := p.mesh.Call(ctx, owner, kindAct, request)
 	return answer, retold(err)
@@ -120,7 +120,7 @@ func (p *Peers) takeActOn(ctx context.Context, act byte, name string) error {
 			}
 			r.Removed = true
 		default:
-			return fmt.Errorf("peers: unknown action %d", act)
+			return fmt.Errorf("unknown action %d", act)
 		}
 		return p.put(ctx, &r)
 	}

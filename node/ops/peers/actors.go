@@ -119,7 +119,7 @@ func (p *Peers) serveCall(ctx context.Context, from ids.Node, kind byte, request
 		return nil, nil
 	}
 	if kind < FirstKind || p.o.Serve == nil {
-		return nil, fmt.Errorf("peers: unsupported kind of call %d", kind)
+		return nil, fmt.Errorf("unsupported kind of call %d", kind)
 	}
 	return p.o.Serve(ctx, from, kind, request)
 }

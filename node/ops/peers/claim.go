@@ -76,7 +76,7 @@ func (p *Peers) maySay(ctx context.Context, from ids.Node, hello []byte) error {
 		}
 	}
 	if err != nil {
-		err = fmt.Errorf("peers: node %s (%s) is not accepted as a member: %w", r.Name, r.ID, err)
+		err = fmt.Errorf("node %s (%s) is not accepted as a member: %w", r.Name, r.ID, err)
 		p.o.Log.Warn("rejected a node's request for cluster membership", "from", from.String(), "reason", err)
 	}
 	return err

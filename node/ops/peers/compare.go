@@ -61,7 +61,7 @@ type compareAnswer struct {
 func (p *Peers) serveCompare(request []byte) ([]byte, error) {
 	var r compareRequest
 	if err := json.Unmarshal(request, &r); err != nil {
-		return nil, fmt.Errorf("peers: cannot read a request to compare cluster data: %w", err)
+		return nil, fmt.Errorf("cannot read a request to compare cluster data: %w", err)
 	}
 	records, err := p.records()
 	if err != nil {

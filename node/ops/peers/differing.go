@@ -24,7 +24,7 @@ func (p *Peers) readDiffering() error {
 		err = json.Unmarshal(value, &stored)
 	}
 	if err != nil {
-		return fmt.Errorf("peers: cannot read the list of differing replicas: %w", err)
+		return fmt.Errorf("cannot read the list of differing replicas: %w", err)
 	}
 	p.health.differing.Store(&stored)
 	return nil

@@ -30,7 +30,7 @@ func (p *Peers) fits(n *node) bool {
 // a newer level than this one reads, this one must end; the other way round it will.
 func (p *Peers) compare(m members.Member) {
 	if err := LevelFits(p.o.Formats.Program(), m.Writes); err != nil {
-		p.o.Unfit(fmt.Errorf("peers: this node cannot run in the same cluster as node %s: %w", m.Name, err))
+		p.o.Unfit(fmt.Errorf("this node cannot run in the same cluster as node %s: %w", m.Name, err))
 		return
 	}
 	if err := p.mustRead(m.Name, m.Reads); err != nil {

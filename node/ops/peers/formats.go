@@ -12,7 +12,7 @@ import (
 
 // ErrLevel is wrapped where a program and a cluster, or its data, do not read what
 // the other writes; the text is a sentence for people.
-var ErrLevel = errors.New("formats: this release is incompatible with the data")
+var ErrLevel = errors.New("this release is incompatible with the data")
 
 // key names the record of the system group (wire.ClassMeta): version(1) level(1).
 var key = []byte("format")
@@ -68,7 +68,7 @@ func Recorded(state wire.Getter) (format.Level, error) {
 	value, found, err := state.Get(ids.System, wire.ClassMeta, key, nil)
 	switch {
 	case err != nil:
-		return 0, fmt.Errorf("formats: cannot read the format level: %w", err)
+		return 0, fmt.Errorf("cannot read the format level: %w", err)
 	case !found:
 		return format.OldestOpened, nil
 	case len(value) != 2 || value[0] != recordVersion || value[1] == 0:

@@ -35,7 +35,7 @@ func PutFloor(b *wire.Batch) {
 func HasFloor(state wire.Getter) (bool, error) {
 	value, _, err := state.Get(ids.System, wire.ClassNode, floorKey, nil)
 	if err != nil {
-		return false, fmt.Errorf("formats: cannot read the node's lowest format level: %w", err)
+		return false, fmt.Errorf("cannot read the node's lowest format level: %w", err)
 	}
 	return len(value) == 2 && value[0] == recordVersion && format.Level(value[1]) >= format.LowestInForce, nil
 }

@@ -47,7 +47,7 @@ func (f *Formats) Rise() (r Rise, byItself bool, err error) {
 	version := fields.Byte()
 	r = Rise{format.Level(fields.Byte()), fields.Time()}
 	if fields.Err() != nil || version != recordVersion {
-		return Rise{}, false, fmt.Errorf("formats: the stored record that schedules the automatic finalization of an upgrade is malformed (%x)", value)
+		return Rise{}, false, fmt.Errorf("the stored record that schedules the automatic finalization of an upgrade is malformed (%x)", value)
 	}
 	return r, true, nil
 }

@@ -103,7 +103,7 @@ func (p *Peers) takeHello(ctx context.Context, b []byte) error {
 	s, ok := p.engine.Status(ids.System)
 	if !ok || !s.Leads {
 		if !ok || s.Leader == 0 || s.Leader == p.o.Self.ID {
-			return errors.New("peers: the system group currently has no leader")
+			return errors.New("the system group currently has no leader")
 		}
 		return p.askHello(ctx, s.Leader, b)
 	}
@@ -126,17 +126,17 @@ func (p *Peers) takeHello(ctx context.Context, b []byte) error {
 	for _, other := range records {
 		switch {
 		case other.ID == r.ID && other.Removed:
-			return fmt.Errorf("peers: node %v was removed from the cluster; it can rejoin only with an empty data directory", r.ID)
+			return fmt.Errorf("node %v was removed from the cluster; it can rejoin only with an empty data directory", r.ID)
 		case other.ID == r.ID:
 			r.Draining = other.Draining
 		case other.Name == r.Name && !other.Removed && b[0] == 1:
 			if alive, _ := p.alive(other.ID); alive {
-				return fmt.Errorf("peers: node %v has the name %q and is still running, so it cannot be replaced", other.ID, r.Name)
+				return fmt.Errorf("node %v has the name %q and is still running, so it cannot be replaced", other.ID, r.Name)
 			}
 			other.Removed = true
 			batch.Put(wire.ClassMeta, other.key(), other.append(nil))
 		case other.Name == r.Name && !other.Removed:
-			return fmt.Errorf("peers: the name %q belongs to node %v; if that node's data is lost, remove that node or start with --replace", r.Name, other.ID)
+			return fmt.Errorf("the name %q belongs to node %v; if that node's data is lost, remove that node or start with --replace", r.Name, other.ID)
 		}
 	}
 	batch.Put(wire.ClassMeta, r.key(), r.append(nil))

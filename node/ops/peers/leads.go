@@ -56,14 +56,14 @@ func parseLeads(b []byte, reads format.Range) (list []claimed, err error) {
 	case v == syntheticLeads && reads.Has(format.Synthetic):
 		list = parseSyntheticLeads(&f)
 	case v != leadsVersion:
-		return nil, fmt.Errorf("peers: the list of shard leaders has the unsupported version %d", v)
+		return nil, fmt.Errorf("the list of shard leaders has the unsupported version %d", v)
 	default:
 		for f.Len() > 0 && !f.CutOff() {
 			list = append(list, claimed{ids.Shard(f.Uint16()), f.Uint64()})
 		}
 	}
 	if f.Err() != nil {
-		return nil, fmt.Errorf("peers: cannot read the list of shard leaders: %w", wire.ErrFields)
+		return nil, fmt.Errorf("cannot read the list of shard leaders: %w", wire.ErrFields)
 	}
 	return list, nil
 }

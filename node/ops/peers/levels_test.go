@@ -41,7 +41,7 @@ func TestProgramThatDoesNotFit(t *testing.T) {
 	o, heard := on(t, options(1, nil), at(format.LowestInForce), release)
 	newPuppet(t, next, format.Synthetic, start(t, o))
 	until(t, "the end", func() bool {
-		return heard.heard("unfit: peers: this node cannot run in the same cluster as node puppet: formats: this release is incompatible with the data: " + writesSynthetic + ", but this release reads only format levels 1 to 8")
+		return heard.heard("unfit: this node cannot run in the same cluster as node puppet: this release is incompatible with the data: " + writesSynthetic + ", but this release reads only format levels 1 to 8")
 	})
 
 	o, heard = on(t, options(2, nil), at(format.Synthetic), next)

@@ -152,7 +152,7 @@ func (p *Peers) open() (err error) {
 func (p *Peers) openMesh() error {
 	listener, err := net.Listen("tcp", p.at(streamPort))
 	if err != nil {
-		return fmt.Errorf("peers: cannot listen for connections from other nodes: %w", err)
+		return fmt.Errorf("cannot listen for connections from other nodes: %w", err)
 	}
 	p.mesh, err = stream.New(stream.Options{
 		Self: p.o.Self, Cluster: p.o.Cluster, Listener: listener, Identity: p.o.Identity, Claim: p.claims(),

@@ -18,7 +18,7 @@ func (p *Peers) choosePorts() error {
 	}
 	switch {
 	case p.o.Bind.Port() > 1<<16-1-actorPort:
-		return fmt.Errorf("peers: the port of %s is too high, because the node also needs the next %d ports", p.o.Bind, actorPort)
+		return fmt.Errorf("the port of %s is too high, because the node also needs the next %d ports", p.o.Bind, actorPort)
 	case !p.o.Advertise.IsValid():
 		p.o.Advertise = p.o.Bind
 	case p.o.Advertise.Port() == 0:

@@ -182,7 +182,7 @@ func (p *Peers) serveProbe(from ids.Node, body []byte) ([]byte, error) {
 	var request probeRequest
 	err := json.Unmarshal(body, &request)
 	if err != nil {
-		return nil, fmt.Errorf("peers: cannot read a probe: %w", err)
+		return nil, fmt.Errorf("cannot read a probe: %w", err)
 	}
 	isKnown := false
 	p.update(from, func(*node) { isKnown = true })

@@ -68,7 +68,7 @@ func (p *Peers) serveRebuild(ctx context.Context, body []byte) ([]byte, error) {
 	var request repair.RebuildRequest
 	err := json.Unmarshal(body, &request)
 	if err != nil {
-		return nil, fmt.Errorf("peers: cannot read a request to rebuild a node: %w", err)
+		return nil, fmt.Errorf("cannot read a request to rebuild a node: %w", err)
 	}
 	record, found, err := p.record(request.Node)
 	if err != nil || !found {

@@ -71,10 +71,10 @@ func parseRecord(id ids.Node, b []byte) (r Record, err error) {
 		r.Reads = format.Range{Oldest: format.Level(f.Byte()), Newest: format.Level(f.Byte())}
 	}
 	if f.Err() != nil || version != recordVersion1 && version != recordVersion2 || !r.Reads.Valid() {
-		return Record{}, fmt.Errorf("peers: cannot decode the membership record of node %v: %w", id, wire.ErrFields)
+		return Record{}, fmt.Errorf("cannot decode the membership record of node %v: %w", id, wire.ErrFields)
 	}
 	if r.Addr, err = netip.ParseAddrPort(addr); err != nil {
-		return Record{}, fmt.Errorf("peers: cannot decode the membership record of node %v: %w", id, err)
+		return Record{}, fmt.Errorf("cannot decode the membership record of node %v: %w", id, err)
 	}
 	return r, nil
 }

@@ -15,7 +15,7 @@ import (
 func (p *Peers) NewerReplica(ctx context.Context, shard ids.Shard) (name string, err error) {
 	reports := p.fetchReports(ctx)
 	if _, found := reports[p.o.Self.ID]; !found {
-		return "", fmt.Errorf("peers: cannot read the local replica of shard %d", shard)
+		return "", fmt.Errorf("cannot read the local replica of shard %d", shard)
 	}
 	if newest := newestReplica(reports, shard, p.o.Self.ID); newest != p.o.Self.ID {
 		name, _ = p.nameOf(newest)

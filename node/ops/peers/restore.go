@@ -33,7 +33,7 @@ const (
 )
 
 // errRestoring rejects an empty node that wants to join an incomplete restore.
-var errRestoring = codedError{4, "peers: a node without data cannot join yet"}
+var errRestoring = codedError{4, "a node without data cannot join yet"}
 
 func (p *Peers) standing(id ids.Node) Standing {
 	if !p.ready.Load() {
@@ -111,7 +111,7 @@ func (p *Peers) isOutsider(id ids.Node) bool {
 	return outsiders != nil && slices.Contains(*outsiders, id)
 }
 
-var errOutsider = errors.New("peers: the nodes belong to different clusters, one of which was restored from a backup")
+var errOutsider = errors.New("the nodes belong to different clusters, one of which was restored from a backup")
 
 // selfKey is the key of a node's record about itself, in wire.ClassNode. The value is
 // version(1) ID(8) incarnation(8) founder(1).
@@ -134,7 +134,7 @@ func PutSelf(b *wire.Batch, self wire.Node, isFounder bool) {
 func ReadSelf(state wire.Reader) (self wire.Node, isFounder bool, err error) {
 	value, found, err := state.Get(ids.System, wire.ClassNode, []byte(selfKey), nil)
 	if err != nil {
-		return wire.Node{}, false, fmt.Errorf("peers: cannot read the node's identity: %w", err)
+		return wire.Node{}, false, fmt.Errorf("cannot read the node's identity: %w", err)
 	}
 	if !found {
 		return wire.Node{}, false, nil
@@ -144,7 +144,7 @@ func ReadSelf(state wire.Reader) (self wire.Node, isFounder bool, err error) {
 	self = wire.Node{ID: ids.Node(f.Uint64()), Incarnation: f.Uint64()}
 	isFounder = f.Byte() == 1
 	if f.Err() != nil || version != selfVersion || self.ID == 0 {
-		return wire.Node{}, false, fmt.Errorf("peers: the node's stored identity record (%x) is malformed", value)
+		return wire.Node{}, false, fmt.Errorf("the node's stored identity record (%x) is malformed", value)
 	}
 	return self, isFounder, nil
 }

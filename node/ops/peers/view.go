@@ -228,7 +228,7 @@ func (p *Peers) statuses(led bool) (list []shards.Status) {
 func (p *Peers) serveLed() ([]byte, error) {
 	b, err := json.Marshal(p.statuses(true))
 	if err != nil {
-		return nil, fmt.Errorf("peers: cannot encode the list of shards that this node leads: %w", err)
+		return nil, fmt.Errorf("cannot encode the list of shards that this node leads: %w", err)
 	}
 	return b, nil
 }

@@ -62,7 +62,7 @@ func parseWelcome(b []byte) (w Welcome, err error) {
 		w.MoreChecks = append(w.MoreChecks, bytes.Clone(f.Bytes()))
 	}
 	if f.Err() != nil || version < welcomeVersion1 || version > welcomeVersion3 || w.Level == 0 || w.Shards == 0 || w.Shards > ids.MaxShards {
-		return Welcome{}, fmt.Errorf("peers: cannot read the cluster's response to the join request: %w", wire.ErrFields)
+		return Welcome{}, fmt.Errorf("cannot read the cluster's response to the join request: %w", wire.ErrFields)
 	}
 	return w, nil
 }
@@ -87,7 +87,7 @@ func Ask(ctx context.Context, join []string, o stream.DialOptions, waits func(re
 			}
 			faults = append(faults, fmt.Errorf("%s: %w", address, err))
 			if errors.Is(err, stream.ErrRefused) || errors.Is(err, ErrFormat) || errors.Is(err, errRestoring) {
-				return Welcome{}, fmt.Errorf("peers: cannot join the cluster: %w", errors.Join(faults...))
+				return Welcome{}, fmt.Errorf("cannot join the cluster: %w", errors.Join(faults...))
 			}
 		}
 		reason := errors.Join(faults...)
@@ -96,7 +96,7 @@ func Ask(ctx context.Context, join []string, o stream.DialOptions, waits func(re
 			waits(reason)
 		}
 		if !timing.Sleep(ctx, pause) {
-			return Welcome{}, fmt.Errorf("peers: cannot join the cluster: no node in the --join list responds: %w", reason)
+			return Welcome{}, fmt.Errorf("cannot join the cluster: no node in the --join list responds: %w", reason)
 		}
 	}
 }
@@ -143,7 +143,7 @@ func (p *Peers) serveWelcome(from ids.Node, request []byte) ([]byte, error) {
 	f := wire.NewFields(request)
 	reads := format.Range{Oldest: format.Level(f.Byte()), Newest: format.Level(f.Byte())}
 	if f.Err() != nil {
-		return nil, fmt.Errorf("peers: cannot read a request to join the cluster: %w", f.Err())
+		return nil, fmt.Errorf("cannot read a request to join the cluster: %w", f.Err())
 	}
 	w := p.o.Welcome()
 	if err := p.mustRead(from.String(), reads); err != nil {

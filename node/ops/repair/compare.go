@@ -98,7 +98,7 @@ func hasReturned(r ScrubResult, group shards.Status, nodes health.Model) bool {
 	return false
 }
 
-var errGroupChanged = errors.New("scrub: the group changed during the comparison")
+var errGroupChanged = errors.New("the group changed during the comparison")
 
 // compare compares the replicas of a group that this node leads, and tells them the result. The group stays due if
 // the comparison cannot begin, or if a transfer, an election or a restart has kept a replica from taking part.

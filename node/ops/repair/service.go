@@ -158,7 +158,7 @@ func (s *Scrubber) Run(ctx context.Context) {
 	}
 }
 
-var errSuperseded = errors.New("scrub: a new scrub was requested")
+var errSuperseded = errors.New("a new scrub was requested")
 
 // verifyFiles continues the running pass, or begins one. A new request makes it begin again.
 func (s *Scrubber) verifyFiles(ctx context.Context) {

@@ -19,7 +19,7 @@ import (
 var sealCheck = []byte(backup.SealCheckKey)
 
 // ErrWrongKey says that the data was sealed under a key that is not here.
-var ErrWrongKey = errors.New("app: the stored secrets were encrypted with a different seal key")
+var ErrWrongKey = errors.New("the stored secrets were encrypted with a different seal key")
 
 // requiredKeysIn is keysOfChecks for this node's own record, with advice for the operator in its error.
 func requiredKeysIn(given *seal.Ring, checks [][]byte) ([]string, error) {
@@ -70,7 +70,7 @@ func ReadChecks(records store.Records) (checks [][]byte, err error) {
 		checks = append(checks, f.Bytes())
 	}
 	if f.Err() != nil {
-		return nil, fmt.Errorf("app: cannot read the record that verifies the seal keys: %w", f.Err())
+		return nil, fmt.Errorf("cannot read the record that verifies the seal keys: %w", f.Err())
 	}
 	return checks, nil
 }

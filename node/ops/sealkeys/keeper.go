@@ -103,7 +103,7 @@ func (k *Keeper) Open(records store.Records, write func(*wire.Batch) error, welc
 			return fmt.Errorf("%w: all nodes of a cluster need the same seal keys; specify the key file with --seal-key-file", err)
 		}
 	case len(checks) == 0 && !isFounder:
-		return fmt.Errorf("app: the node stopped before it had finished joining the cluster; start it again with an empty data directory in place of %s", k.source.Data)
+		return fmt.Errorf("the node stopped before it had finished joining the cluster; start it again with an empty data directory in place of %s", k.source.Data)
 	}
 	return k.takeLocked(given) // nothing else runs yet
 }
@@ -176,7 +176,7 @@ func (k *Keeper) Reload() error {
 		err = k.takeLocked(given)
 	}
 	if err != nil {
-		return fmt.Errorf("app: cannot reload the seal keys, so the previous keys stay in use: %w", err)
+		return fmt.Errorf("cannot reload the seal keys, so the previous keys stay in use: %w", err)
 	}
 	timing.Wake(k.reloaded)
 	return nil

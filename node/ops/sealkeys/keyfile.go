@@ -31,7 +31,7 @@ func (k *Keeper) loadRing(known bool) (*seal.Ring, error) {
 	case k.source.Text != "":
 		ring, err := seal.Parse(strings.ReplaceAll(k.source.Text, ",", "\n"))
 		if err != nil {
-			return nil, fmt.Errorf("app: the setting \"seal-key\" is not valid: %w", err)
+			return nil, fmt.Errorf("the setting \"seal-key\" is not valid: %w", err)
 		}
 		return ring, nil
 	case k.source.File != "":
@@ -47,7 +47,7 @@ func (k *Keeper) loadRing(known bool) (*seal.Ring, error) {
 		return ring, err
 	}
 	if err := os.MkdirAll(k.source.Data, 0o700); err != nil {
-		return nil, fmt.Errorf("app: cannot create the data directory: %w", err)
+		return nil, fmt.Errorf("cannot create the data directory: %w", err)
 	}
 	ring, generated, err := seal.LoadOrGenerate(name)
 	if generated {

@@ -45,7 +45,7 @@ func (s *Service) parse(ctx context.Context, members platform.Fragments, name st
 		earlier = append(earlier, stored.Record.selection())
 	}
 	if stored.Record.Rule.Filter != record.Rule.Filter { // an earlier release may have accepted what these checks reject
-		_, err = groups.ParseSelection("filter: ", record.Rule.Filter)
+		_, err = groups.ParseSelection(groups.InFilterField, record.Rule.Filter)
 		err = cmp.Or(err, search.CheckLevelForMessages(record.Rule.Filter, s.env.FormatLevel()))
 		if err != nil {
 			return record, err

@@ -46,7 +46,7 @@ func (s *Service) Preview(ctx context.Context, members platform.Fragments, from,
 	from = cmp.Or(from, to.Add(-DefaultRange))
 	record, err := s.parse(ctx, members, "unnamed")
 	if err == nil && (!from.Before(to) || to.Sub(from) > maxRange) {
-		err = api.Refuse(api.ErrUnprocessable, "dateFrom must be before dateTo, and the range must not exceed 366 days.")
+		err = api.Refuse(api.ErrUnprocessable, "%s must be before %s, and the range must not exceed 366 days.", platform.Field("dateFrom"), platform.Field("dateTo"))
 	}
 	if err != nil {
 		return all, err

@@ -79,7 +79,7 @@ func EachFileOf(s wire.Reader, shard ids.Shard, prefix []byte, visit func(ids.Ob
 	return wire.Walk(s, shard, wire.ClassFile, prefix, wire.PrefixEnd(prefix), false, func(key, value []byte) (bool, error) {
 		f, err := ParseFile(value)
 		if err != nil || len(key) != fileKeyLength {
-			return false, fmt.Errorf("binaries: cannot read the record of an event's file in shard %d: %w", shard, ErrRecord)
+			return false, fmt.Errorf("cannot read the record of an event's file in shard %d: %w", shard, ErrRecord)
 		}
 		return visit(ids.Object(binary.BigEndian.Uint64(key)), &f), nil
 	})

@@ -10,7 +10,7 @@ import (
 )
 
 // ErrGone says that the bytes were replaced or deleted while they were read.
-var ErrGone = errors.New("binaries: the file was replaced or deleted while it was being read")
+var ErrGone = errors.New("the file was replaced or deleted while it was being read")
 
 // Bytes are those of an object that a head names. They may be read by many at once,
 // from any offset.
@@ -35,7 +35,7 @@ func Open(state wire.Reader, cache *Cache, shard ids.Shard, o ids.Object) (b *By
 // ReadAt implements io.ReaderAt.
 func (b *Bytes) ReadAt(p []byte, offset int64) (n int, err error) {
 	if offset < 0 {
-		return 0, errors.New("binaries: the offset must not be negative")
+		return 0, errors.New("the offset must not be negative")
 	}
 	for n < len(p) {
 		if offset >= b.Length {
@@ -59,7 +59,7 @@ func (b *Bytes) part(number uint32) ([]byte, error) {
 	}
 	part, found, err := b.state.Get(b.shard, wire.ClassBytes, key, nil)
 	if err != nil {
-		return nil, fmt.Errorf("binaries: cannot read part %d of the file %s: %w", number, b.object, err)
+		return nil, fmt.Errorf("cannot read part %d of the file %s: %w", number, b.object, err)
 	}
 	if want := min(b.Part, b.Length-int64(number)*b.Part); !found || int64(len(part)) != want {
 		return nil, ErrGone

@@ -43,7 +43,7 @@ type Head struct {
 const headVersion = 1
 
 // ErrRecord says that bytes are no head.
-var ErrRecord = errors.New("binaries: malformed record")
+var ErrRecord = errors.New("malformed record")
 
 // Append appends version upload(8) part length tenant.
 func (h *Head) Append(dst []byte) []byte {

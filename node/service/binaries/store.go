@@ -39,7 +39,7 @@ func Stored(ctx context.Context, s wire.Reader, shards ids.Shards, tenant string
 			err = ctx.Err()
 		}
 		if err != nil {
-			return 0, fmt.Errorf("binaries: cannot count the bytes of a tenant: %w", err)
+			return 0, fmt.Errorf("cannot count the bytes of a tenant: %w", err)
 		}
 	}
 	return bytes, nil

@@ -3,7 +3,7 @@ package binaries
 import "errors"
 
 // ErrTooLong says that a stream is longer than its Writer takes.
-var ErrTooLong = errors.New("binaries: the file is too large")
+var ErrTooLong = errors.New("the file is too large")
 
 // Writer cuts a stream into parts and has them committed one after the other: while
 // one is on its way no more of the stream is read. It is used by one goroutine.

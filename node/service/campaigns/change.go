@@ -26,7 +26,7 @@ func (s *Service) prepareCreation(ctx context.Context, r *platform.BulkRequest, 
 	if err := search.CheckLevel(r.Selection.Filter, s.store.Env.FormatLevel()); err != nil {
 		return err
 	}
-	if _, err := groups.ParseSelection("filter: ", r.Selection.Filter); err != nil {
+	if _, err := groups.ParseSelection(groups.InFilterField, r.Selection.Filter); err != nil {
 		return err
 	}
 	if err := api.CheckIncludeUnknown(r.Selection.IncludeUnknown, s.store.Env.FormatLevel()); err != nil {

@@ -127,7 +127,7 @@ func (p campaignShard) firstInIndex(within []byte, after ids.Object, limit int) 
 func (p campaignShard) readTally() (t rollout.Tally, err error) {
 	record, found, err := p.Env.State.Get(p.at.Shard(), wire.ClassBulk, p.prefix(wire.BulkTally), nil)
 	if found && (len(record) == 0 || record[0] != tallyVersion || json.Unmarshal(record[1:], &t) != nil) {
-		err = fmt.Errorf("bulkops: cannot decode the stored device counts of campaign %d: %w", p.job, wire.ErrFields)
+		err = fmt.Errorf("cannot decode the stored device counts of campaign %d: %w", p.job, wire.ErrFields)
 	}
 	return t, err
 }
@@ -257,7 +257,7 @@ func (p campaignShard) applyReports(ctx context.Context) error {
 	}
 }
 
-var errJoined = errors.New("bulkops: the device has already joined the campaign, or was excluded from it")
+var errJoined = errors.New("the device has already joined the campaign, or was excluded from it")
 
 // checkUnjoined verifies that the campaign has selected the device, and that the device has not joined the
 // campaign yet. Otherwise it returns errJoined.

@@ -121,11 +121,11 @@ func (w *chores) advance(ctx context.Context, j *Job) (rest time.Duration, err e
 	return time.Hour, nil
 }
 
-var errDriverStopped = errors.New("bulkops: the job was stopped")
+var errDriverStopped = errors.New("the job was stopped")
 
 // errGroupGone reports that a device group that the campaign depends on was deleted. The campaign's
 // background tasks then wait until its devices have been counted again.
-var errGroupGone = errors.New("bulkops: a group that the campaign uses no longer exists")
+var errGroupGone = errors.New("a group that the campaign uses no longer exists")
 
 // pauseIfGroupDeleted checks whether err, the error of a campaign's background task, was caused by the deletion of
 // one of the campaign's device groups. If so, it pauses the campaign and returns errGroupGone. Otherwise it

@@ -276,7 +276,7 @@ func IsCampaign(record []byte) bool { return len(record) > 0 && record[0] == cam
 func ParseJob(record []byte) (*Job, error) {
 	j := new(Job)
 	if len(record) < 2 || json.Unmarshal(record[2:], j) != nil || record[0] != j.version() {
-		return nil, fmt.Errorf("bulkops: cannot decode the stored record of a bulk operation or campaign: %w", wire.ErrFields)
+		return nil, fmt.Errorf("cannot decode the stored record of a bulk operation or campaign: %w", wire.ErrFields)
 	}
 	return j, nil
 }

@@ -63,7 +63,7 @@ func parseTarget(device ids.Object, record []byte) (target, error) {
 	flags := FailureFlags(state) & (DeviceSilent | LinesSucceeded)
 	t := target{Device: device, State: State(state &^ byte(flags)), Flags: flags, Operation: ids.Operation(f.Uint64()), Reason: string(f.Rest())}
 	if f.CutOff() || version != targetVersion || int(t.State) >= len(StateNames) {
-		return target{}, fmt.Errorf("bulkops: cannot decode the bulk operation's record of device %s: %w", device, wire.ErrFields)
+		return target{}, fmt.Errorf("cannot decode the bulk operation's record of device %s: %w", device, wire.ErrFields)
 	}
 	return t, nil
 }
@@ -201,7 +201,7 @@ type receipt struct {
 	device ids.Object
 }
 
-var errNotPlanned = errors.New("bulkops: the device has already been processed")
+var errNotPlanned = errors.New("the device has already been processed")
 
 func (r receipt) Check() error {
 	stored, err := r.stateOf(r.device)

@@ -70,7 +70,7 @@ func (w *worker) advance(ctx context.Context, j *Job) (wait time.Duration, err e
 	return 0, w.createBatch(ctx)
 }
 
-var errStopped = errors.New("bulkops: the job was stopped")
+var errStopped = errors.New("the job was stopped")
 
 // selectDevices determines which devices a bulk operation covers, and stores a record in the state Planned
 // for each. If the job's device selection is rejected, it stops the job and records the reason.

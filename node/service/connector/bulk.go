@@ -170,7 +170,7 @@ func (w *worker) keepOutcomes(j *connector.Job, lines []*pendingLine) error {
 }
 
 // errInterrupted says that a line has no outcome: the work ended before.
-var errInterrupted = errors.New("connector: the work was interrupted")
+var errInterrupted = errors.New("the work was interrupted")
 
 // keep writes what j has of outcomes, if the job is not over.
 func (w *worker) keep(j *connector.Job, rows []byte) error {

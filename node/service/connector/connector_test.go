@@ -203,13 +203,12 @@ func TestResealFiles(t *testing.T) {
 
 // TestNamed: what is told of a line has no value of it.
 func TestNamed(t *testing.T) {
-	for text, want := range map[string]string{
-		`lwm2mPskId "00ff" belongs to another endpoint.`: "lwm2m psk_id|belongs to another endpoint",
-		`endpointId "a \" b" is already registered.`:     "endpoint id|is already registered",
-		"The tenant has as many devices as it may have.": "|The tenant has as many devices as it may have",
+	for rejection, want := range map[*msgcode.Rejection]string{
+		msgcode.RejectValue("lwm2mPskId", "00ff", "belongs to another endpoint"): "lwm2m psk_id|belongs to another endpoint",
+		msgcode.RejectValue("endpointId", `a " b`, "is already registered"):      "endpoint id|is already registered",
 	} {
-		if column, reason := named(msgcode.RecoverSubject(text)); column+"|"+reason != want {
-			t.Errorf("%s: %s|%s", text, column, reason)
+		if column, reason := named(rejection.Subject); column+"|"+reason != want {
+			t.Errorf("%v: %s|%s", rejection, column, reason)
 		}
 	}
 }

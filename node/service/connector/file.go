@@ -27,7 +27,7 @@ type file struct {
 }
 
 // errSealed says that a piece does not open: the key that it was sealed under is gone.
-var errSealed = errors.New("connector: the uploaded file can no longer be decrypted; upload it again")
+var errSealed = errors.New("the uploaded file can no longer be decrypted; upload it again")
 
 // Read implements io.Reader.
 func (f *file) Read(b []byte) (int, error) {
@@ -74,13 +74,9 @@ func open(j *connector.Job, f *file, rules provision.Rules) (lines, error) {
 	return provision.Wakaama(whole, rules)
 }
 
-// sentence is the text of an error of a file for who sent it, without the name of the
-// package that found it.
+// sentence is the text of an error of a file for who sent it.
 func sentence(err error) string {
 	text := err.Error()
-	if prefix, rest, found := strings.Cut(text, ": "); found && !strings.Contains(prefix, " ") {
-		text = rest
-	}
 	return strings.ToUpper(text[:1]) + text[1:]
 }
 

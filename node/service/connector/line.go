@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strings"
 	"sync"
 	"time"
 
@@ -11,7 +12,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
-	"dormouse/internal/util/msgcode"
 	"dormouse/internal/util/timing"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
@@ -76,7 +76,7 @@ func (w *worker) outcome(ctx context.Context, line *provision.Line, good connect
 	if kind == "" { // whose text is for the log
 		w.o.Logger.Error("processing a line of an uploaded device file failed", "operation", w.id.String(), "line", line.Number, "error", err)
 	}
-	o.Column, o.Reason = named(cmp.Or(api.DetailsOf(err).Subject, msgcode.RecoverSubject(text)))
+	o.Column, o.Reason = named(cmp.Or(api.DetailsOf(err).Subject, platform.FieldError{Reason: strings.TrimSuffix(text, ".")}))
 	return o
 }
 

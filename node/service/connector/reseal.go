@@ -31,11 +31,11 @@ func (s *Service) Reseal(shard ids.Shard) (count int, err error) {
 		}
 		at, led := s.o.Door.Led(shard)
 		if !led {
-			return count, fmt.Errorf("connector: cannot re-encrypt uploaded files: %w", endpoint.ErrElsewhere)
+			return count, fmt.Errorf("cannot re-encrypt uploaded files: %w", endpoint.ErrElsewhere)
 		}
 		for _, key := range old {
 			if err := s.resealPiece(at, key); err != nil {
-				return count, fmt.Errorf("connector: cannot re-encrypt a part of an uploaded file: %w", err)
+				return count, fmt.Errorf("cannot re-encrypt a part of an uploaded file: %w", err)
 			}
 			count++
 		}

@@ -60,7 +60,7 @@ func interrupted(ctx context.Context, err error) bool {
 }
 
 // errAgain marks the error of a write of the job itself, in the middle of a command.
-var errAgain = errors.New("connector: the command will be resumed later")
+var errAgain = errors.New("the command will be resumed later")
 
 // add puts the result of a command into the operation, as those of devices have it.
 func add(op *operations.Operation, c *connector.Command, text string, err error) {

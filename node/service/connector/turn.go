@@ -59,7 +59,7 @@ func lost(err error) error {
 }
 
 // errOver says that a job has ended, by who cancelled it or by another node.
-var errOver = errors.New("connector: the job has already ended")
+var errOver = errors.New("the job has already ended")
 
 // stored is a job with its operation.
 type stored struct {

@@ -348,7 +348,7 @@ func (c *computation) readPart(ctx context.Context, d fleetseries.Devices, plan 
 	}
 	hasOtherPeriods := func(r DeviceResults) bool { return len(r.Periods) != len(plan.Periods) }
 	if len(part.Devices) != len(d.IDs) || slices.ContainsFunc(part.Devices, hasOtherPeriods) {
-		return part, fmt.Errorf("consumption: the leader of shard %d has returned incomplete results", d.In)
+		return part, fmt.Errorf("the leader of shard %d has returned incomplete results", d.In)
 	}
 	return part, nil
 }

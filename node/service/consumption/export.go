@@ -219,7 +219,7 @@ func (f *exportFile) abort() {
 
 func wrapWriteError(err error) error {
 	if err != nil {
-		return fmt.Errorf("consumption: cannot write the export: %w", err)
+		return fmt.Errorf("cannot write the export: %w", err)
 	}
 	return nil
 }

@@ -65,7 +65,7 @@ func (p *parser) fail(format string, args ...any) {
 func (p *parser) required(name, example string) string {
 	text := p.text(name)
 	if text == "" {
-		p.fail("The parameter %s is required, such as %s=%s.", name, name, example)
+		p.fail("The parameter %s is required, such as %s=%s.", platform.Field(name), name, example)
 	}
 	return text
 }
@@ -128,15 +128,15 @@ func (p *parser) withoutRange() Query {
 	if q.WithReadings {
 		q.SumPeriods = p.text("sumPeriods") != "false"
 		if q.Kind != metering.Total || q.ByGroup {
-			p.fail("The parameter withReadings applies only to kind=total with by=device, because interval readings " +
-				"and groups have no dial.")
+			p.fail("The parameter %s applies only to kind=total with by=device, because interval readings "+
+				"and groups have no dial.", platform.Field("withReadings"))
 		}
 	}
 	if len(q.Series) > MaxNameBytes || len(q.Unit) > MaxNameBytes {
 		p.fail("The name of a series or unit must not be longer than %d bytes.", MaxNameBytes)
 	}
 	if !strings.Contains(q.Series, ".") {
-		p.fail("series=%.64s is not valid: it must have the form fragment.series, such as Water.use.", q.Series)
+		p.fail("%s=%.64s is not valid: it must have the form fragment.series, such as Water.use.", platform.Field("series"), q.Series)
 	}
 	if q.Parent != 0 && !q.ByGroup {
 		p.fail("The parameter parent applies only to by=group. To select the devices of a group, use q=groupid:ID.")
@@ -183,9 +183,9 @@ func (p *parser) rules() metering.Rules {
 		var err error
 		r.Interval, err = human.ParseDuration(interval)
 		if interval == "" {
-			p.fail("kind=interval requires the time between two readings, such as interval=30m.")
+			p.fail("kind=interval requires the time between two readings, such as %s=30m.", platform.Field("interval"))
 		} else if err != nil || !metering.IsValidInterval(r.Interval) {
-			p.fail("interval=%.40s is not valid: it must divide an hour, such as 15m or 1h, or be 1d.", interval)
+			p.fail("%s=%.40s is not valid: it must divide an hour, such as 15m or 1h, or be 1d.", platform.Field("interval"), interval)
 		}
 		if tolerance != "" || rollover != "" {
 			p.fail("The parameters tolerance and rollover apply only to kind=total.")
@@ -195,7 +195,7 @@ func (p *parser) rules() metering.Rules {
 		r.ByOwnInterval = tolerance == ""
 		r.Rollover = p.rollover(rollover)
 		if interval != "" {
-			p.fail("The parameter interval applies only to kind=interval.")
+			p.fail("The parameter %s applies only to kind=interval.", platform.Field("interval"))
 		}
 	default:
 		p.fail("The parameter kind is required: interval if each reading is the consumption since the previous " +
@@ -251,8 +251,8 @@ func (q *Query) periods() (list []metering.CalendarPeriod, err error) {
 		return nil, unprocessable("The range must lie between the years 1970 and 4000.")
 	}
 	if !q.To.After(q.From) {
-		return nil, unprocessable("The range is empty: dateTo must be later than dateFrom. It is the first day after " +
-			"the range, so October runs from dateFrom=2026-10-01 to dateTo=2026-11-01.")
+		return nil, unprocessable("The range is empty: %s must be later than %s. It is the first day after "+
+			"the range, so October runs from dateFrom=2026-10-01 to dateTo=2026-11-01.", platform.Field("dateTo"), platform.Field("dateFrom"))
 	}
 	for i, t := range []time.Time{q.From, q.To} {
 		if start := q.Period.Start(t); !start.Equal(t) {

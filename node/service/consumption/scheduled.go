@@ -44,8 +44,7 @@ func parseReportQuery(query string) (Query, error) {
 	}
 	q := p.withoutRange()
 	if p.err != nil {
-		_, sentence := api.Judge(p.err)
-		return q, api.Refuse(api.ErrUnprocessable, "%s", sentence)
+		return q, api.Refuse(api.ErrUnprocessable, "%v", api.MessageOf(p.err))
 	}
 	return q, nil
 }
@@ -61,7 +60,7 @@ func CheckReportQuery(query, every string) error {
 }
 
 // ErrAwaited says that a meter has yet to upload its readings up to the end of a report's range.
-var ErrAwaited = errors.New("consumption: the readings of a meter do not reach the end of the range yet")
+var ErrAwaited = errors.New("the readings of a meter do not reach the end of the range yet")
 
 // WriteReport is like Export for the query of a scheduled report, whose filter the argument devices replaces.
 // The times from and to are starts of days in the zone.

@@ -55,7 +55,7 @@ func (s *sorter) add(d device) error {
 	}
 	err := s.writeRun()
 	if err != nil {
-		return fmt.Errorf("consumption: cannot write the temporary file of an export: %w", err)
+		return fmt.Errorf("cannot write the temporary file of an export: %w", err)
 	}
 	return nil
 }
@@ -93,7 +93,7 @@ func (s *sorter) each(visit func(device) error) error {
 	advance := func(r *run) error {
 		found, err := r.advance()
 		if err != nil {
-			return fmt.Errorf("consumption: cannot read the temporary file of an export: %w", err)
+			return fmt.Errorf("cannot read the temporary file of an export: %w", err)
 		}
 		if found {
 			at, _ := slices.BinarySearchFunc(open, r, func(a, b *run) int { return compareDevices(a.current, b.current) })

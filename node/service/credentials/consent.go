@@ -42,7 +42,7 @@ var (
 )
 
 func (e keyEffect) reject(name string) *msgcode.Rejection {
-	return msgcode.RejectValue("endpointId", name, e.reason)
+	return msgcode.RejectValue("endpointId", name, "%s", e.reason)
 }
 
 // ConsentOf returns the form of a request's consent that an endpoint understands.

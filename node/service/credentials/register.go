@@ -10,6 +10,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
 	"dormouse/actors/keyring"
+	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 	"dormouse/internal/util/msgcode"
@@ -174,7 +175,7 @@ func translateDevice(d *provision.Device, err error) error {
 		if of, ok := errors.AsType[*identityFault](err); ok {
 			return rejectIdentity(d, of.identity, reason)
 		}
-		return "endpointId " + reason + "."
+		return platform.Messagef("%s %s.", platform.Field("endpointId"), reason)
 	}
 	t := translator{
 		{keyring.ErrTaken, api.ErrConflict, reject("belongs to another endpoint")},
@@ -194,11 +195,11 @@ func translateDevice(d *provision.Device, err error) error {
 func rejectIdentity(d *provision.Device, identity, reason string) any {
 	switch identity {
 	case provision.KeyIdentity(d.RawPublicKey):
-		return "rawPublicKey " + reason + "."
+		return platform.Messagef("%s %s.", platform.Field("rawPublicKey"), reason)
 	case d.BootstrapKey():
-		return "bootstrapRawPublicKey " + reason + "."
+		return platform.Messagef("%s %s.", platform.Field("bootstrapRawPublicKey"), reason)
 	}
-	return msgcode.RejectValue(memberOf(d, identity), identity, reason)
+	return msgcode.RejectValue(memberOf(d, identity), identity, "%s", reason)
 }
 
 // memberOf is the member that has an identity.

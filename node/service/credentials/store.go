@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/api"
 	"dormouse/node/core/owner"
 )
@@ -66,7 +67,7 @@ func (s *Store) In(tenant string) *Store { return &Store{s.common, tenant} }
 func (s *Store) Door() (*owner.Door, string) { return s.door, s.tenant }
 
 // errEntered says that another change of the endpoint is under way here.
-var errEntered = errors.New("credentials: another request is changing the endpoint")
+var errEntered = errors.New("another request is changing the endpoint")
 
 // enter keeps the changes of one endpoint apart: a second one meanwhile is
 // ErrBusy. There are no more than requests at work.
@@ -75,7 +76,7 @@ func (s *Store) enter(name string) (leave func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if _, found := s.busy[e]; found {
-		return nil, fmt.Errorf("%w (%w)", api.Refuse(api.ErrBusy, "The credentials of endpointId %q are currently being changed. Try again.", name), errEntered)
+		return nil, fmt.Errorf("%w (%w)", api.Refuse(api.ErrBusy, "The credentials of %s %q are currently being changed. Try again.", platform.Field("endpointId"), name), errEntered)
 	}
 	s.busy[e] = struct{}{}
 	return func() {
@@ -100,7 +101,7 @@ func (s *Store) recordOf(state wire.Reader, e ids.Endpoint) (c endpoint.Credenti
 		c, err = endpoint.ParseCredentials(value)
 	}
 	if err != nil {
-		return endpoint.Credentials{}, false, fmt.Errorf("credentials: cannot read the credentials of endpoint %016x: %w", uint64(e), err)
+		return endpoint.Credentials{}, false, fmt.Errorf("cannot read the credentials of endpoint %016x: %w", uint64(e), err)
 	}
 	return c, found, nil
 }
@@ -112,7 +113,7 @@ func (s *Store) provisionOf(state wire.Reader, e ids.Endpoint) (p endpoint.Provi
 		p, err = endpoint.ParseProvision(value)
 	}
 	if err != nil {
-		return endpoint.Provision{}, false, fmt.Errorf("credentials: cannot read the device configuration of endpoint %016x: %w", uint64(e), err)
+		return endpoint.Provision{}, false, fmt.Errorf("cannot read the device configuration of endpoint %016x: %w", uint64(e), err)
 	}
 	return p, found, nil
 }
@@ -126,7 +127,7 @@ func (s *Store) claimIn(state wire.Reader, i ids.Identity) (c keyring.Claim, err
 		c, err = keyring.ParseClaim(value)
 	}
 	if err != nil {
-		return keyring.Claim{}, fmt.Errorf("credentials: cannot read the reservation of identity %016x: %w", uint64(i), err)
+		return keyring.Claim{}, fmt.Errorf("cannot read the reservation of identity %016x: %w", uint64(i), err)
 	}
 	return c, nil
 }
@@ -169,5 +170,5 @@ func show(c *endpoint.Credentials) platform.Credentials {
 }
 
 func none(name string) error {
-	return api.Refuse(api.ErrNotFound, "endpointId %q has no credentials.", name)
+	return api.Refuse(api.ErrNotFound, "%v", msgcode.RejectValue("endpointId", name, "has no credentials"))
 }

@@ -24,13 +24,13 @@ func (s *Store) Sweep(ctx context.Context, at owner.Here) error {
 		for _, r := range claims {
 			identity, isLeft, err := s.left(r.Value, now)
 			if err != nil && len(faults) < maxFaults {
-				faults = append(faults, fmt.Errorf("credentials: cannot read the reservation of identity %x: %w", r.Key, err))
+				faults = append(faults, fmt.Errorf("cannot read the reservation of identity %x: %w", r.Key, err))
 			}
 			if !isLeft {
 				continue
 			}
 			if err := s.decide(ctx, at, identity, s.has, keyring.Sweep); err != nil {
-				return fmt.Errorf("credentials: cannot clean up the reservation of an identity: %w", err)
+				return fmt.Errorf("cannot clean up the reservation of an identity: %w", err)
 			}
 		}
 		return nil

@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/keyring"
 	"dormouse/codec/platform"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/api"
 )
 
@@ -48,15 +49,15 @@ func (t translator) translate(err error) error {
 // translate is the error of a change of credentials.
 func translate(n platform.NewCredentials, err error) error {
 	return translator{
-		{keyring.ErrTaken, api.ErrConflict, fmt.Sprintf("lwm2mPskId %q belongs to another endpoint.", n.Identity)},
-		{keyring.ErrReserved, api.ErrBusy, fmt.Sprintf("lwm2mPskId %q is currently being assigned to another endpoint. Try again.", n.Identity)},
-		{keyring.ErrPending, api.ErrBusy, fmt.Sprintf("lwm2mPskId %q is currently being changed. Try again.", n.Identity)},
+		{keyring.ErrTaken, api.ErrConflict, msgcode.RejectValue("lwm2mPskId", n.Identity, "belongs to another endpoint")},
+		{keyring.ErrReserved, api.ErrBusy, msgcode.RejectValue("lwm2mPskId", n.Identity, "is currently being assigned to another endpoint. Try again")},
+		{keyring.ErrPending, api.ErrBusy, msgcode.RejectValue("lwm2mPskId", n.Identity, "is currently being changed. Try again")},
 		{endpoint.ErrSupersededKey, api.ErrConflict, reinstatement.reject(n.Endpoint)},
 		{endpoint.ErrKeptBootstrapKey, api.ErrConflict, keptBootstrapKey.reject(n.Endpoint)},
-		{endpoint.ErrTenant, api.ErrConflict, fmt.Sprintf("endpointId %q is already in use.", n.Endpoint)},
-		{endpoint.ErrCredentials, api.ErrConflict, fmt.Sprintf("endpointId %q already has different credentials.", n.Endpoint)},
-		{endpoint.ErrAnnounced, api.ErrConflict, fmt.Sprintf("endpointId %q has a device configuration that sets its securityMode. "+
-			"Change the device configuration instead.", n.Endpoint)},
-		{endpoint.ErrNotFound, api.ErrNotFound, fmt.Sprintf("endpointId %q has no credentials.", n.Endpoint)},
+		{endpoint.ErrTenant, api.ErrConflict, msgcode.RejectValue("endpointId", n.Endpoint, "is already in use")},
+		{endpoint.ErrCredentials, api.ErrConflict, msgcode.RejectValue("endpointId", n.Endpoint, "already has different credentials")},
+		{endpoint.ErrAnnounced, api.ErrConflict, msgcode.RejectValue("endpointId", n.Endpoint, "has a device configuration that sets its %s. "+
+			"Change the device configuration instead", platform.Field("securityMode"))},
+		{endpoint.ErrNotFound, api.ErrNotFound, msgcode.RejectValue("endpointId", n.Endpoint, "has no credentials")},
 	}.translate(err)
 }

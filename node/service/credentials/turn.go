@@ -77,7 +77,7 @@ func (s *Store) carry(at owner.Here, i ids.Identity, q question, d decision) err
 	}
 	return s.turn(at, func(now time.Time, sh *endpoint.Shard, fx *endpoint.Effects) error {
 		if sh != led {
-			return fmt.Errorf("credentials: the leader of the shard changed in the meantime: %w", endpoint.ErrElsewhere)
+			return fmt.Errorf("the leader of the shard changed in the meantime: %w", endpoint.ErrElsewhere)
 		}
 		switch after, changed := d(now, before, has); {
 		case !changed:

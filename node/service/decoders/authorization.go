@@ -42,7 +42,7 @@ func (s *Service) changeAuthorization(r *record, oldURL string, associatedData [
 		return rejectField("authorization", "must be a scheme and credentials, in one line of at most %d ASCII characters, "+
 			"such as \"Basic dXNlcjpwYXNzd29yZA==\" or \"Bearer TOKEN\".", maxAuthorization)
 	case s.o.Env.Seal == nil:
-		return errors.New("decoders: no seal key is available to encrypt the Authorization header")
+		return errors.New("no seal key is available to encrypt the Authorization header")
 	}
 	r.Authorization = s.o.Env.Seal.Seal(nil, []byte(header), associatedData)
 	return nil

@@ -140,8 +140,7 @@ func (s *target) explainFailure(err error) string {
 	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		err = fmt.Errorf("no response from the decoder service: %w", explainTarget(wrapped.Err))
 	}
-	text := strings.TrimPrefix(err.Error(), "decoder: ") // package names mean nothing to users
-	return sentence(strings.ReplaceAll(text, "platform: ", ""))
+	return sentence(err.Error())
 }
 
 func sentence(text string) string {

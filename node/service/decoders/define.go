@@ -62,7 +62,7 @@ func seconds(ms int64) float64 { return float64(ms) / 1000 }
 
 func checkRecord(r *record) error {
 	if _, err := decoder.Address(r.URL); err != nil && r.Inside == nil {
-		return fmt.Errorf("url: %w", err)
+		return platform.Messagef("%s: %w", platform.Field("url"), err)
 	}
 	return nil
 }
@@ -271,7 +271,7 @@ func (s *Service) changeRecord(ctx context.Context, tenant string, d *system.Def
 // service.
 func checkForService(c *api.DecoderChange) error {
 	if c.FPort != nil || c.KeepDays != nil || len(c.Output) > 0 && string(c.Output) != "null" {
-		return unprocessable("The fields fPort, output and keepDays apply only to a script decoder, not to a decoder with a url.")
+		return unprocessable("The fields %s, output and %s apply only to a script decoder, not to a decoder with a url.", platform.Field("fPort"), platform.Field("keepDays"))
 	}
 	return nil
 }
@@ -307,7 +307,7 @@ func (s *Service) applyChange(r *record, tenant, name string, c *api.DecoderChan
 	case len(*c.Secret) > maxSecret:
 		return rejectField("secret", "has %d bytes, but the limit is %d.", len(*c.Secret), maxSecret)
 	case s.o.Env.Seal == nil:
-		return errors.New("decoders: no seal key is available to encrypt the secret")
+		return errors.New("no seal key is available to encrypt the secret")
 	default:
 		r.Secret = s.o.Env.Seal.Seal(nil, []byte(*c.Secret), secretAssociatedData(tenant, name))
 	}

@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"strings"
 
 	"dormouse/codec/omameter"
 	"dormouse/internal/domain/decoder"
@@ -171,7 +170,7 @@ func (s *Service) decodeInside(ctx context.Context, d *insideDecoder, p decoder.
 		}
 	}
 	if err != nil {
-		o.Failure = sentence(strings.TrimPrefix(err.Error(), "omameter: "))
+		o.Failure = sentence(err.Error())
 	}
 	return o, nil
 }

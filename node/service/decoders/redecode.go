@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/decoding"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/decoder"
 	"dormouse/internal/util/timing"
@@ -85,7 +86,7 @@ func (s *Service) Redecode(ctx context.Context, tenant, name string, r api.Redec
 	case r.Device != "" && (badDevice != nil || device == 0):
 		return rejectField("device", "%.40q is not a valid device ID.", r.Device)
 	case !r.To.IsZero() && !r.From.Before(r.To):
-		return unprocessable("dateFrom must be earlier than dateTo.")
+		return unprocessable("%s must be earlier than %s.", platform.Field("dateFrom"), platform.Field("dateTo"))
 	case *d.Redecoding:
 		return errRedecoding
 	}

@@ -59,7 +59,7 @@ func (s *shared) readTarget(tenant, name string) (*target, bool, error) {
 		c.authorization = string(header)
 	}
 	if err != nil {
-		return nil, false, fmt.Errorf("decoders: cannot load the decoder %s of tenant %s: %w", name, whose, err)
+		return nil, false, fmt.Errorf("cannot load the decoder %s of tenant %s: %w", name, whose, err)
 	}
 	return c, true, nil
 }

@@ -285,9 +285,9 @@ func (s *Service) Renew(ctx context.Context, id ids.Object, by string, consent .
 	case err != nil:
 		return err
 	case p.Device.Identity() == "":
-		return api.Refuse(api.ErrUnprocessable, "endpointId %q has no key to renew, because its securityMode is %s.", p.Device.Endpoint, p.Device.Mode)
+		return api.Refuse(api.ErrUnprocessable, "%s %q has no key to renew, because its %s is %s.", platform.Field("endpointId"), p.Device.Endpoint, platform.Field("securityMode"), p.Device.Mode)
 	case !p.Device.HasBootstrap():
-		return api.Refuse(api.ErrUnprocessable, "endpointId %q does not use bootstrap, so a new key cannot be delivered to it.", p.Device.Endpoint)
+		return api.Refuse(api.ErrUnprocessable, "%s %q does not use bootstrap, so a new key cannot be delivered to it.", platform.Field("endpointId"), p.Device.Endpoint)
 	}
 	return s.rotateAndDeliver(ctx, id, p.Device.Endpoint, by, consent)
 }

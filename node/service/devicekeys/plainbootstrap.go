@@ -17,7 +17,7 @@ import (
 // PlanPermit implements credentials.RotationService.
 func (s *Service) PlanPermit(ctx context.Context, r credentials.Permit) (plan api.Plan, permit credentials.ApplyToKeys, err error) {
 	if !slices.Contains([]keyring.PlainPermission{keyring.PlainOnce, keyring.PlainAlways, keyring.PlainUnused, keyring.PlainNone}, r.Allow) {
-		return plan, nil, api.Refuse(api.ErrUnprocessable, "allow: must be once, always, unused or none.")
+		return plan, nil, api.Refuse(api.ErrUnprocessable, "%s: must be once, always, unused or none.", platform.Field("allow"))
 	}
 	found, plan, err := s.planPage(ctx, r.RotationPage, credentials.Permitting)
 	if err != nil {
@@ -100,7 +100,7 @@ func (s *Service) findPlainBootstrapOf(name string) (result Result, err error) {
 		return result, err
 	}
 	if !isConfigured || p.Device.Endpoint != name || !keyring.ExposesSecrets(&p.Device) {
-		return result, api.Refuse(api.ErrNotFound, "endpointId %q is not a device that receives a key by plain bootstrap.", name)
+		return result, api.Refuse(api.ErrNotFound, "%s %q is not a device that receives a key by plain bootstrap.", platform.Field("endpointId"), name)
 	}
 	result.Status.PlainBootstrap = 1
 	result.Devices = []Holder{{id, name}}

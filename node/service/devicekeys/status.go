@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
 	"dormouse/node/service/credentials"
@@ -93,7 +94,7 @@ func (s *Service) findKeyOf(name string, q *Query) (Result, error) {
 	keys := endpoint.KeyStatusOf(c, &configuration)
 	isOwn := c.Endpoint == name && c.Tenant == s.tenant || configuration.Device.Endpoint == name
 	if !isOwn || !keys.HasKey {
-		return Result{}, api.Refuse(api.ErrNotFound, "endpointId %q has no pre-shared key.", name)
+		return Result{}, api.Refuse(api.ErrNotFound, "%s %q has no pre-shared key.", platform.Field("endpointId"), name)
 	}
 	collector := q.newCollector(LastBackupBegan(s.env))
 	collector.take(Holder{id, name}, keys, c.Changed)

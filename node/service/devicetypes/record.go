@@ -82,7 +82,7 @@ func parseMappingName(name string) (k devicetype.Key, resource uint16, err error
 	}
 	id, err := strconv.ParseUint(name[i+1:], 10, 16)
 	if err != nil {
-		return k, 0, fmt.Errorf("protocols: the name %q of a stored mapping does not end in a valid resource ID: %w", name, err)
+		return k, 0, fmt.Errorf("the name %q of a stored mapping does not end in a valid resource ID: %w", name, err)
 	}
 	return k, uint16(id), nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
+	"dormouse/codec/platform"
 	"dormouse/internal/domain/devicetype"
 	"dormouse/internal/domain/search"
 	"dormouse/node/api"
@@ -61,7 +62,7 @@ func checkIDConflicts(list []devicetype.Upload) error {
 		return nil
 	}
 	return api.Refuse(api.ErrConflict, "Nothing was stored: %s. Data from devices that use the existing definition would be misinterpreted. "+
-		"Use replace=true to store the file anyway.", strings.Join(texts, "; "))
+		"Use %s to store the file anyway.", strings.Join(texts, "; "), platform.Field("replace=true"))
 }
 
 // edits returns the edits that store the uploaded object definitions, skipping definitions that equal
@@ -157,7 +158,7 @@ func (s *Service) RemoveProtocol(ctx context.Context, by *access.Principal, obje
 	for _, k := range slices.SortedFunc(maps.Keys(edits), func(a, b devicetype.Key) int { return a.Compare(b) }) {
 		several = append(several, k.Version.String())
 	}
-	return api.Refuse(api.ErrConflict, "Object %d has several versions (%s). Select one by version=.", object, strings.Join(several, ", "))
+	return api.Refuse(api.ErrConflict, "Object %d has several versions (%s). Select one by %s.", object, strings.Join(several, ", "), platform.Field("version="))
 }
 
 // notOwnedError returns the error that explains why a tenant cannot remove a device type that it has not
@@ -211,7 +212,7 @@ func (s *Service) planMapping(ctx context.Context, tenant string, object uint16,
 	}
 	if m, err = devicetype.ParseMapping(raw, r.Resource); err != nil {
 		if faults, ok := errors.AsType[devicetype.Faults](err); ok {
-			err = api.Refuse(api.ErrUnprocessable, "%s", strings.TrimPrefix(faults.Error(), "protocol: "))
+			err = api.Refuse(api.ErrUnprocessable, "%v", &platform.Message{Text: faults.Error(), Mentions: []platform.Mention{{Field: faults[0].Member}}})
 		}
 		return m, e, err
 	}
@@ -219,7 +220,7 @@ func (s *Service) planMapping(ctx context.Context, tenant string, object uint16,
 		return m, e, err
 	}
 	for _, a := range m.Actions {
-		if _, err := groups.ParseSelection("filter: ", a.Filter); err != nil {
+		if _, err := groups.ParseSelection(groups.InFilterField, a.Filter); err != nil {
 			return m, e, err
 		}
 		if err := search.CheckLevelForMessages(a.Filter, s.group.FormatLevel()); err != nil {

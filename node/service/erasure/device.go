@@ -37,7 +37,7 @@ func (s *Service) readDevice(id ids.Object) (*device, error) {
 	var contact endpoint.Contact
 	registration, err := endpoint.ParseRegistration(record)
 	if err = cmp.Or(err, contact.Parse(contactRecord)); err != nil {
-		return nil, fmt.Errorf("erasure: cannot decode the stored records of device %s: %w", id, err)
+		return nil, fmt.Errorf("cannot decode the stored records of device %s: %w", id, err)
 	}
 	if registration.Tenant != s.tenant {
 		return nil, nil
@@ -58,7 +58,7 @@ func (s *Service) isInOtherTenant(id ids.Object) (bool, error) {
 	}
 	registration, err := endpoint.ParseRegistration(record)
 	if err != nil {
-		return false, fmt.Errorf("erasure: cannot decode the registration of device %s: %w", id, err)
+		return false, fmt.Errorf("cannot decode the registration of device %s: %w", id, err)
 	}
 	return registration.Tenant != s.tenant, nil
 }

@@ -54,7 +54,7 @@ func (s *Service) finish(ctx context.Context, at owner.Here, c *history.StoredCu
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
-			return fmt.Errorf("erasure: cannot erase the data of device %s: %w", c.Device, err)
+			return fmt.Errorf("cannot erase the data of device %s: %w", c.Device, err)
 		}
 	}
 	return at.Tell(ctx, c.Device.Endpoint(), func(reply func(error)) endpoint.Event {

@@ -35,7 +35,7 @@ const (
 // are omitted.
 func (f *Fleet) CampaignFacts(ctx context.Context, at owner.Here, devices []ids.Object, searches []search.Search) ([]rollout.Facts, error) {
 	if f.roster == nil {
-		return nil, errors.New("fleet: the device search index is not available")
+		return nil, errors.New("the device search index is not available")
 	}
 	var all search.Search
 	for _, s := range searches {

@@ -114,7 +114,7 @@ func (v view) keptProfile(id ids.Object) (*desired.Kept, *endpoint.Registration,
 	}
 	k, err := desired.Parse(record)
 	if err != nil {
-		return nil, nil, fmt.Errorf("fleet: cannot decode the desired state of device %s: %w", id, err)
+		return nil, nil, fmt.Errorf("cannot decode the desired state of device %s: %w", id, err)
 	}
 	return k, r.Record, nil
 }

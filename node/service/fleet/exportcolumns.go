@@ -76,7 +76,7 @@ func (v view) readExportColumns(ctx context.Context) (columns provision.DetailCo
 	include := func(record []byte) error {
 		var g endpoint.Glimpse
 		if err := g.Parse(record); err != nil {
-			return fmt.Errorf("fleet: cannot read a registration for the export: %w", err)
+			return fmt.Errorf("cannot read a registration for the export: %w", err)
 		}
 		if v.whose.has(string(g.Tenant)) {
 			columns.Include(detailsOf(g.Fragments))

@@ -23,7 +23,7 @@ const (
 )
 
 // ErrNameRecord says that bytes are no name.
-var ErrNameRecord = errors.New("names: malformed record")
+var ErrNameRecord = errors.New("malformed record")
 
 // Name is an external ID with whose it is. The Stamp tells it from one that was there before.
 type Name struct {

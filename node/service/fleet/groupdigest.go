@@ -39,7 +39,7 @@ func (v view) hashMembersOf(ctx context.Context, group ids.Object) ([]byte, erro
 		return ctx.Err() == nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("fleet: cannot read the members of group %s: %w", group, err)
+		return nil, fmt.Errorf("cannot read the members of group %s: %w", group, err)
 	}
 	return sum.Sum(nil), ctx.Err()
 }

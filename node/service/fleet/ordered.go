@@ -88,7 +88,7 @@ func (w *walk) show(ctx context.Context, page []Rank, cursor func(Rank) string) 
 		return !tooLarge()
 	})
 	if err != nil {
-		return fmt.Errorf("fleet: cannot read a page of %d objects: %w", len(page), err)
+		return fmt.Errorf("cannot read a page of %d objects: %w", len(page), err)
 	}
 	if tooLarge() {
 		page = page[:max(1, min(len(found)-1, len(page)*3/4))]

@@ -93,7 +93,7 @@ func (f *Fleet) registerDevice(ctx context.Context, at owner.Here, a *registerAr
 		err = d.SetKeys(a.Keys)
 	}
 	if err != nil {
-		return result, fmt.Errorf("fleet: cannot read a device configuration: %w", err)
+		return result, fmt.Errorf("cannot read a device configuration: %w", err)
 	}
 	d.HasUsedKey = a.HasUsedKey
 	id := f.env.Key.Endpoint(a.Endpoint)
@@ -287,7 +287,7 @@ func (f *Fleet) changeRegistration(ctx context.Context, at owner.Here, a *change
 func (f *Fleet) applyChange(current provision.Device, change []byte) (provision.Device, error) {
 	changed, _, err := current.Change(change, f.Rules())
 	if err == nil && changed.Endpoint != current.Endpoint {
-		err = api.Refuse(api.ErrUnprocessable, "endpointId cannot be changed. Add the device again under its new name.")
+		err = api.Refuse(api.ErrUnprocessable, "%s cannot be changed. Add the device again under its new name.", platform.Field("endpointId"))
 	}
 	return changed, api.RefuseFaults(err)
 }

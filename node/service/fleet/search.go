@@ -175,7 +175,7 @@ func (f *Fleet) searchCluster(ctx context.Context, s search.Search, request sear
 // not ready.
 func (f *Fleet) searchOnce(ctx context.Context, s search.Search, request searchRequest) (all searchResult, gaps api.Gaps, err error) {
 	if f.roster == nil {
-		return all, gaps, errors.New("fleet: the device search index is not available")
+		return all, gaps, errors.New("the device search index is not available")
 	}
 	if err := search.CheckLevel(s.String(), f.env.FormatLevel()); err != nil {
 		return all, gaps, err

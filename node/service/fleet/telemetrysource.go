@@ -81,7 +81,7 @@ func (v view) sourceNamesOf(id ids.Object) (name, endpointName string, found boo
 		err = g.Parse(record)
 	}
 	if err != nil {
-		return "", "", false, fmt.Errorf("fleet: cannot read the name of managed object %s: %w", id, err)
+		return "", "", false, fmt.Errorf("cannot read the name of managed object %s: %w", id, err)
 	}
 	if device && v.whose.has(string(g.Tenant)) {
 		endpointName = string(g.Name)

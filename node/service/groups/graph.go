@@ -40,7 +40,7 @@ func (g Graph) each(o ids.Object, from platform.Relation, visit func(Link) bool)
 		return !ok || visit(l)
 	})
 	if err != nil {
-		return fmt.Errorf("relations: cannot read the relations of managed object %s: %w", o, err)
+		return fmt.Errorf("cannot read the relations of managed object %s: %w", o, err)
 	}
 	return nil
 }

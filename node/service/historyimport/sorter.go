@@ -156,7 +156,7 @@ func (r *run) advance() (bool, error) {
 		kept := copy(r.buffer, r.unread)
 		n, err := r.from.Read(r.buffer[kept:])
 		if err != nil && err != io.EOF {
-			return false, fmt.Errorf("historyimport: cannot read a temporary file: %w", err)
+			return false, fmt.Errorf("cannot read a temporary file: %w", err)
 		}
 		r.unread = r.buffer[:kept+n]
 		r.isRead = len(r.unread) < len(r.buffer)
@@ -170,7 +170,7 @@ func (r *run) advance() (bool, error) {
 	r.row += uint32(f.Varint())
 	err := series.ParseRow(f.Bytes(), &r.decoded)
 	if err != nil || len(r.decoded.Values) != 1 {
-		return false, fmt.Errorf("historyimport: a temporary file is damaged: %w", series.ErrRecord)
+		return false, fmt.Errorf("a temporary file is damaged: %w", series.ErrRecord)
 	}
 	r.kind = r.decoded.Shape - 1
 	r.value = r.decoded.Values[0]

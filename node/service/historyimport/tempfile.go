@@ -18,11 +18,11 @@ type tempFile struct {
 
 func (s *Service) newTempFile() (*tempFile, error) {
 	if err := os.MkdirAll(s.o.Dir, 0o700); err != nil {
-		return nil, fmt.Errorf("historyimport: cannot create the folder for temporary files: %w", err)
+		return nil, fmt.Errorf("cannot create the folder for temporary files: %w", err)
 	}
 	file, err := os.CreateTemp(s.o.Dir, "")
 	if err != nil {
-		return nil, fmt.Errorf("historyimport: cannot create a temporary file: %w", err)
+		return nil, fmt.Errorf("cannot create a temporary file: %w", err)
 	}
 	_ = os.Remove(file.Name()) // discard tries again on a system that cannot remove an open file
 	return &tempFile{file: file, hasRoom: s.o.HasRoom}, nil
@@ -36,7 +36,7 @@ func (f *tempFile) Write(b []byte) (int, error) {
 	n, err := f.file.Write(b)
 	f.size += int64(n)
 	if err != nil {
-		return n, fmt.Errorf("historyimport: cannot write a temporary file: %w", err)
+		return n, fmt.Errorf("cannot write a temporary file: %w", err)
 	}
 	return n, nil
 }

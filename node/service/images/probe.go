@@ -19,7 +19,7 @@ const (
 // errNoAccess marks an inconclusive check of a firmware package's URL: this node is not allowed or not able
 // to request the URL. The package may still exist, because a device may have the network access, protocol
 // support or credentials that the node lacks.
-var errNoAccess = errors.New("images: the node has no access to the package")
+var errNoAccess = errors.New("the node has no access to the package")
 
 // noAccess wraps an error so that it also matches errNoAccess.
 type noAccess struct{ error }

@@ -140,7 +140,7 @@ func (s *Service) readPart(image firmware.Image, number int64) ([]byte, error) {
 	}
 	part, found, err := s.o.State.Get(s.env.Shards.OfObject(o), wire.ClassBytes, binaries.PartKey(o, u, uint32(number)), nil)
 	if err != nil {
-		return nil, fmt.Errorf("images: cannot read part %d of the firmware file %s: %w", number, o, err)
+		return nil, fmt.Errorf("cannot read part %d of the firmware file %s: %w", number, o, err)
 	}
 	if !found || int64(len(part)) != min(binaries.PartSize, image.Size-number*binaries.PartSize) {
 		return nil, errGone

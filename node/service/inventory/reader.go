@@ -45,7 +45,7 @@ func (r Reader) Sees(tenant string) bool { return r.SeesAllTenants || r.Tenant =
 func (r Reader) Get(shard ids.Shard, class wire.Class, key []byte) (value []byte, found bool, err error) {
 	value, found, err = r.State.Get(shard, class, key, nil)
 	if err != nil {
-		return nil, false, fmt.Errorf("inventory: cannot read a record of class %c in shard %d: %w", class, shard, err)
+		return nil, false, fmt.Errorf("cannot read a record of class %c in shard %d: %w", class, shard, err)
 	}
 	return value, found, nil
 }
@@ -86,11 +86,11 @@ func ParseDevice(id ids.Endpoint, registration, contact []byte) (d present.Devic
 	d.ID = id
 	d.Record, err = endpoint.ParseRegistration(registration)
 	if err != nil {
-		return d, fmt.Errorf("inventory: cannot read the registration of endpoint %016x: %w", uint64(id), err)
+		return d, fmt.Errorf("cannot read the registration of endpoint %016x: %w", uint64(id), err)
 	}
 	err = d.Contact.Parse(contact)
 	if err != nil {
-		return d, fmt.Errorf("inventory: cannot read the contact record of endpoint %016x: %w", uint64(id), err)
+		return d, fmt.Errorf("cannot read the contact record of endpoint %016x: %w", uint64(id), err)
 	}
 	return d, nil
 }
@@ -107,7 +107,7 @@ func (r Reader) Configuration(id ids.Object) (p endpoint.Provision, d present.De
 	}
 	p, err = endpoint.ParseProvision(value)
 	if err != nil {
-		return p, d, false, fmt.Errorf("inventory: cannot read the device configuration of endpoint %016x: %w", uint64(d.ID), err)
+		return p, d, false, fmt.Errorf("cannot read the device configuration of endpoint %016x: %w", uint64(d.ID), err)
 	}
 	return p, d, true, nil
 }

@@ -29,7 +29,7 @@ func (s *Service) openSecret(key []byte, f *Factor) (string, error) {
 			"An administrator must reset the factor.")
 	}
 	if err != nil {
-		return "", fmt.Errorf("access: cannot decrypt the record %q: %w", key, err)
+		return "", fmt.Errorf("cannot decrypt the record %q: %w", key, err)
 	}
 	return string(secret), nil
 }
@@ -258,7 +258,7 @@ func (s *Service) resealFactors(ctx context.Context, at owner.Here, _ *access.Pr
 		for key, f := range outdated {
 			secret, err := c.openSecret([]byte(key), &f)
 			if err != nil {
-				return fmt.Errorf("access: cannot re-encrypt the record %q: %w", key, err)
+				return fmt.Errorf("cannot re-encrypt the record %q: %w", key, err)
 			}
 			f.Secret = c.sealSecret([]byte(key), secret)
 			c.putRecord([]byte(key), f)

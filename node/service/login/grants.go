@@ -140,7 +140,7 @@ func (s *Service) bindGrants(ctx context.Context, at owner.Here) error {
 			continue
 		}
 		if err != nil {
-			return fmt.Errorf("access: cannot look up the device group of the single sign-on group %q: %w", g.Group, err)
+			return fmt.Errorf("cannot look up the device group of the single sign-on group %q: %w", g.Group, err)
 		}
 		found = append(found, binding{g, group.Created})
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/system"
@@ -80,7 +81,7 @@ func (s *Service) actedIn(header, login, home string) (string, error) {
 	}
 	id, err := access.ParseTenantID(header)
 	if err == nil && login != "" && login != home && login != id {
-		err = fmt.Errorf("%w: the tenant header and the login specify different tenants", access.ErrInvalid)
+		err = platform.Messagef("the tenant header and the login specify different tenants").OfKind(access.ErrInvalid)
 	}
 	return id, system.Refusal(err)
 }

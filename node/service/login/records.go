@@ -38,7 +38,7 @@ func (s *Service) readRecord(key []byte, record any) error {
 func parseRecord(key, value []byte, record any) error {
 	err := json.Unmarshal(bytes.TrimPrefix(value, []byte(recordHeader)), record)
 	if err != nil {
-		return fmt.Errorf("access: cannot decode the record %q: %w", key, err)
+		return fmt.Errorf("cannot decode the record %q: %w", key, err)
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ func (s *Service) Sweep(ctx context.Context) error {
 	}
 	for _, sweep := range []func(*change) error{(*change).sweepLocks, (*change).sweepTokens, (*change).sweepAudit} {
 		if err := s.turn(ctx, at, nil, sweep); err != nil {
-			return fmt.Errorf("access: cannot delete expired lockouts, tokens and audit entries: %w", err)
+			return fmt.Errorf("cannot delete expired lockouts, tokens and audit entries: %w", err)
 		}
 	}
 	return s.bindGrants(ctx, at)

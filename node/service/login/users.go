@@ -350,7 +350,7 @@ func (s *Service) unlockUser(ctx context.Context, at owner.Here, by *access.Prin
 	s.Forget(u.Tenant, u.Name)
 	for _, subject := range []access.Subject{access.Name(u.Tenant, u.Name), codeSubject(u.Tenant, u.Name)} {
 		if err := s.unlock(ctx, at, subject); err != nil {
-			return fmt.Errorf("access: cannot unlock %s/%s: %w", u.Tenant, u.Name, err)
+			return fmt.Errorf("cannot unlock %s/%s: %w", u.Tenant, u.Name, err)
 		}
 	}
 	return s.turn(ctx, at, by, func(c *change) error {

@@ -40,7 +40,7 @@ func readRecord[T any](s *Service, class wire.Class, name string, parse func([]b
 		record, err = parse(value)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("trust: cannot read a record of class %q of %q: %w", class, name, err)
+		return nil, fmt.Errorf("cannot read a record of class %q of %q: %w", class, name, err)
 	}
 	return &record, nil
 }

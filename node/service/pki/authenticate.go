@@ -168,7 +168,7 @@ func (h *attempt) register() error {
 	}
 	h.account, err = h.readAccount(h.name, h.bootstrap)
 	if err == nil && h.account == nil {
-		err = errors.New("trust: the device was removed while it was being registered automatically")
+		err = errors.New("the device was removed while it was being registered automatically")
 	}
 	return err
 }

@@ -154,7 +154,7 @@ func (d deterministic) Sign(_ io.Reader, digest []byte, opts crypto.SignerOpts) 
 func sign(template, issuer *x509.Certificate, public crypto.PublicKey, key crypto.Signer) (*x509.Certificate, error) {
 	der, err := x509.CreateCertificate(rand.Reader, template, issuer, public, key)
 	if err != nil {
-		return nil, fmt.Errorf("ca: cannot sign a certificate for %q: %w", template.Subject, err)
+		return nil, fmt.Errorf("cannot sign a certificate for %q: %w", template.Subject, err)
 	}
 	return x509.ParseCertificate(der)
 }

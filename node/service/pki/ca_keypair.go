@@ -32,7 +32,7 @@ func NewKey() (crypto.Signer, error) { return ecdsa.GenerateKey(elliptic.P256(),
 func SealKeyPair(s nodeenv.Sealer, chain []*x509.Certificate, key crypto.Signer) (p KeyPair, err error) {
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
-		return p, fmt.Errorf("ca: cannot store a key: %w", err)
+		return p, fmt.Errorf("cannot store a key: %w", err)
 	}
 	for _, c := range chain {
 		p.Chain = append(p.Chain, c.Raw)
@@ -52,12 +52,12 @@ func (p *KeyPair) associatedData() []byte {
 // empty.
 func (p *KeyPair) Certificates() (chain []*x509.Certificate, err error) {
 	if len(p.Chain) == 0 {
-		return nil, errors.New("ca: the stored key pair has no certificate")
+		return nil, errors.New("the stored key pair has no certificate")
 	}
 	for _, der := range p.Chain {
 		c, err := x509.ParseCertificate(der)
 		if err != nil {
-			return nil, fmt.Errorf("ca: cannot read a stored certificate: %w", err)
+			return nil, fmt.Errorf("cannot read a stored certificate: %w", err)
 		}
 		chain = append(chain, c)
 	}

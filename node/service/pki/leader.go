@@ -61,7 +61,7 @@ func (s *Service) catchUp() error {
 			wanted, err = readDefinitionsMark.Call(ctx, s, leaderArgs{})
 		}
 		if err != nil {
-			return fmt.Errorf("trust: this node may not know the latest revocations yet: %w", err)
+			return fmt.Errorf("this node may not know the latest revocations yet: %w", err)
 		}
 		system.AwaitLocal(ctx, func() bool {
 			if mark, err := s.o.Group.DefinitionsMark(); err == nil && mark == string(wanted) {

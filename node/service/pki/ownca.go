@@ -83,7 +83,7 @@ func (s *Service) EnsureOwnCA(ctx context.Context, tenant string) (own *Authorit
 		_, failed := s.CreateOwnCA(ctx, system.NodeIn(tenant))
 		own, err = s.authorities().Get(tenant, DeviceCA)
 		if own == nil && err == nil { // creation may fail because another request created the CA first
-			err = errors.Join(errors.New("trust: the tenant's own CA cannot be created at the moment"), failed)
+			err = errors.Join(errors.New("the tenant's own CA cannot be created at the moment"), failed)
 		}
 	}
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 )
@@ -51,7 +52,7 @@ func (s *Service) Prove(ctx context.Context, by *access.Principal, fingerprint, 
 		signature, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(signedCode), ""))
 		switch {
 		case err != nil || len(signature) == 0:
-			return api.Refuse(api.ErrBadRequest, "proofOfPossessionSignedVerificationCode must be a signature in base64.")
+			return api.Refuse(api.ErrBadRequest, "%s must be a signature in base64.", platform.Field("proofOfPossessionSignedVerificationCode"))
 		case time.Now().After(r.CodeUntil):
 			return unprocessable("The verification code has already been used or has expired. Request a new code.")
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrProof indicates that the bytes passed to ParseProof are not a valid encoded Proof.
-var ErrProof = errors.New("trust: the stored record of how the device authenticated is malformed")
+var ErrProof = errors.New("the stored record of how the device authenticated is malformed")
 
 // ProofKind identifies the type of credential with which a device authenticated.
 type ProofKind byte

@@ -31,7 +31,7 @@ var alerts = map[refusals.Cause]error{
 	refusals.UnprovenCA: dtls.ErrOtherName,
 }
 
-func (r *Refusal) Error() string { return "trust: " + r.Cause.String() + ": " + r.Detail }
+func (r *Refusal) Error() string { return r.Cause.String() + ": " + r.Detail }
 
 // Unwrap returns the node/transport/dtls error that selects the DTLS alert for this rejection, or nil if the
 // cause has no specific alert.

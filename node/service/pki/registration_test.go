@@ -86,7 +86,7 @@ func TestHandshakesAtOnceStayWithinTheQuota(t *testing.T) {
 	var handshakes sync.WaitGroup
 	for i := range 24 {
 		handshakes.Go(func() {
-			if _, err := w.Authenticate(atServer, chain(root.Issue(fmt.Sprint("d", i)))); err != nil && !strings.Contains(err.Error(), "trust: quota") {
+			if _, err := w.Authenticate(atServer, chain(root.Issue(fmt.Sprint("d", i)))); err != nil && !strings.Contains(err.Error(), "quota: ") {
 				t.Error(err)
 			}
 		})

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/node/api"
 	"dormouse/node/core/system"
 )
@@ -59,7 +60,7 @@ func (s *snapshot) claimRegistration(t *tenantTrust, of *authority, r *record) e
 		return nil
 	}
 	if s.registrarOf(of) != nil {
-		return api.Refuse(api.ErrConflict, "This CA already registers devices automatically for another tenant. To use it in this tenant, set autoRegistrationEnabled to false.")
+		return api.Refuse(api.ErrConflict, "This CA already registers devices automatically for another tenant. To use it in this tenant, set %s to false.", platform.Field("autoRegistrationEnabled"))
 	}
 	r.RegistersSince = time.Now()
 	return nil

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/util/pemfile"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -44,9 +45,9 @@ func inManagement(by *access.Principal) *access.Principal {
 func (s *ServerCertificates) Add(ctx context.Context, by *access.Principal, n NewServerCertificate) error {
 	switch {
 	case system.CheckName(n.Name) != nil:
-		return unprocessable("name: must consist of 1 to 64 letters, digits, dots, hyphens or underscores, and must begin with a letter or digit.")
+		return unprocessable("%s: must consist of 1 to 64 letters, digits, dots, hyphens or underscores, and must begin with a letter or digit.", platform.Field("name"))
 	case n.Server != LwM2MServer && n.Server != BootstrapServer:
-		return unprocessable("server: must be %s or %s.", LwM2MServer, BootstrapServer)
+		return unprocessable("%s: must be %s or %s.", platform.Field("server"), LwM2MServer, BootstrapServer)
 	case (len(n.Hosts) > 0) == (n.Certificate != "" || n.PrivateKey != ""):
 		return unprocessable("Specify either a certificate with its private key, or the hosts for which the cluster should generate a certificate.")
 	}
@@ -59,7 +60,7 @@ func (s *ServerCertificates) Add(ctx context.Context, by *access.Principal, n Ne
 		if other := set.first(func(c *ServerCertificate) bool {
 			return c.Server != n.Server && pemfile.Matches(key, c.Leaf().PublicKey)
 		}); other != nil {
-			return unprocessable("privateKey: the certificate %q already uses this key. The bootstrap server and the LwM2M server must use different keys.", other.Name)
+			return unprocessable("%s: the certificate %q already uses this key. The bootstrap server and the LwM2M server must use different keys.", platform.Field("privateKey"), other.Name)
 		}
 		pair, err := SealKeyPair(s.store.Env.Seal, chain, key)
 		if err != nil {
@@ -84,7 +85,7 @@ func (s *ServerCertificates) obtain(n NewServerCertificate, now time.Time) ([]*x
 	if err != nil {
 		return nil, nil, err
 	} else if authority == nil {
-		return nil, nil, errors.New("servercerts: cannot generate a certificate because the cluster has server certificates but no CA")
+		return nil, nil, errors.New("cannot generate a certificate because the cluster has server certificates but no CA")
 	}
 	if !authority.HasKey() {
 		return nil, nil, api.Refuse(api.ErrConflict, "No certificate can be generated, because the private key of the cluster's CA "+
@@ -97,7 +98,7 @@ func (s *ServerCertificates) obtain(n NewServerCertificate, now time.Time) ([]*x
 // host is also used as the common name, because some devices check only that field.
 func generate(authority *Authority, hosts []string, now time.Time) ([]*x509.Certificate, crypto.Signer, error) {
 	if len(hosts) > maxHosts {
-		return nil, nil, unprocessable("hosts: has %d entries, but the limit is %d.", len(hosts), maxHosts)
+		return nil, nil, unprocessable("%s: has %d entries, but the limit is %d.", platform.Field("hosts"), len(hosts), maxHosts)
 	}
 	template := x509.Certificate{NotAfter: now.AddDate(validityYears, 0, 0), ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
 	for i, host := range hosts {
@@ -107,7 +108,7 @@ func generate(authority *Authority, hosts []string, now time.Time) ([]*x509.Cert
 		} else if validHost.MatchString(host) && len(host) <= 253 {
 			template.DNSNames = append(template.DNSNames, host)
 		} else {
-			return nil, nil, unprocessable("hosts: %.100q is not a valid host name or IP address. Omit the scheme and the port.", host)
+			return nil, nil, unprocessable("%s: %.100q is not a valid host name or IP address. Omit the scheme and the port.", platform.Field("hosts"), host)
 		}
 		if i == 0 {
 			template.Subject = pkix.Name{CommonName: host}
@@ -129,17 +130,17 @@ func read(n NewServerCertificate, now time.Time) ([]*x509.Certificate, crypto.Si
 		err = checkChain(chain, now)
 	}
 	if err != nil {
-		return nil, nil, unprocessable("certificate: %v.", err)
+		return nil, nil, unprocessable("%s: %v.", platform.Field("certificate"), err)
 	}
 	if n.PrivateKey == "" && strings.Contains(n.Certificate, "PRIVATE KEY") {
 		n.PrivateKey = n.Certificate
 	}
 	key, err := pemfile.PrivateKey([]byte(n.PrivateKey))
 	if err != nil {
-		return nil, nil, unprocessable("privateKey: %v.", err)
+		return nil, nil, unprocessable("%s: %v.", platform.Field("privateKey"), err)
 	}
 	if !pemfile.Matches(key, chain[0].PublicKey) {
-		return nil, nil, unprocessable("privateKey: does not match the certificate %q.", chain[0].Subject)
+		return nil, nil, unprocessable("%s: does not match the certificate %q.", platform.Field("privateKey"), chain[0].Subject)
 	}
 	return chain, key, nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -173,7 +172,7 @@ func (s *ServerCertificates) ForHandshake(server Server, sni string) (*tls.Certi
 	defer cancel()
 	set, err := s.All(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("servercerts: %w", err)
+		return nil, err
 	}
 	c := set.Choose(server, sni, time.Now())
 	return c.tls, c.keyErr

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/provision"
 	"dormouse/internal/util/pemfile"
@@ -183,7 +184,7 @@ func (s *Service) Add(ctx context.Context, by *access.Principal, consent api.Con
 // one of them, or if too many of them have the same subject.
 func newRecord(w Change, others []*x509.Certificate) (c *x509.Certificate, r record, err error) {
 	if w.PEM == nil || w.Status == nil {
-		return nil, r, unprocessable("The fields certInPemFormat and status are required for a trusted certificate.")
+		return nil, r, unprocessable("The fields %s and status are required for a trusted certificate.", platform.Field("certInPemFormat"))
 	}
 	if c, err = parseCA(*w.PEM); err != nil {
 		return nil, r, err
@@ -216,10 +217,10 @@ func parseCA(text string) (*x509.Certificate, error) {
 	all, err := pemfile.Certificates([]byte(text))
 	switch {
 	case err != nil:
-		return nil, unprocessable("certInPemFormat is not a usable certificate: %v.", err)
+		return nil, unprocessable("%s is not a usable certificate: %v.", platform.Field("certInPemFormat"), err)
 	case len(all) > 1:
-		return nil, unprocessable("certInPemFormat contains %d certificates, but must contain only one. "+
-			"Send each certificate separately, or send them all to trusted-certificates/bulk.", len(all))
+		return nil, unprocessable("%s contains %d certificates, but must contain only one. "+
+			"Send each certificate separately, or send them all to trusted-certificates/bulk.", platform.Field("certInPemFormat"), len(all))
 	case len(all[0].Raw) > maxCertificate:
 		return nil, unprocessable("The certificate has %d bytes, but the limit is %d bytes.", len(all[0].Raw), maxCertificate)
 	case !all[0].IsCA && !isSelfIssued(all[0]):
@@ -255,7 +256,7 @@ func (s *Service) Update(ctx context.Context, by *access.Principal, fingerprint 
 	return s.change(ctx, by, fingerprint, consent, func(r *record, c *x509.Certificate) error {
 		if w.PEM != nil {
 			if same, err := parseCA(*w.PEM); err != nil || !same.Equal(c) {
-				return unprocessable("certInPemFormat cannot be changed. Add the new certificate, and then remove this certificate.")
+				return unprocessable("%s cannot be changed. Add the new certificate, and then remove this certificate.", platform.Field("certInPemFormat"))
 			}
 		}
 		return r.apply(w)

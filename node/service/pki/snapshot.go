@@ -105,7 +105,7 @@ func (s *Service) readSnapshot() (*snapshot, error) {
 	for _, name := range tenants {
 		t, err := s.readTenant(name, last.tenant(name))
 		if err != nil {
-			return nil, fmt.Errorf("trust: cannot read the certificates of %s: %w", name, err)
+			return nil, fmt.Errorf("cannot read the certificates of %s: %w", name, err)
 		}
 		next.add(t)
 	}

@@ -94,7 +94,7 @@ func (s *Watch) countShard(_ context.Context, at owner.Here, a *countArgs) (shar
 	if time.Since(c.at) >= reuseTime(c.records, a.ForAlarms) {
 		tenants, records, err := s.scanSessions(at.Shard())
 		if err != nil {
-			return shardCount{}, fmt.Errorf("certwatch: cannot count the sessions of shard %d: %w", at.Shard(), err)
+			return shardCount{}, fmt.Errorf("cannot count the sessions of shard %d: %w", at.Shard(), err)
 		}
 		c.at = time.Now()
 		c.records = records

@@ -143,7 +143,7 @@ func (s *Watch) Usage(ctx context.Context, tenant string) (Usage, error) {
 func (s *Watch) readRecord(class wire.Class, device ids.Object) (value []byte, found bool, err error) {
 	id := device.Endpoint()
 	if value, found, err = s.o.State.Get(s.o.Door.Env.Shards.Of(id), class, wire.EndpointKey(id), nil); err != nil {
-		err = fmt.Errorf("certwatch: cannot read the device %s: %w", device, err)
+		err = fmt.Errorf("cannot read the device %s: %w", device, err)
 	}
 	return value, found, err
 }

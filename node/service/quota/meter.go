@@ -233,7 +233,7 @@ func (m *Meter) read(ctx context.Context, c *partCount, maxWork int64) error {
 		c.work = max(c.work, r.work)
 		m.enqueueLocked(c)
 	case r.err != nil:
-		return fmt.Errorf("quota: cannot count the %s of tenant %q in shard %d: %w", parts[c.part], c.tenant, c.shard, r.err)
+		return fmt.Errorf("cannot count the %s of tenant %q in shard %d: %w", parts[c.part], c.tenant, c.shard, r.err)
 	case !begun.Before(c.begun): // otherwise a later count has already stored its result
 		c.bytes = r.bytes
 		c.work = r.work

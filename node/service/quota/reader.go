@@ -23,7 +23,7 @@ const (
 )
 
 // errLarge aborts the counting of a tenant's stored bytes when too many records would have to be read.
-var errLarge = errors.New("quota: too many records to count now")
+var errLarge = errors.New("too many records to count now")
 
 // A reader adds up the sizes of records in one shard, and tracks the work that this takes. It
 // implements wire.Reader, but always reads its own shard regardless of the shard argument. After the

@@ -145,7 +145,7 @@ func (s *rankShape) rank(orders int) (*fleet.Rank, error) {
 func selectArgsOf(q fleet.Select, behind bool) (selectArgs, error) {
 	conditions, ok := q.What.Conditions()
 	if !ok {
-		return selectArgs{}, errors.New("remote: the selection cannot be sent to another node, because it was not built from query parameters")
+		return selectArgs{}, errors.New("the selection cannot be sent to another node, because it was not built from query parameters")
 	}
 	return selectArgs{q.Shard, q.Tenant, behind, q.What.IDs, conditions, q.From, q.Behind, q.Skip, q.Limit, q.Total, q.Best,
 		rankShapeOf(q.After), rankShapeOf(q.Worst), q.Parent, q.What.OnlyRoots, q.Things, q.Scope, q.ParentsOnly, q.What.AnyCase}, nil

@@ -126,7 +126,7 @@ func (s *Service) validate(by *access.Principal, d, stored *Definition) (p plan,
 }
 
 func checkFilter(text string) error {
-	_, err := groups.ParseSelection("filter: ", text)
+	_, err := groups.ParseSelection(groups.InFilterField, text)
 	if err == nil {
 		_, err = rollout.ParseFilter(text)
 	}

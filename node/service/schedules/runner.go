@@ -116,7 +116,7 @@ func (s *Service) catchUp(ctx context.Context, at owner.Here, cached *definition
 	return next, nil
 }
 
-var errOvertaken = errors.New("schedules: another leader has changed the progress of the schedule")
+var errOvertaken = errors.New("another leader has changed the progress of the schedule")
 
 // advance moves the progress of a schedule to the present, and returns it.
 func (s *Service) advance(ctx context.Context, at owner.Here, h history, cached *definition) (progress, error) {

@@ -33,7 +33,7 @@ func (h history) runKey(number int64) []byte {
 
 func decode(value []byte, into any) error {
 	if len(value) == 0 || value[0] != recordVersion || json.Unmarshal(value[1:], into) != nil {
-		return fmt.Errorf("schedules: cannot decode a stored record of a schedule: %w", wire.ErrFields)
+		return fmt.Errorf("cannot decode a stored record of a schedule: %w", wire.ErrFields)
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ func (r *Roster) statusMaxAge(t *Table) time.Duration {
 
 // ErrCounting is returned if the caller's time runs out while a shard's records are being read for the
 // first time.
-var ErrCounting = errors.New("roster: the device search index is still being built")
+var ErrCounting = errors.New("the device search index is still being built")
 
 // statusScan represents one background scan that refreshes the statuses of a shard's devices from their stored
 // records of last contact.

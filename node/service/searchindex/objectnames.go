@@ -33,7 +33,7 @@ func (r *Roster) ObjectsNamed(ctx context.Context, shard ids.Shard, names []stri
 		return dst, err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("roster: cannot read the names of the managed objects in shard %d: %w", shard, err)
+		return nil, fmt.Errorf("cannot read the names of the managed objects in shard %d: %w", shard, err)
 	}
 	hashes := make([]uint64, len(names))
 	for i, name := range names {

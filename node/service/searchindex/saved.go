@@ -66,14 +66,14 @@ func save(t *Table, dir string) (*savedTable, error) {
 	}
 	f, err := os.CreateTemp(dir, "search-table-")
 	if err != nil {
-		return nil, fmt.Errorf("roster: cannot save the device search index: %w", err)
+		return nil, fmt.Errorf("cannot save the device search index: %w", err)
 	}
 	err = os.Remove(f.Name())
 	if err == nil {
 		_, err = f.Write(b)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("roster: cannot save the device search index: %w", errors.Join(err, f.Close()))
+		return nil, fmt.Errorf("cannot save the device search index: %w", errors.Join(err, f.Close()))
 	}
 	s.data = f
 	return s, nil

@@ -105,7 +105,7 @@ func (a *statusReader) statusOf(e *Entry, record []byte) (s status, err error) {
 func (a *statusReader) statusWithoutSeverities(e *Entry, record []byte) (s status, err error) {
 	c := &a.contact
 	if err := c.Parse(record); err != nil {
-		return s, fmt.Errorf("roster: cannot read the contact record of endpoint %016x: %w", uint64(e.row.id), err)
+		return s, fmt.Errorf("cannot read the contact record of endpoint %016x: %w", uint64(e.row.id), err)
 	}
 	var interval int64
 	if text := e.shared(sharedInterval); text != "" { // avoid allocating a parse error for ""

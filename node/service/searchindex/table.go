@@ -73,7 +73,7 @@ type maker struct {
 func (m *maker) add(id ids.Endpoint, record []byte) error {
 	var g endpoint.Glimpse
 	if err := g.Parse(record); err != nil {
-		return fmt.Errorf("roster: cannot read the registration of endpoint %016x: %w", uint64(id), err)
+		return fmt.Errorf("cannot read the registration of endpoint %016x: %w", uint64(id), err)
 	}
 	m.facts.read(&g)
 	r := row{id: id, created: seconds(g.Created), own: m.place(), cut: m.facts.cut, position: m.facts.position}

@@ -54,7 +54,7 @@ func (r *Roster) Times(ctx context.Context, shard ids.Shard) (Times, error) {
 		return appendTimes(dst, r.State, shard, from, to)
 	})
 	if err != nil {
-		return nil, fmt.Errorf("roster: cannot read the update times of the devices in shard %d: %w", shard, err)
+		return nil, fmt.Errorf("cannot read the update times of the devices in shard %d: %w", shard, err)
 	}
 	return times, nil
 }

@@ -41,7 +41,7 @@ func Canonical(name string, value json.RawMessage) (json.RawMessage, error) {
 	}
 	if name == firmware.VerifyVersionSetting { // the only one that is no field of a device configuration
 		if string(value) != "true" && string(value) != "false" {
-			return nil, fmt.Errorf("%s: %.60s is not valid: it must be true or false", name, value)
+			return nil, platform.Messagef("%s: %.60s is not valid: it must be true or false", platform.Field(name), value)
 		}
 		return value, nil
 	}
@@ -49,7 +49,7 @@ func Canonical(name string, value json.RawMessage) (json.RawMessage, error) {
 	read := d.Fragments().Get(name)
 	replaced := read[0] == '"' && !strings.EqualFold(string(read), string(value)) // a device configuration accepts other spellings of a choice
 	if string(read) == "null" || replaced {
-		return nil, fmt.Errorf("%s: %.60s is not valid: it must be %s", name, value, describeAllowedValues(name))
+		return nil, platform.Messagef("%s: %.60s is not valid: it must be %s", platform.Field(name), value, describeAllowedValues(name))
 	}
 	_, err := endpoint.NewDefaults(platform.Fragments{{Name: name, Raw: read}})
 	return read, err

@@ -71,7 +71,7 @@ func (s *Preferences) read(by *access.Principal) (p userRecord, revision uint64,
 	version := f.Byte()
 	revision = f.Uvarint()
 	if f.CutOff() || version != recordVersion || json.Unmarshal(f.Rest(), &p) != nil {
-		return p, 0, fmt.Errorf("preferences: cannot decode the stored preferences of %s: %w", by.Actor(), wire.ErrFields)
+		return p, 0, fmt.Errorf("cannot decode the stored preferences of %s: %w", by.Actor(), wire.ErrFields)
 	}
 	return p, revision, nil
 }

@@ -153,7 +153,7 @@ func (s *Service) GroupsAfter(g Regrouping) GroupLookup {
 	return climb(g.applyTo(s.ancestry.readParents), g.applyTo(s.ancestry.parentsSince(time.Now())))
 }
 
-var errGroupsUnread = errors.New("telemetry: the groups of the source have not been read")
+var errGroupsUnread = errors.New("the groups of the source have not been read")
 
 // keptFor reads the groups of a source whose expired data is about to be deleted. The function that it returns gives the
 // current cutoffs of that source. That function waits for no other node, so the loop of a shard may call it.

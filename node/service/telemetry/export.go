@@ -19,7 +19,7 @@ import (
 const windowGrowth = 4
 
 // errWindowTooLong ends the loading of a window whose runs take more space than they may.
-var errWindowTooLong = errors.New("telemetry: the window of an export has too many measurements")
+var errWindowTooLong = errors.New("the window of an export has too many measurements")
 
 // EachMeasurement calls visit for each measurement that matches the filter, in the order of [Service.Measurements]. It gives
 // way to devices, and implements api.Telemetry.

@@ -34,7 +34,7 @@ type block struct {
 	Rest *blockArgs `json:"rest,omitempty"` // the arguments for the next block; nil after the last one
 }
 
-var errBlockFull = errors.New("telemetry: the block is full")
+var errBlockFull = errors.New("the block is full")
 
 // readBlock returns the beginning of an export of one shard.
 func (s *Service) readBlock(ctx context.Context, _ owner.Here, a *blockArgs) (block, error) {

@@ -86,13 +86,13 @@ func (s *spool) write(b []byte) (written section, err error) {
 	if s.file == nil {
 		s.file, err = os.CreateTemp(s.dir, "export-")
 		if err != nil {
-			return written, fmt.Errorf("telemetry: cannot create the temporary file of an export: %w", err)
+			return written, fmt.Errorf("cannot create the temporary file of an export: %w", err)
 		}
 		_ = os.Remove(s.file.Name()) // close tries again on a system that cannot remove an open file
 	}
 	_, err = s.file.WriteAt(b, written.from)
 	if err != nil {
-		return written, fmt.Errorf("telemetry: cannot write the temporary file of an export: %w", err)
+		return written, fmt.Errorf("cannot write the temporary file of an export: %w", err)
 	}
 	s.fileSize = written.to
 	return written, nil
@@ -102,7 +102,7 @@ func (s *spool) write(b []byte) (written section, err error) {
 func (s *spool) read(b []byte, offset int64) error {
 	_, err := s.file.ReadAt(b, offset)
 	if err != nil {
-		return fmt.Errorf("telemetry: cannot read the temporary file of an export: %w", err)
+		return fmt.Errorf("cannot read the temporary file of an export: %w", err)
 	}
 	return nil
 }

@@ -96,7 +96,7 @@ func (m *groupMembers) failure() error {
 	if m == nil || m.err == nil {
 		return nil
 	}
-	return fmt.Errorf("telemetry: cannot read the members of groups in shard %d: %w", m.shard, m.err)
+	return fmt.Errorf("cannot read the members of groups in shard %d: %w", m.shard, m.err)
 }
 
 // selectsNothing reports whether a restriction to device groups is present, but has no groups.
@@ -128,7 +128,7 @@ func (s *Service) CandidatesOf(ctx context.Context, groupIDs []ids.Object) (map[
 	for all := slices.Clone(groupIDs); len(all) <= maxCandidates; {
 		child, found, err := next()
 		if err != nil {
-			return nil, fmt.Errorf("telemetry: cannot read the members of groups: %w", err)
+			return nil, fmt.Errorf("cannot read the members of groups: %w", err)
 		}
 		if !found {
 			slices.Sort(all)

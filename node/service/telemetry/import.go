@@ -142,7 +142,7 @@ func leadingStep(all []history.Measurement) []history.Measurement {
 }
 
 // errDryRun makes a shard discard the writes of a dry run.
-var errDryRun = errors.New("telemetry: the writes of a dry run are discarded")
+var errDryRun = errors.New("the writes of a dry run are discarded")
 
 func (s *Service) importHistory(ctx context.Context, at owner.Here, a *importArgs) (importStep, error) {
 	live, expired := s.splitExpired(a.Device, a.History)

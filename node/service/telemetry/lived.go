@@ -44,7 +44,7 @@ func (f *reportFinder) addLifecycleEvents(s *Service) error {
 	lives := lifecycleFinder{reportFinder: f, service: s, sources: s.sourcesIn(f.all.State), checked: map[ids.Object]checkedSource{}}
 	err := lives.find()
 	if err != nil {
-		return fmt.Errorf("telemetry: cannot read the device lifecycle events of shard %d: %w", f.all.Shard, err)
+		return fmt.Errorf("cannot read the device lifecycle events of shard %d: %w", f.all.Shard, err)
 	}
 	return nil
 }

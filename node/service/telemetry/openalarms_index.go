@@ -142,7 +142,7 @@ func (s *Service) withAlarmTable(ctx context.Context, shard ids.Shard, tenant se
 	err := t.refresh(ctx, changed)
 	if err != nil {
 		x.swapChanged(t, nil)
-		return fmt.Errorf("telemetry: cannot read the alarms of shard %d: %w", shard, err)
+		return fmt.Errorf("cannot read the alarms of shard %d: %w", shard, err)
 	}
 	return use(t)
 }
@@ -177,7 +177,7 @@ func (t *alarmTable) currentMemberships() (_ []membership, err error) {
 	t.memberships, err = readMemberships(t.state, t.shard, nil)
 	if err != nil {
 		t.hasCurrentMemberships.Store(false)
-		return nil, fmt.Errorf("telemetry: cannot read the members of groups in shard %d: %w", t.shard, err)
+		return nil, fmt.Errorf("cannot read the members of groups in shard %d: %w", t.shard, err)
 	}
 	return t.memberships, nil
 }

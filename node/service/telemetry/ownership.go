@@ -95,7 +95,7 @@ func (s *Service) RemoveTenant(ctx context.Context, tenant string) error {
 // the transfers that involve the tenant.
 func (s *Service) dropTenantData(ctx context.Context, at owner.Here, _ *shardArgs) error {
 	if s.tenant == "" {
-		return errors.New("telemetry: the management tenant cannot be removed")
+		return errors.New("the management tenant cannot be removed")
 	}
 	if err := s.finishTransfers(ctx, at, func(t history.Transfer) bool { return t.From == s.tenant || t.To == s.tenant }); err != nil {
 		return err

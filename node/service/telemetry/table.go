@@ -210,7 +210,7 @@ const (
 // The columns to decode are chosen by the number of a measurement's shape (its type and list of series). That
 // choice can be wrong if the measurement uses another tenant's shape that has the same number as one of the
 // device's own shapes.
-var errColumnSkipped = errors.New("telemetry: a requested column may have been skipped")
+var errColumnSkipped = errors.New("a requested column may have been skipped")
 
 // fill adds the device's measurements in the requested time range to the part, until the part is full.
 func (m *matrix) fill(ctx context.Context, p *history.Place) error {

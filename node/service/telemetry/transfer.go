@@ -104,7 +104,7 @@ func (s *Service) finishTransfers(ctx context.Context, at owner.Here, which func
 func (s *Service) finishTransfer(ctx context.Context, at owner.Here, t history.Transfer) error {
 	var kept movedKept
 	if err := json.Unmarshal([]byte(t.Retention), &kept); err != nil {
-		return fmt.Errorf("telemetry: cannot decode the retention settings for transferring the data of device %s: %w", t.Device, err)
+		return fmt.Errorf("cannot decode the retention settings for transferring the data of device %s: %w", t.Device, err)
 	}
 	for done := false; !done; {
 		if err := ctx.Err(); err != nil {

@@ -40,7 +40,7 @@ func putCount(b *wire.Batch, tenant string, c tenantCount) {
 func readCount(g *system.Group, tenant string) (c tenantCount, err error) {
 	value, found, err := g.Get(wire.ClassDefinition, countKey(tenant))
 	if found && (len(value) < len(countHead) || json.Unmarshal(value[len(countHead):], &c) != nil) {
-		err = fmt.Errorf("wakeup: cannot decode the stored count of calls: %w", wire.ErrFields)
+		err = fmt.Errorf("cannot decode the stored count of calls: %w", wire.ErrFields)
 	}
 	return c, err
 }

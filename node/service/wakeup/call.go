@@ -88,7 +88,7 @@ func (w *worker) prepare(ctx context.Context, r waking.Request, webhook *record,
 	if webhook.UsesTrigger() {
 		instance, err := w.o.Fleet(r.Tenant).ServerInstance(ctx, r.Endpoint.Object())
 		if err != nil {
-			return nil, errors.New("the trigger cannot be addressed: " + strings.TrimSuffix(api.SentenceOf(err), "."))
+			return nil, errors.New("the trigger cannot be addressed: " + strings.TrimSuffix(api.SentenceOf(err).Text, "."))
 		}
 		values.Trigger = waking.Trigger(instance, uint16(rand.Uint32()), rand.Uint32())
 	}

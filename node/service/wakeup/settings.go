@@ -204,7 +204,7 @@ func (s *Service) check(w *Webhook) error {
 // checkServer validates a server to which the webhook sends requests, and whose URL is in the given field.
 func (s *Service) checkServer(w *Webhook, field string, server target.Config) error {
 	if server.IsUnencryptedByDefault() && len(w.NeededSecrets()) > 0 && !w.AllowUnencrypted {
-		return api.RefuseField(api.ErrUnprocessable, field, "must begin with https://, because the request has secrets; to send them unencrypted, set allowUnencrypted.")
+		return api.RefuseField(api.ErrUnprocessable, field, "must begin with https://, because the request has secrets; to send them unencrypted, set %s.", platform.Field("allowUnencrypted"))
 	}
 	err := server.Check(s.o.Guard)
 	if wrong, ok := errors.AsType[*target.FieldError](err); ok && wrong.Field == "url" {
@@ -224,10 +224,7 @@ func serverAt(url, ca string, headers map[string]string) target.Config {
 }
 
 func asRefusal(err error) error {
-	if wrong, ok := errors.AsType[*waking.FieldError](err); ok {
-		return api.RefuseField(api.ErrUnprocessable, wrong.Field, "%s.", wrong.Reason)
-	}
-	if wrong, ok := errors.AsType[*target.FieldError](err); ok {
+	if wrong, ok := errors.AsType[*platform.InvalidField](err); ok {
 		return api.RefuseField(api.ErrUnprocessable, wrong.Field, "%s.", wrong.Reason)
 	}
 	return err
@@ -237,7 +234,9 @@ func asRefusal(err error) error {
 // webhook, unless they would go to another receiver or to another place in the request. As with subscriptions, the whole URL
 // identifies the receiver.
 func completeSecrets(w *Webhook, entered map[string]string, old *Webhook, stored map[string]string) (map[string]string, error) {
-	refuse := func(format, name string) error { return api.RefuseField(api.ErrUnprocessable, "secrets", format, name) }
+	refuse := func(format string, args ...any) error {
+		return api.RefuseField(api.ErrUnprocessable, "secrets", format, args...)
+	}
 	secrets := map[string]string{}
 	for _, name := range w.NeededSecrets() {
 		value, isEntered := entered[name]
@@ -251,7 +250,7 @@ func completeSecrets(w *Webhook, entered map[string]string, old *Webhook, stored
 		case w.URL != old.URL || w.CA != old.CA:
 			return nil, refuse("%s must be entered again because the URL or the CA has changed, and stored secrets are never sent to a different server.", name)
 		case name == waking.ClientSecret && w.TokenURL != old.TokenURL:
-			return nil, refuse("%s must be entered again because tokenUrl has changed, and stored secrets are never sent to a different server.", name)
+			return nil, refuse("%s must be entered again because %s has changed, and stored secrets are never sent to a different server.", name, platform.Field("tokenUrl"))
 		case !w.UsesSecretLike(&old.Template, name):
 			return nil, refuse("%s must be entered again because a header or body that names it has changed, and the provider could then reveal it.", name)
 		default:

@@ -8,7 +8,6 @@ import (
 
 	"dormouse/actors/intake"
 	"dormouse/codec/coap"
-	"dormouse/internal/util/errortext"
 )
 
 // rejectedRequest is a request that the relay has answered itself, because no endpoint could serve it.
@@ -40,7 +39,7 @@ func (r *relay) fromDevice(now time.Time, data []byte, out *output) {
 		err = fmt.Errorf("%w: the code %s is reserved", coap.ErrFormat, frame.Code)
 	}
 	if err != nil {
-		r.reject(now, BadFrame, errortext.Plain(err.Error()), out)
+		r.reject(now, BadFrame, err.Error(), out)
 	}
 }
 

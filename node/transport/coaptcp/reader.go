@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"dormouse/codec/coap"
-	"dormouse/internal/util/errortext"
 )
 
 // frameTimeout is how long a client may take from the first byte of a frame to its last.
@@ -120,7 +119,7 @@ func (c *connection) readFrame(isFirst bool) ([]byte, error) {
 	length, err := coap.FrameLen(prefix)
 	switch {
 	case err != nil:
-		return nil, frameError(errortext.Plain(err.Error()))
+		return nil, frameError(err.Error())
 	case length > maxResponseFrame, length > maxFrame && !c.hasDevice():
 		return nil, frameTooLong(length)
 	case length > maxFrame:

@@ -26,8 +26,8 @@ const (
 )
 
 var (
-	errNoToken  = errors.New("download: the token is invalid, or its firmware update has ended")
-	errGuessing = errors.New("download: too many invalid tokens from this address")
+	errNoToken  = errors.New("the token is invalid, or its firmware update has ended")
+	errGuessing = errors.New("too many invalid tokens from this address")
 )
 
 // transfer is a node's cached state of one firmware download, which is identified by its token. The

@@ -17,10 +17,10 @@ type Client struct {
 
 // Options.Authenticate rejects a client by returning an error that wraps one of these errors.
 var (
-	ErrUnknownCA      = errors.New("dtlsfront: the certificate was not issued by a trusted CA")
-	ErrExpired        = errors.New("dtlsfront: the certificate has expired or is not valid yet")
-	ErrRevoked        = errors.New("dtlsfront: the certificate is revoked")
-	ErrOtherName      = errors.New("dtlsfront: the name in the certificate does not match a device that may use it")
-	ErrBadCertificate = errors.New("dtlsfront: the certificate cannot be used")
-	ErrUnknownKey     = errors.New("dtlsfront: no device is configured with this raw public key")
+	ErrUnknownCA      = errors.New("the certificate was not issued by a trusted CA")
+	ErrExpired        = errors.New("the certificate has expired or is not valid yet")
+	ErrRevoked        = errors.New("the certificate is revoked")
+	ErrOtherName      = errors.New("the name in the certificate does not match a device that may use it")
+	ErrBadCertificate = errors.New("the certificate cannot be used")
+	ErrUnknownKey     = errors.New("no device is configured with this raw public key")
 )

@@ -26,7 +26,7 @@ const (
 	maxSealedRecord  = 512
 )
 
-var errTooLong = errors.New("dtlsfront: a handshake message from the client is too long")
+var errTooLong = errors.New("a handshake message from the client is too long")
 
 // expected describes a handshake message that a client must send before its ChangeCipherSpec: the
 // message type, its maximum length, and the error for a longer message.

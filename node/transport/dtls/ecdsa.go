@@ -33,7 +33,7 @@ const (
 	maxSubject = 256 // the maximum length of a subject reported in Failed, in bytes
 )
 
-var errBadPoint = errors.New("dtlsfront: the ClientKeyExchange does not contain a valid P-256 point")
+var errBadPoint = errors.New("the ClientKeyExchange does not contain a valid P-256 point")
 
 // certificateRequest is the CertificateRequest message that the server sends to clients. It names no
 // CAs, because CAs belong to tenants and the client's tenant is not known yet. It lists every signature

@@ -11,7 +11,7 @@ import (
 
 const version12 = 0xfefd
 
-var errNoHello = errors.New("dtlsfront: the message is not a valid ClientHello")
+var errNoHello = errors.New("the message is not a valid ClientHello")
 
 // clientHello is what a client asks for (RFC 5246 section 7.4.1.2, RFC 6347
 // section 4.2.1):

@@ -11,9 +11,9 @@ import (
 )
 
 var (
-	errReplaced = errors.New("dtlsfront: the client started a new handshake")
-	errClosed   = errors.New("dtlsfront: DTLS handshake processing has been shut down")
-	errTimedOut = errors.New("dtlsfront: the handshake timed out")
+	errReplaced = errors.New("the client started a new handshake")
+	errClosed   = errors.New("DTLS handshake processing has been shut down")
+	errTimedOut = errors.New("the handshake timed out")
 )
 
 // greet answers the ClientHello. It may look up a session or sign, and then blocks.

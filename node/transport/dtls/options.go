@@ -16,7 +16,7 @@ import (
 )
 
 // ErrOptions is returned by New for options that make no front.
-var ErrOptions = errors.New("dtlsfront: incomplete options")
+var ErrOptions = errors.New("incomplete options")
 
 // Options of New. PSK or Keys, Send and Commit are needed; the zero value of the others
 // is a default. The functions are called concurrently and must not call Close.

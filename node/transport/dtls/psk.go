@@ -12,7 +12,7 @@ import (
 
 // This file implements the key exchange with a pre-shared key (RFC 4279 section 2).
 
-var errNoIdentity = errors.New("dtlsfront: the ClientKeyExchange is malformed")
+var errNoIdentity = errors.New("the ClientKeyExchange is malformed")
 
 // identityOf returns the PSK identity in a complete ClientKeyExchange message, or errNoIdentity if the
 // message is malformed.

@@ -15,12 +15,12 @@ import (
 
 // Options.Resume declines to resume a session by returning an error that wraps one of these errors.
 var (
-	ErrUnknownSession = errors.New("dtlsfront: no session has this ID")
-	ErrExpiredSession = errors.New("dtlsfront: the session is too old to be resumed")
-	ErrRefusedSession = errors.New("dtlsfront: the device may no longer use the credentials of the session")
+	ErrUnknownSession = errors.New("no session has this ID")
+	ErrExpiredSession = errors.New("the session is too old to be resumed")
+	ErrRefusedSession = errors.New("the device may no longer use the credentials of the session")
 )
 
-var errLostExtendedMaster = errors.New("dtlsfront: the client resumes a session without its extended master secret")
+var errLostExtendedMaster = errors.New("the client resumes a session without its extended master secret")
 
 // ResumptionResult is what has become of a client's offer to resume a session.
 type ResumptionResult uint8

@@ -8,20 +8,20 @@ import (
 )
 
 var (
-	errWrongKey        = errors.New("dtlsfront: the client's Finished message cannot be decrypted")
-	errUnknownIdentity = errors.New("dtlsfront: no device has this PSK identity")
-	errWrongFinished   = errors.New("dtlsfront: the client's Finished message does not match the handshake messages")
-	errNoCertificate   = errors.New("dtlsfront: the client sent no certificate; it needs a certificate with an ECDSA P-256 key")
-	errWrongSignature  = errors.New("dtlsfront: the CertificateVerify was not signed with the client's key")
-	errNoOffer         = errors.New("dtlsfront: the server has no certificate")
-	errInternal        = errors.New("dtlsfront: internal error")
-	errTryAgain        = errors.New("dtlsfront: the session cannot be looked up now")
-	errAlert           = errors.New("dtlsfront: the client aborted the handshake")
-	errOursRefused     = errors.New("dtlsfront: the client does not accept the server's certificate or key")
+	errWrongKey        = errors.New("the client's Finished message cannot be decrypted")
+	errUnknownIdentity = errors.New("no device has this PSK identity")
+	errWrongFinished   = errors.New("the client's Finished message does not match the handshake messages")
+	errNoCertificate   = errors.New("the client sent no certificate; it needs a certificate with an ECDSA P-256 key")
+	errWrongSignature  = errors.New("the CertificateVerify was not signed with the client's key")
+	errNoOffer         = errors.New("the server has no certificate")
+	errInternal        = errors.New("internal error")
+	errTryAgain        = errors.New("the session cannot be looked up now")
+	errAlert           = errors.New("the client aborted the handshake")
+	errOursRefused     = errors.New("the client does not accept the server's certificate or key")
 )
 
 // ErrEndedKey is the error of a WrongKey failure whose client has used a Credential with IsEnded.
-var ErrEndedKey = errors.New("dtlsfront: the client uses a key that has been ended")
+var ErrEndedKey = errors.New("the client uses a key that has been ended")
 
 // verdict maps a handshake error to the kind of failure that is reported and the alert that is sent to
 // the client.

@@ -32,19 +32,19 @@ func parseBindings(o *Options) ([]binding, error) {
 		{wire.BootstrapListener, o.Bootstrap}, {wire.SecureListener | wire.BootstrapListener, o.SecureBootstrap},
 	} {
 		if len(kind.addresses) > MaxListeners {
-			return nil, fmt.Errorf("ingress: %d addresses were specified for one kind of listener, but the limit is %d", len(kind.addresses), MaxListeners)
+			return nil, fmt.Errorf("%d addresses were specified for one kind of listener, but the limit is %d", len(kind.addresses), MaxListeners)
 		}
 		for i, text := range kind.addresses {
 			b, err := parseBinding(text)
 			if err != nil {
-				return nil, fmt.Errorf("ingress: cannot read the address %q: %w", text, err)
+				return nil, fmt.Errorf("cannot read the address %q: %w", text, err)
 			}
 			b.listener = kind.bits | uint8(i)
 			bindings = append(bindings, b)
 		}
 	}
 	if len(bindings) == 0 {
-		return nil, errors.New("ingress: at least one address to listen on is required")
+		return nil, errors.New("at least one address to listen on is required")
 	}
 	for i := range bindings {
 		if b := &bindings[i]; b.network == "udp" && hasIPv4(bindings, b.addr.Port()) {

@@ -22,7 +22,7 @@ func open(index uint8, b binding, o Options) (*socket, error) {
 		sock, err = bind(index, b, o)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("ingress: cannot listen on %q: %w", b.text, err)
+		return nil, fmt.Errorf("cannot listen on %q: %w", b.text, err)
 	}
 	return sock, nil
 }

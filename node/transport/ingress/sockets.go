@@ -14,7 +14,7 @@ import (
 )
 
 // ErrClosed is returned by Send and Serve after Close.
-var ErrClosed = errors.New("ingress: the sockets for device traffic have been closed")
+var ErrClosed = errors.New("the sockets for device traffic have been closed")
 
 // Sockets are the listeners of a node. All methods may be called concurrently.
 type Sockets struct {

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/internal/util/errortext"
 	"dormouse/internal/util/pemfile"
 	"dormouse/node/api/access"
 	"dormouse/node/service/pki"
@@ -226,7 +225,7 @@ func addTrustedCAs(v *web.Visit) (string, error) {
 	}
 	all, err := pemfile.Certificates(data)
 	if err != nil {
-		return "", web.InvalidInput("The certificate cannot be used: %s.", errortext.Plain(err.Error()))
+		return "", web.InvalidInput("The certificate cannot be used: %v.", err)
 	}
 	known, err := listTrustedCAs(v, trustTenant(v))
 	if err != nil {

@@ -108,8 +108,8 @@ func changeAttributes(v *web.Visit) (c web.APIChange, err error) {
 	maps.DeleteFunc(values, func(_, value string) bool { return value == "" })
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if length := len(values[name]); length > attributes.MaxValue {
-			return c, web.InvalidInput("%s has %d bytes, but the limit is %d.",
-				view.AttributeTitle(name), length, attributes.MaxValue)
+			return c, web.AtField(view.AttributeTitle(name), web.InvalidInput("%s has %d bytes, but the limit is %d.",
+				view.AttributeTitle(name), length, attributes.MaxValue))
 		}
 	}
 	if len(values) > attributes.MaxCount {

@@ -155,7 +155,7 @@ func commandValue(kind, text string, c words.Clock) (string, error) {
 	text = strings.TrimSpace(text)
 	known, _ := lwm2m.ParseKind(kind)
 	if _, err := command.ParseValue(known, text); err != nil {
-		return "", web.InvalidInput("%s.", strings.TrimPrefix(err.Error(), "command: "))
+		return "", web.InvalidInput("%v.", err)
 	}
 	return text, nil
 }

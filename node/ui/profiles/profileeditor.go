@@ -262,13 +262,13 @@ func (e *profileEditor) values() (list []profile.Setting, err error) {
 		value, err := row.parse()
 		err = cmp.Or(err, row.checkRange(value))
 		if err != nil {
-			reject("value"+row.Path.String(), row.Name+" "+row.Path.String(), strings.TrimPrefix(err.Error(), "command: "))
+			reject("value"+row.Path.String(), row.Name+" "+row.Path.String(), err.Error())
 		}
 		list = append(list, profile.Setting{Path: row.Path, Value: value})
 	}
 	switch {
 	case rejected != nil:
-		return nil, web.InvalidFields(message, rejected)
+		return nil, web.InvalidFields(&platform.Message{Text: message}, rejected)
 	case list == nil:
 		return nil, web.InvalidInput("Choose at least one setting.")
 	}

@@ -67,7 +67,7 @@ func sendImportFile(v *web.Visit, parameters string, result any) error {
 		return web.InvalidInput("Choose a file first.")
 	}
 	if err != nil {
-		return fmt.Errorf("ui: cannot read the uploaded file: %w", err)
+		return fmt.Errorf("cannot read the uploaded file: %w", err)
 	}
 	defer file.Close()
 	if v.PostFormValue("update") != "" {

@@ -174,7 +174,7 @@ func checkRegistration(v *web.Visit, body platform.Members, fields map[string]*f
 			continue
 		}
 		invalid++
-		field.Problem = describeFieldError(f.Reason, strings.TrimPrefix(f.Field, name), field)
+		field.Problem = describeFieldError(&platform.Message{Text: f.Reason, Mentions: f.Mentions}, strings.TrimPrefix(f.Field, name), field)
 		field.Free = false
 		if d := f.Device; d != nil {
 			field.Taken = &conflictingDevice{
@@ -187,7 +187,7 @@ func checkRegistration(v *web.Visit, body platform.Members, fields map[string]*f
 
 // describeFieldError turns the API's reason into a sentence. The argument part names the wrong part
 // of a list field, such as "[1].uri", or is "".
-func describeFieldError(reason, part string, f *formField) string {
+func describeFieldError(reason *platform.Message, part string, f *formField) string {
 	digits := strings.Join(strings.Fields(f.Value), "")
 	_, keyErr := hex.DecodeString(digits)
 	switch {
@@ -195,12 +195,12 @@ func describeFieldError(reason, part string, f *formField) string {
 		return "The key has " + words.Count(int64(len(digits)), "digit") +
 			", but the number must be even, because each byte takes two hex digits."
 	case part != "":
-		return part + " " + reason + "."
+		return part + " " + reason.Text + "."
 	}
-	if first, _, _ := strings.Cut(reason, " "); slices.Contains(reasonVerbs, first) {
-		reason = "it " + reason
+	if first, _, _ := strings.Cut(reason.Text, " "); slices.Contains(reasonVerbs, first) {
+		reason = platform.Messagef("it %v", reason)
 	}
-	return web.ReplaceFieldNames(words.FailureSentence(reason), nil)
+	return words.FailureSentence(web.WithLabels(reason, nil))
 }
 
 // reasonVerbs are the words with which a reason begins if its subject is the field, as in "must be a number". Any other
@@ -291,7 +291,7 @@ func registerDevice(v *web.Visit) (string, error) {
 	}
 	var made platform.Source
 	if err := json.Unmarshal(answer, &made); err != nil {
-		return "", fmt.Errorf("ui: cannot decode the API response to the request that adds the device: %w", err)
+		return "", fmt.Errorf("cannot decode the API response to the request that adds the device: %w", err)
 	}
 	return web.Root + "devices/" + made.ID, nil
 }

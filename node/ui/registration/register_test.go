@@ -4,6 +4,8 @@ import (
 	"net/url"
 	"slices"
 	"testing"
+
+	"dormouse/codec/platform"
 )
 
 func TestFieldErrorsAreSentences(t *testing.T) {
@@ -13,7 +15,7 @@ func TestFieldErrorsAreSentences(t *testing.T) {
 		"a value is required unless “Lost” is on":     "A value is required unless “Lost” is on.",
 		"this value has no effect while “Lost” is on": "This value has no effect while “Lost” is on.",
 	} {
-		if got := describeFieldError(reason, "", &formField{}); got != want {
+		if got := describeFieldError(&platform.Message{Text: reason}, "", &formField{}); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

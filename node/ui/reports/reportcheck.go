@@ -2,12 +2,14 @@ package reports
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/url"
 	"regexp"
 	"slices"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/node/service/consumption"
 	"dormouse/node/ui/web"
 )
@@ -25,49 +27,60 @@ func saveAction(build func(*web.Visit) (web.APIChange, error)) web.FormAction {
 		if rejected.Field != "query" {
 			return "", err
 		}
-		field, reason := placeQueryError(rejected.Reason, v.PostForm)
-		return "", web.InvalidField(field, "%s", reason)
+		field, reason := placeQueryError(web.AsError(err).Wording().Part(rejected.Reason), v.PostForm)
+		return "", web.InvalidField(field, "%v", reason)
 	}
 }
 
-// queryErrors holds the field and the page's words for the API's errors about a query, by their beginning.
-var queryErrors = []struct{ beginning, field, reason string }{
-	{"The parameter series is required", "series", "Choose a series."},
-	{"series=", "series", "Enter the fragment and the series with a dot between them, such as W.use."},
-	{"The parameter unit is required", "unit", "Enter the unit of the readings, such as l."},
-	{"kind=interval requires", "interval", "Enter the time between two readings, such as 30m."},
-	{"interval=", "interval", "Enter a length that divides an hour, such as 15m or 1h, or 1d."},
-	{"The parameter interval applies", "interval", "Leave this empty, because each reading is a running total."},
-	{"The parameter withReadings applies", "withReadings", "These can be included only for running totals, with rows for each device."},
+// adviceFor returns the page's words for an error about one parameter of the query, or "" if it has none.
+func adviceFor(parameter string, posted url.Values) string {
+	isEmpty := strings.TrimSpace(posted.Get(parameter)) == ""
+	switch {
+	case parameter == "series" && isEmpty:
+		return "Choose a series."
+	case parameter == "series":
+		return "Enter the fragment and the series with a dot between them, such as W.use."
+	case parameter == "unit":
+		return "Enter the unit of the readings, such as l."
+	case parameter == "interval" && isEmpty:
+		return "Enter the time between two readings, such as 30m."
+	case parameter == "interval" && posted.Get("kind") == "total":
+		return "Leave this empty, because each reading is a running total."
+	case parameter == "interval":
+		return "Enter a length that divides an hour, such as 15m or 1h, or 1d."
+	case parameter == "withReadings":
+		return "These can be included only for running totals, with rows for each device."
+	}
+	return ""
 }
 
 var wordPattern = regexp.MustCompile(`\w+`)
 
 // placeQueryError returns the field of the form that an error about the report's query belongs to, and its reason. The
 // API reports all such errors for the one JSON field that these fields fill.
-func placeQueryError(message string, posted url.Values) (field, reason string) {
-	for _, e := range queryErrors {
-		if strings.HasPrefix(message, e.beginning) {
-			return e.field, e.reason
+func placeQueryError(m *platform.Message, posted url.Values) (field string, reason error) {
+	for _, mention := range m.Mentions {
+		if advice := adviceFor(mention.Field, posted); advice != "" {
+			return mention.Field, errors.New(advice)
 		}
 	}
 	more, err := url.ParseQuery(strings.TrimSpace(posted.Get("more")))
-	isAboutFilter := strings.Contains(message, "filter") && posted.Get("q") != ""
+	isAboutFilter := strings.Contains(m.Text, "filter") && posted.Get("q") != ""
 	switch {
-	case strings.HasPrefix(message, "The name of a series or unit") && len(posted.Get("unit")) > consumption.MaxNameBytes:
+	case len(posted.Get("unit")) > consumption.MaxNameBytes:
 		field = "unit"
-	case strings.HasPrefix(message, "The name of a series or unit"):
+	case len(posted.Get("series")) > consumption.MaxNameBytes:
 		field = "series"
 	case isAboutFilter:
 		field = "q"
-	case err != nil || slices.ContainsFunc(wordPattern.FindAllString(message, -1), more.Has):
+	case err != nil || slices.ContainsFunc(wordPattern.FindAllString(m.Text, -1), more.Has):
 		field = "more"
-	case strings.Contains(strings.ToLower(message), "severit"):
+	case strings.Contains(strings.ToLower(m.Text), "severit"):
 		field = "severity"
 	case posted.Get("q") != "":
 		field = "q"
 	}
-	return cmp.Or(field, "more"), message
+	return cmp.Or(field, "more"), m
 }
 
 // warnAboutUnit adds a warning if the devices report the posted series, but only in other units.

@@ -102,7 +102,7 @@ func TestAnErrorOfTheQueryBelongsToItsField(t *testing.T) {
 		if err == nil {
 			t.Fatalf("%s is accepted", change)
 		}
-		if field, reason := placeQueryError(web.AsError(err).Message, posted); field != want {
+		if field, reason := placeQueryError(web.AsError(err).Wording(), posted); field != want {
 			t.Errorf("after %s, the field %s shows %q, want the field %s", change, field, reason, want)
 		}
 	}

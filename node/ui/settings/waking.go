@@ -94,7 +94,8 @@ func saveAndMarkSecrets(v *web.Visit) (string, error) {
 	if !isRejected || rejected.Field != "secrets" || !v.PostForm.Has(secretInput+name) {
 		return next, err
 	}
-	fields := []platform.FieldError{{Field: secretInput + name, Reason: "the secret " + rejected.Reason}}
+	message := platform.Messagef("The secret %v.", rejection.Wording().Part(rejected.Reason))
+	fields := []platform.FieldError{{Field: secretInput + name, Reason: message.Text}}
 	if web.IsEdited(v, "url") || web.IsEdited(v, "ca") { // a page never shows a secret again, so all must be entered at once
 		for _, field := range slices.Sorted(maps.Keys(v.PostForm)) {
 			if strings.HasPrefix(field, secretInput) && field != secretInput+name {
@@ -102,7 +103,7 @@ func saveAndMarkSecrets(v *web.Visit) (string, error) {
 			}
 		}
 	}
-	return "", web.InvalidFields("The secret "+strings.TrimSuffix(rejected.Reason, ".")+".", fields)
+	return "", web.InvalidFields(message, fields)
 }
 
 func saveWaking(v *web.Visit) (web.APIChange, error) {

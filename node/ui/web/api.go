@@ -29,7 +29,7 @@ func AsError(err error) *Error {
 	seconds, _ := strconv.Atoi(classified.Retry)
 	return &Error{
 		Status: classified.Status, Message: message, RetryAfter: time.Duration(seconds) * time.Second,
-		Body: fieldErrorsBody(api.RejectedFields(err)),
+		Body: string(platform.Encode(api.FaultOf(err))),
 	}
 }
 
@@ -64,7 +64,7 @@ func (v *Visit) Post(path, contentType string, body io.Reader, result any) error
 	}
 	defer response.Body.Close()
 	if err := json.NewDecoder(response.Body).Decode(result); err != nil {
-		return fmt.Errorf("ui: cannot decode the API response to POST %s: %w", path, err)
+		return fmt.Errorf("cannot decode the API response to POST %s: %w", path, err)
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func GetListPage[T any](v *Visit, path, member string, query url.Values) (items 
 	items = make([]T, len(page.Items))
 	for i, item := range page.Items {
 		if err := IgnoreWrongTypes(json.Unmarshal(item, &items[i])); err != nil {
-			return nil, "", fmt.Errorf("ui: cannot decode an item of the list that the API returned for %s: %w",
+			return nil, "", fmt.Errorf("cannot decode an item of the list that the API returned for %s: %w",
 				path, err)
 		}
 	}
@@ -177,5 +177,5 @@ func NewError(status int, message string) *Error {
 
 // InvalidInput returns a status 422 error about the user's input.
 func InvalidInput(format string, args ...any) *Error {
-	return NewError(http.StatusUnprocessableEntity, fmt.Sprintf(format, args...))
+	return InvalidFields(platform.Messagef(format, args...), nil)
 }

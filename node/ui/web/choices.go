@@ -72,7 +72,7 @@ func ChosenGroups(v *Visit, tenant, field string) ([]string, error) {
 		}
 		group, err := tree.Lookup(contextIn(v, tenant), v.API(), strings.TrimSpace(line))
 		if err != nil {
-			return nil, InvalidField(field, "%s", AsError(err).Message)
+			return nil, InvalidField(field, "%v", AsError(err).Wording())
 		}
 		ids = append(ids, group.ID)
 	}

@@ -300,7 +300,7 @@ func conflictError(m *merge, stored map[string]storedField, secrets []platform.F
 		}
 	}
 	return &Error{
-		Status: http.StatusConflict, Kind: EditConflict, Body: fieldErrorsBody(fields),
+		Status: http.StatusConflict, Kind: EditConflict, Body: faultBody(&platform.Message{}, fields),
 		Message: "Nothing was saved, because someone else has " + strings.Join(changes, " and ") +
 			" since you opened this page. " + advice,
 	}

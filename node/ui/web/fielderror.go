@@ -1,27 +1,25 @@
 package web
 
 import (
-	"fmt"
 	"net/http"
 	"strings"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/msgcode"
 )
 
 // InvalidField returns a status 422 error about one field of a form, in the form in which the API reports such an
 // error. The formatted text is the reason.
 func InvalidField(field, format string, args ...any) *Error {
-	reason := fmt.Sprintf(format, args...)
-	e := InvalidInput("%s: %s", field, reason)
-	e.Body = fieldErrorsBody([]platform.FieldError{{Field: field, Reason: strings.TrimSuffix(reason, ".")}})
-	return e
+	reason := platform.Messagef(format, args...)
+	m := platform.Messagef("%s: %v", platform.Field(field), reason)
+	m.Code = string(msgcode.InvalidField)
+	return InvalidFields(m, []platform.FieldError{{Field: field, Reason: strings.TrimSuffix(reason.Text, ".")}})
 }
 
 // InvalidFields returns a status 422 error about several fields of a form, each of which shows its reason.
-func InvalidFields(message string, fields []platform.FieldError) *Error {
-	e := InvalidInput("%s", message)
-	e.Body = fieldErrorsBody(fields)
-	return e
+func InvalidFields(m *platform.Message, fields []platform.FieldError) *Error {
+	return &Error{Status: http.StatusUnprocessableEntity, Message: m.Text, Body: faultBody(m, fields)}
 }
 
 // AtField makes an error about invalid input appear beside a field too, unless it names a field already. The message
@@ -35,7 +33,7 @@ func AtField(field string, err error) error {
 	if !isInvalid || len(e.FieldErrors()) > 0 {
 		return err
 	}
-	e.Body = fieldErrorsBody([]platform.FieldError{{Field: field, Reason: e.Message}})
+	e.Body = faultBody(e.Wording(), []platform.FieldError{{Field: field, Reason: e.Message}})
 	return &e
 }
 
@@ -49,10 +47,7 @@ func FirstFieldError(e *Error) platform.FieldError {
 	return platform.FieldError{}
 }
 
-// fieldErrorsBody returns a response body from which Error.FieldErrors reads the list, or "" for an empty list.
-func fieldErrorsBody(list []platform.FieldError) string {
-	if len(list) == 0 {
-		return ""
-	}
-	return string(platform.Encode(platform.Fault{FieldErrors: list}))
+// faultBody returns a response body from which Error.Wording and Error.FieldErrors read their results.
+func faultBody(m *platform.Message, fields []platform.FieldError) string {
+	return string(platform.Encode(platform.Fault{Message: m.Text, Code: m.Code, Mentions: m.Mentions, FieldErrors: fields}))
 }

@@ -15,7 +15,7 @@ func TestFirstFieldError(t *testing.T) {
 		want platform.FieldError
 	}{
 		{"from the page", InvalidField("name", "is %s.", "taken"), taken},
-		{"from a validator", AsError(api.Refuse(api.ErrUnprocessable, "name: is taken.")), taken},
+		{"from a validator", AsError(api.Refuse(api.ErrUnprocessable, "%s: is taken.", platform.Field("name"))), taken},
 		{"from the API", &Error{Body: `{"fieldErrors":[{"field":"name","reason":"is taken"},{"field":"b"}]}`}, taken},
 		{"a message is not parsed", InvalidInput("name: is taken."), platform.FieldError{}},
 		{"no error", nil, platform.FieldError{}},

@@ -1,26 +1,26 @@
 package web
 
 import (
-	"cmp"
 	"testing"
+
+	"dormouse/codec/platform"
+	"dormouse/node/api"
 )
 
 func TestErrorsNameFieldsByTheirLabels(t *testing.T) {
-	for message, want := range map[string]string{
-		"userName has 0 bytes, but must have 1 to 254": "“User name” is missing.",
-		"c8y_Command.text is missing":                  "“Commands” is missing.",
-		`url: "userName" is no address such as https://a.b/name.`: "" +
-			`“Address”: "userName" is no address such as https://a.b/name.`,
-		"fwUpdateURL must be a URL; lwm2mPskKey is missing.": "“Address of the firmware” " +
-			"must be a URL; “Key” is missing.",
-		"1m is less than silentAfter, which is 30m":       "1m is less than “Silent after”, which is 30m.",
-		"command: no such line.":                          "no such line.",
-		"The name is taken, and “userName” is no number.": "",
-		"name the group, or open /ui/x?dateFrom=1":        "",
-		"management/admin may not do that":                "",
+	type field = platform.Field
+	_, emptyName := platform.ParseNewUser([]byte(`{"userName":"","password":"long enough"}`))
+	for want, err := range map[string]error{
+		"“User name” is missing.":                                     emptyName,
+		"“Address”: userName is no address.":                          api.RefuseField(api.ErrUnprocessable, "url", "%s is no address.", "userName"),
+		"1m is less than “Silent after”.":                             InvalidInput("1m is less than %s", field("silentAfter")),
+		"The field “Password” is required.":                           api.Refuse(api.ErrUnprocessable, "The field %q is required.", field("password")),
+		"other has no label":                                          InvalidInput("%s has no label", field("other")),
+		"userName came without mentions":                              &Error{Message: "userName came without mentions"},
+		"An internal error occurred. See the node's log for details.": platform.Messagef("%s is secret", field("url")),
 	} {
-		if got := ReplaceFieldNames(message, map[string]string{"silentAfter": "Silent after"}); got != cmp.Or(want, message) {
-			t.Errorf("%s\nbecomes %s", message, got)
+		if got := WithLabels(AsError(err).Wording(), map[string]string{"silentAfter": "Silent after"}); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

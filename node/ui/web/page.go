@@ -45,7 +45,7 @@ type FormAction func(*Visit) (to string, err error)
 
 // ErrShowFormAgain is returned by an action that changed nothing, such as a check of the input. The
 // page is then shown again with the user's input.
-var ErrShowFormAgain = errors.New("ui: the form must be shown again")
+var ErrShowFormAgain = errors.New("the form must be shown again")
 
 // View is the result of loading a page: a template and its data.
 type View struct {

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/net/html"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/ui/web/words"
 )
 
@@ -21,8 +22,6 @@ const fieldAttribute = "data-field"
 var (
 	// secretFields matches the names of fields that may hold a secret. Only their page may show them again.
 	secretFields = regexp.MustCompile(`(?i)password|secret|token|authorization|headers|private|psk|key$|^code$`)
-	// subjectOfMessage matches the name of a field, or its label, at the start of an error message.
-	subjectOfMessage = regexp.MustCompile(`^(?:The field "([^"]+)"|“([^”]+)”|([^:.]{1,60}|[\w.]+):|([\w.]+) (?:is|has|must) )`)
 	// quotation matches a text in quotation marks.
 	quotation = regexp.MustCompile(`["“]([^"”]+)["”]`)
 	// firstStep matches the index or the name with which the rest of a JSON field's path begins.
@@ -102,14 +101,14 @@ func (c *control) placeOf(field string) string {
 // labelledError returns the error of a rejected form with the form's labels. An error about a nested JSON field begins
 // with the label of the control that shows it.
 func (f *htmlForm) labelledError(v *Visit) *Error {
-	field := FirstFieldError(v.FormError).Field
-	reason, beginsWithField := strings.CutPrefix(v.FormError.Message, field+": ")
+	message, first := v.FormError.Wording(), FirstFieldError(v.FormError)
+	field := first.Field
 	c := f.controlFor(field)
-	if !beginsWithField || c == nil || c.name == field && !strings.Contains(field, "[") {
+	if message.Code != string(msgcode.InvalidField) || c == nil || c.name == field && !strings.Contains(field, "[") {
 		return labelledFormError(v, f.labels())
 	}
 	shown := *v.FormError
-	shown.Message = "“" + c.caption() + "”: " + asSentenceEnd(c.placeOf(field)+ReplaceFieldNames(reason, f.labels()))
+	shown.Message = "“" + c.caption() + "”: " + asSentenceEnd(c.placeOf(field)+WithLabels(message.Part(first.Reason), f.labels()))
 	return &shown
 }
 
@@ -121,22 +120,19 @@ func asSentenceEnd(text string) string {
 	return strings.TrimSuffix(text, ".") + "."
 }
 
-// rejectedFields returns the fields that an error is about. If the error lists none, its message may begin with one,
+// rejectedFields returns the fields that an error is about. If the error lists none, its message may mention one,
 // or quote the input of one.
 func (f *htmlForm) rejectedFields(posted url.Values, e *Error) []platform.FieldError {
 	fields := e.FieldErrors()
 	if len(fields) > 0 {
 		return fields
 	}
-	subject := subjectOfMessage.FindStringSubmatch(e.Message)
-	if subject == nil || f.controlFor(strings.Join(subject[1:], "")) == nil {
-		return f.quotedField(posted, e)
+	for _, mention := range e.Wording().Mentions {
+		if f.controlFor(mention.Field) != nil {
+			return []platform.FieldError{{Field: mention.Field, Reason: e.Message}}
+		}
 	}
-	reason := e.Message
-	if strings.HasSuffix(subject[0], ":") {
-		reason = strings.TrimSpace(e.Message[len(subject[0]):])
-	}
-	return []platform.FieldError{{Field: strings.Join(subject[1:], ""), Reason: reason}}
+	return f.quotedField(posted, e)
 }
 
 // quotedField returns the first text field whose input is the first quotation in an error about invalid or duplicate
@@ -173,7 +169,7 @@ func rejectionPatches(f *htmlForm, posted url.Values, e *Error) (patches []patch
 		}
 		reason := field.Reason
 		if e.Kind != EditConflict {
-			reason = c.placeOf(field.Field) + ReplaceFieldNames(reason, f.labels())
+			reason = c.placeOf(field.Field) + WithLabels(e.Wording().Part(reason), f.labels())
 		}
 		for _, fold := range c.folds {
 			if setFlag(fold, "open", true) {

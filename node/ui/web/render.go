@@ -269,6 +269,6 @@ func labelledFormError(v *Visit, labels map[string]string) *Error {
 		return v.FormError
 	}
 	shown := *v.FormError
-	shown.Message = ReplaceFieldNames(shown.Message, labels)
+	shown.Message = WithLabels(shown.Wording(), labels)
 	return &shown
 }

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"strings"
 
-	"dormouse/internal/util/errortext"
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -144,7 +143,7 @@ func signInFailure(err error) (string, int) {
 	if verdict, sentence := api.Judge(err); verdict.Kind != nil { // the error's own text begins with its kind, not its cause
 		return sentence, http.StatusServiceUnavailable
 	}
-	return words.FailureSentence(errortext.Plain(err.Error())), http.StatusServiceUnavailable
+	return words.FailureSentence(err.Error()), http.StatusServiceUnavailable
 }
 
 // isEncrypted reports whether the browser uses TLS, to the node or to a proxy in front of it.

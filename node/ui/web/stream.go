@@ -288,7 +288,7 @@ func (s *Site) requestPage(ctx context.Context, r *http.Request, user *access.Pr
 	defer cancel()
 	pageRequest, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
-		return fmt.Errorf("ui: cannot create the request for a page: %w", err)
+		return fmt.Errorf("cannot create the request for a page: %w", err)
 	}
 	pageRequest.Host = r.Host
 	pageRequest.RemoteAddr = r.RemoteAddr
@@ -297,7 +297,7 @@ func (s *Site) requestPage(ctx context.Context, r *http.Request, user *access.Pr
 	maps.DeleteFunc(pageRequest.Header, func(name string, _ []string) bool { return strings.HasPrefix(name, "Hx-") })
 	pageRequest.URL, err = url.ParseRequestURI(address)
 	if err != nil {
-		return fmt.Errorf("ui: cannot parse the address of a page: %w", err)
+		return fmt.Errorf("cannot parse the address of a page: %w", err)
 	}
 	s.mux.ServeHTTP(&responseBuffer{header: http.Header{}}, pageRequest)
 	return nil
@@ -307,13 +307,13 @@ func (s *Site) requestPage(ctx context.Context, r *http.Request, user *access.Pr
 func sendEvent(w http.ResponseWriter, out *http.ResponseController, name string, data any) error {
 	b, err := json.Marshal(data)
 	if err != nil {
-		return fmt.Errorf("ui: cannot encode a live update of the page: %w", err)
+		return fmt.Errorf("cannot encode a live update of the page: %w", err)
 	}
 	if err := out.SetWriteDeadline(time.Now().Add(30 * time.Second)); err != nil {
-		return fmt.Errorf("ui: cannot set the write deadline for a live update of the page: %w", err)
+		return fmt.Errorf("cannot set the write deadline for a live update of the page: %w", err)
 	}
 	if _, err := fmt.Fprintf(w, "event: %s\ndata: %s\n\n", name, b); err != nil {
-		return fmt.Errorf("ui: cannot send a live update to the browser: %w", err)
+		return fmt.Errorf("cannot send a live update to the browser: %w", err)
 	}
 	return out.Flush()
 }

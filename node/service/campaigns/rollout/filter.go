@@ -34,11 +34,11 @@ func checkFilter(member, text string) error {
 	}
 	_, err := ParseFilter(text)
 	if err != nil {
-		_, sentence := api.Judge(err)
-		if fields := api.RejectedFields(err); len(fields) > 0 {
-			return invalid(member, "%s", fields[0].Reason)
+		fault := api.FaultOf(err)
+		if len(fault.FieldErrors) > 0 {
+			return invalid(member, "%s", fault.FieldErrors[0].Reason)
 		}
-		return api.RefuseField(api.ErrUnprocessable, member, "%s", sentence)
+		return api.RefuseField(api.ErrUnprocessable, member, "%s", fault.Message)
 	}
 	_, err = search.ParseStrict(text)
 	if err != nil {

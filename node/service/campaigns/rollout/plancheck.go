@@ -107,7 +107,7 @@ func (p *Plan) checkPrototype() error {
 	case n.Fragments.Wakes():
 		return invalid(member, "must not have %s; use a bulk operation to wake devices", platform.WakeFragment)
 	case (p.Targets.Filter != "" || p.Targets.Group != 0) && platform.PrototypeNamesDevice(p.Prototype):
-		return invalid(member, "must not have a deviceId, because the field \"targets\" selects the devices")
+		return invalid(member, "must not have a %s, because the field %q selects the devices", platform.Field("deviceId"), platform.Field("targets"))
 	case len(lines) > 1 && slices.ContainsFunc(lines, func(l command.Line) bool { return l.Firmware != nil }):
 		return invalid(member, "%s and %s cannot be combined with other commands; create a separate campaign for each update", command.FirmwareUpdate, command.SoftwareUpdate)
 	}
@@ -117,9 +117,9 @@ func (p *Plan) checkPrototype() error {
 func (t *Targets) check() error {
 	switch {
 	case countTrue(t.Filter != "", t.Group != 0, len(t.Devices) > 0, t.FailedParent != 0) != 1:
-		return invalid("targets", "must specify the devices with exactly one of groupId, failedParentId, deviceIds and filter (use the filter %q for all devices)", platform.AllDevices)
+		return invalid("targets", "must specify the devices with exactly one of %s, %s, %s and filter (use the filter %q for all devices)", platform.Field("groupId"), platform.Field("failedParentId"), platform.Field("deviceIds"), platform.AllDevices)
 	case t.Dynamic && t.Filter == "" && t.Group == 0:
-		return invalid("targets.dynamic", "requires a filter or a groupId, because other targets cannot gain new devices")
+		return invalid("targets.dynamic", "requires a filter or a %s, because other targets cannot gain new devices", platform.Field("groupId"))
 	case !t.Dynamic && t.Every != 0:
 		return invalid("targets.every", `is allowed only together with "dynamic":true`)
 	case t.Dynamic && t.Every < Duration(time.Second):
@@ -171,7 +171,7 @@ func (p *Plan) checkWaits() error {
 	case p.SilentAfter == 0:
 		return invalid("silentAfter", "must be greater than 0s, or every device would count as unresponsive as soon as it is told to install")
 	case p.FailAfter < p.SilentAfter:
-		return invalid("failAfter", "%s must not be shorter than silentAfter, which is %s", p.FailAfter, p.SilentAfter)
+		return invalid("failAfter", "%s must not be shorter than %s, which is %s", p.FailAfter, platform.Field("silentAfter"), p.SilentAfter)
 	case len(p.RetryAfter) > MaxRetries:
 		return invalid("retryAfter", "must not have more than %d durations", MaxRetries)
 	case p.Retries > 0 && len(p.RetryAfter) == 0:

@@ -93,7 +93,7 @@ func (p Plan) withRulesOf(next *Plan) (Plan, error) {
 	}
 	for _, name := range memberNames(reflect.TypeFor[Plan]()) {
 		if changes[name] != nil {
-			return p, api.Refuse(api.ErrConflict, "%s cannot be changed after the campaign has started. Only the fields \"name\", \"note\", \"stop\", \"limits\", \"window\", \"end\" and \"includeUnknown\" can still be changed.", name)
+			return p, api.Refuse(api.ErrConflict, "%s cannot be changed after the campaign has started. Only the fields \"name\", \"note\", \"stop\", \"limits\", \"window\", \"end\" and \"includeUnknown\" can still be changed.", platform.Field(name))
 		}
 	}
 	return p, nil

@@ -154,7 +154,7 @@ func ParseTarget(device ids.Object, record []byte) (t Target, err error) {
 	}
 	t.Progress, _, err = campaign.ParseProgress(f.Rest())
 	if err != nil || f.CutOff() || version != targetVersion {
-		return Target{}, fmt.Errorf("campaign: cannot decode the stored record of device %s: %w", device, wire.ErrFields)
+		return Target{}, fmt.Errorf("cannot decode the stored record of device %s: %w", device, wire.ErrFields)
 	}
 	return t, nil
 }

@@ -356,7 +356,7 @@ func (m *Mailer) saveCursors(ctx context.Context) error {
 func (m *Mailer) saveCursor(ctx context.Context, shard ids.Shard, also func(*wire.Batch)) error {
 	p := &m.shards[shard]
 	if p.place.Generation == 0 {
-		return errors.New("alarmmail: the position in the shard's change log has not been loaded yet")
+		return errors.New("the position in the shard's change log has not been loaded yet")
 	}
 	err := m.Log.SaveCursor(ctx, m.Reader, shard, p.place.Generation, p.mailed, also)
 	if err == nil {

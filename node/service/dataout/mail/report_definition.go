@@ -2,12 +2,11 @@ package mail
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"net/url"
 	"strings"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/human"
 	"dormouse/node/api"
@@ -47,19 +46,19 @@ func (r *record) check() error {
 	_, queryErr := url.ParseQuery(r.Query)
 	switch {
 	case r.Type != TypeConsumption && r.Type != TypeAlarms:
-		return fmt.Errorf("type: must be %s or %s, not %.40q", TypeConsumption, TypeAlarms, r.Type)
+		return platform.Messagef("%s: must be %s or %s, not %.40q", platform.Field("type"), TypeConsumption, TypeAlarms, r.Type)
 	case len(r.Query) > maxQuery:
-		return fmt.Errorf("query: must not be longer than %d bytes", maxQuery)
+		return platform.Messagef("%s: must not be longer than %d bytes", platform.Field("query"), maxQuery)
 	case queryErr != nil:
-		return errors.New("query: must have the form name=value&name=value, in which a % is written as %25 and a ; as %3B")
+		return platform.Messagef("%s: must have the form name=value&name=value, in which a %% is written as %%25 and a ; as %%3B", platform.Field("query"))
 	case r.Format != CSV && r.Format != Excel:
-		return fmt.Errorf("format: must be %s or %s, not %.40q", CSV, Excel, r.Format)
+		return platform.Messagef("%s: must be %s or %s, not %.40q", platform.Field("format"), CSV, Excel, r.Format)
 	}
 	if _, err := r.schedule(); err != nil {
 		return err
 	}
 	if err := CheckAddresses(r.To); err != nil {
-		return fmt.Errorf("to: %w", err)
+		return platform.Messagef("%s: %w", platform.Field("to"), err)
 	}
 	return nil
 }
@@ -68,14 +67,14 @@ func (r *record) check() error {
 func (d *ReportDefinition) schedule() (s schedule, err error) {
 	s.monthly = d.Every == ReportMonth
 	if !s.monthly && d.Every != ReportDay {
-		return s, fmt.Errorf("every: must be %s or %s, not %.40q", ReportDay, ReportMonth, d.Every)
+		return s, platform.Messagef("%s: must be %s or %s, not %.40q", platform.Field("every"), ReportDay, ReportMonth, d.Every)
 	}
 	s.after, err = human.ParseDuration(d.After)
 	if err != nil || s.after > maxAfter {
-		return s, fmt.Errorf("after: must be a duration from 0s to 28d, such as 90m, 30h or 2d, not %.40q", d.After)
+		return s, platform.Messagef("%s: must be a duration from 0s to 28d, such as 90m, 30h or 2d, not %.40q", platform.Field("after"), d.After)
 	}
 	if s.zone, err = api.LoadZone(d.TimeZone); err != nil {
-		return s, fmt.Errorf("timeZone: must be a name or an offset, such as Europe/Berlin or +05:45, not %.64q", d.TimeZone)
+		return s, platform.Messagef("%s: must be a name or an offset, such as Europe/Berlin or +05:45, not %.64q", platform.Field("timeZone"), d.TimeZone)
 	}
 	return s, nil
 }
@@ -138,12 +137,18 @@ func (r *record) apply(c *ReportChange, actor string) {
 }
 
 // invalidField returns the error for a field that a user must correct.
+func sentencef(format string, args ...any) error {
+	m := platform.Messagef(format, args...)
+	m.Text = strings.TrimSuffix(m.Text, ".") + "."
+	return m
+}
+
 func invalidField(field, format string, args ...any) error {
-	return api.RefuseField(api.ErrUnprocessable, field, "%s.", strings.TrimSuffix(fmt.Sprintf(format, args...), "."))
+	return api.RefuseField(api.ErrUnprocessable, field, "%v", sentencef(format, args...))
 }
 
 func invalid(format string, args ...any) error {
-	return api.Refuse(api.ErrUnprocessable, "%s.", strings.TrimSuffix(fmt.Sprintf(format, args...), "."))
+	return api.Refuse(api.ErrUnprocessable, "%v", sentencef(format, args...))
 }
 
 type definition = definitions.Entry[record]

@@ -25,7 +25,7 @@ type ReportExport struct {
 }
 
 // ErrAwaited is returned by a ReportExporter if data of the period is still expected to arrive.
-var ErrAwaited = errors.New("reports: data of the period has not arrived yet")
+var ErrAwaited = errors.New("data of the period has not arrived yet")
 
 // parameters returns the query together with the parameters that the links of all exporters need.
 func (e ReportExport) parameters() url.Values {

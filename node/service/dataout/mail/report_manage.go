@@ -74,8 +74,7 @@ func (s *Reports) applyChange(ctx context.Context, by *access.Principal, d *defi
 		err = names.Check(r.selection())
 	}
 	if isUserError(err) {
-		_, message := api.Judge(err)
-		return invalidField("query", "%s", message)
+		return invalidField("query", "%v", api.MessageOf(err))
 	}
 	return err
 }

@@ -142,7 +142,7 @@ func (s *session) marshal() []byte {
 func parseSession(value []byte) (*session, error) {
 	s := new(session)
 	if len(value) == 0 || value[0] != sessionVersion || json.Unmarshal(value[1:], s) != nil {
-		return nil, fmt.Errorf("realtime: cannot decode the stored record of a session: %w", wire.ErrFields)
+		return nil, fmt.Errorf("cannot decode the stored record of a session: %w", wire.ErrFields)
 	}
 	return s, nil
 }

@@ -84,7 +84,7 @@ func (s *CommandSubmitter) CheckToken() error {
 func (s *CommandSubmitter) authorize() (access.Principal, error) {
 	p, err := s.API.Authorize(s.Tenant, s.Token)
 	if err != nil {
-		err = fmt.Errorf("commandToken: %w", err)
+		err = platform.Messagef("%s: %w", platform.Field("commandToken"), err)
 	}
 	return p, err
 }

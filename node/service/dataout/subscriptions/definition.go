@@ -1,7 +1,6 @@
 package subscriptions
 
 import (
-	"errors"
 	"fmt"
 	"net/url"
 	"strconv"
@@ -9,6 +8,7 @@ import (
 
 	"dormouse/actors/changelog"
 	"dormouse/codec/format"
+	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/api/access"
@@ -64,13 +64,13 @@ var kind = system.NewKind("subscription", access.TenantAdmin, maxSubscriptions, 
 func (r *record) check() error {
 	switch _, err := feed.ParseFilter(r.Filter); {
 	case r.Kinds == 0:
-		return fmt.Errorf("kinds: must include at least one of %s", changelog.AllKinds)
+		return platform.Messagef("%s: must include at least one of %s", platform.Field("kinds"), changelog.AllKinds)
 	case err != nil:
-		return fmt.Errorf("filter: %w", err)
+		return platform.Messagef("%s: %w", platform.Field("filter"), err)
 	case r.RateLimit < 0 || r.RateLimit > maxRateLimit:
-		return fmt.Errorf("rateLimit: must be from 1 to %d messages per second, or 0 for no limit", maxRateLimit)
+		return platform.Messagef("%s: must be from 1 to %d messages per second, or 0 for no limit", platform.Field("rateLimit"), maxRateLimit)
 	case len(r.Target.Names()) > 0:
-		return errors.New("target: cannot be stored because it contains an unencrypted secret")
+		return platform.Messagef("%s: cannot be stored because it contains an unencrypted secret", platform.Field("target"))
 	}
 	return nil
 }

@@ -72,12 +72,12 @@ func (s *shared) envOf(d *definition) target.Env {
 func (s *shared) checkAtNode(d *definition, c *target.Config) error {
 	if c.Type == target.TypeMail {
 		if err := s.o.Mail.CheckRecipients(c.To); err != nil {
-			return &target.FieldError{Field: "to", Reason: err.Error()}
+			return &target.FieldError{Field: "to", Reason: err}
 		}
 	}
 	if c.Commands {
 		if _, err := s.o.API.Authorize(access.Named(d.tenant), c.CommandToken); err != nil {
-			return &target.FieldError{Field: "commandToken", Reason: err.Error()}
+			return &target.FieldError{Field: "commandToken", Reason: err}
 		}
 	}
 	return nil

@@ -111,7 +111,7 @@ func parseLosses(value []byte) (losses, error) {
 	}
 	l := losses{f.Uvarint(), f.Uvarint(), span{f.Uvarint(), f.Uvarint(), f.Text()}, span{f.Uvarint(), f.Uvarint(), f.Text()}}
 	if err := f.Err(); err != nil {
-		return losses{}, fmt.Errorf("subscriptions: cannot read the record of missed changes: %w", err)
+		return losses{}, fmt.Errorf("cannot read the record of missed changes: %w", err)
 	}
 	return l, nil
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/changelog"
+	"dormouse/codec/platform"
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
@@ -33,7 +34,7 @@ func (s *Service) Create(ctx context.Context, by *access.Principal, c Change) (S
 		return Subscription{}, err
 	}
 	if c.Target == nil {
-		return Subscription{}, api.Refuse(api.ErrUnprocessable, `target: is required, for example {"type":"webhook","url":"https://example.com/hook"}.`)
+		return Subscription{}, api.Refuse(api.ErrUnprocessable, `%s: is required, for example {"type":"webhook","url":"https://example.com/hook"}.`, platform.Field("target"))
 	}
 	d := definition{system.Defined[record]{Name: c.Name, Record: record{ID: rand.Uint64(), Created: time.Now().UTC()}}, access.Stored(by.Tenant)}
 	binder := s.use.In(ctx, d.tenant)

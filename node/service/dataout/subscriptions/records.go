@@ -68,7 +68,7 @@ func parseTally(value []byte) (tally, error) {
 	}
 	t := tally{f.Uvarint(), f.Time()}
 	if err := f.Err(); err != nil {
-		return tally{}, fmt.Errorf("subscriptions: cannot read the delivery counts: %w", err)
+		return tally{}, fmt.Errorf("cannot read the delivery counts: %w", err)
 	}
 	return t, nil
 }
@@ -130,7 +130,7 @@ func parseLetter(value []byte) (*letter, error) {
 	m.Endpoint = f.Text()
 	m.Data = bytes.Clone(f.Rest())
 	if err := f.Err(); err != nil {
-		return nil, fmt.Errorf("subscriptions: cannot read a dead letter: %w", err)
+		return nil, fmt.Errorf("cannot read a dead letter: %w", err)
 	}
 	return l, nil
 }

@@ -73,7 +73,7 @@ func (s *shared) completeTarget(d *definition, c target.Config, removed []string
 		}
 	}
 	if err != nil {
-		return target.Config{}, "", api.Refuse(api.ErrUnprocessable, "target.%v.", err)
+		return target.Config{}, "", refuseTarget(err)
 	}
 	return c, newSecret, nil
 }
@@ -81,4 +81,12 @@ func (s *shared) completeTarget(d *definition, c target.Config, removed []string
 func sealedFields(tenant string, stored *system.Defined[record]) []system.SealedField {
 	d := definition{*stored, access.Stored(tenant)}
 	return []system.SealedField{{Value: &stored.Record.Sealed, Place: d.associatedData()}}
+}
+
+// refuseTarget turns an error about a target into a refusal that names the field by its path in the subscription.
+func refuseTarget(err error) error {
+	if wrong, ok := err.(*target.FieldError); ok {
+		return api.RefuseField(api.ErrUnprocessable, "target."+wrong.Field, "%v.", wrong.Reason)
+	}
+	return api.Refuse(api.ErrUnprocessable, "target.%v.", err)
 }

@@ -44,7 +44,7 @@ func parseSession(value []byte) (*brokerSession, error) {
 	}
 	b := &brokerSession{uint32(f.Uvarint()), time.Duration(f.Uvarint()) * time.Second, f.Time()}
 	if err := f.Err(); err != nil {
-		return nil, fmt.Errorf("subscriptions: cannot read the stored state of an MQTT session: %w", err)
+		return nil, fmt.Errorf("cannot read the stored state of an MQTT session: %w", err)
 	}
 	return b, nil
 }

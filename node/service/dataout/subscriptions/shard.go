@@ -131,7 +131,7 @@ func (s *sender) loadLane(led *ledShard) (err error) {
 		return err
 	}
 	if led.place.Kinds != s.definition.Record.Kinds {
-		return errors.New("subscriptions: the shard's change log reader does not match the current revision of the subscription")
+		return errors.New("the shard's change log reader does not match the current revision of the subscription")
 	}
 	saved := checkpoint{cursor: led.place.Cursor}
 	if saved.tally, err = s.loadTally(led.shard, r); err != nil {

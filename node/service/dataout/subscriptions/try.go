@@ -40,7 +40,7 @@ func (s *Service) Test(ctx context.Context, by *access.Principal, name string, o
 	id := "test-" + strings.ToLower(rand.Text()[:16])
 	to, err := s.o.Open(c, target.Env{Guard: s.o.Guard, Node: s.o.Node, Subscription: id, Generation: 1, Mail: s.o.Mail, Name: name})
 	if err != nil {
-		return TestResult{}, api.Refuse(api.ErrUnprocessable, "target.%v.", err)
+		return TestResult{}, refuseTarget(err)
 	}
 	defer to.Close()
 

@@ -14,6 +14,7 @@ import (
 	"github.com/eclipse/paho.golang/paho"
 
 	"dormouse/actors/changelog"
+	"dormouse/codec/platform"
 	"dormouse/node/service/dataout/feed"
 )
 
@@ -62,7 +63,7 @@ type CommandHandler struct {
 func (c *Config) checkCommands() error {
 	switch {
 	case !c.Commands && (c.CommandTopic != "" || c.CommandToken != ""):
-		return fieldError("commands", "must be true when commandTopic or commandToken is set")
+		return fieldError("commands", "must be true when %s or %s is set", platform.Field("commandTopic"), platform.Field("commandToken"))
 	case !c.Commands:
 		return nil
 	case c.CommandToken == "":
@@ -70,7 +71,7 @@ func (c *Config) checkCommands() error {
 	}
 	prefix, err := mqttSyntax.parse(cmp.Or(c.CommandTopic, defaultCommandTopic))
 	if wrong, ok := errors.AsType[*FieldError](err); ok {
-		return &FieldError{"commandTopic", wrong.Reason}
+		return &FieldError{Field: "commandTopic", Reason: wrong.Reason}
 	}
 	if slices.ContainsFunc(prefix, func(part string) bool { return part[0] == '{' && part != "{tenant}" || part[0] == '$' }) {
 		return fieldError("commandTopic", "must not contain $ or any placeholder other than {tenant}; the device is appended as the last topic level")

@@ -3,7 +3,6 @@ package target
 import (
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"maps"
 	"net"
 	"net/url"
@@ -12,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/node/core/outbound"
 )
 
@@ -105,12 +105,10 @@ func Fields(typeName string) []string {
 }
 
 // FieldError reports which field of a Config is invalid, and why. Its text never contains a secret.
-type FieldError struct{ Field, Reason string }
-
-func (e *FieldError) Error() string { return e.Field + ": " + e.Reason }
+type FieldError = platform.InvalidField
 
 func fieldError(field, format string, args ...any) error {
-	return &FieldError{field, fmt.Sprintf(format, args...)}
+	return &FieldError{Field: field, Reason: platform.Messagef(format, args...)}
 }
 
 // Open validates a Config and returns the Target that it describes. The Target does not connect until
@@ -197,7 +195,7 @@ func (c *Config) checkServer(t *targetType, guard *outbound.Guard) error {
 		}
 		if guard != nil {
 			if err := outbound.CheckURL(guard, (&url.URL{Host: address}).String()); err != nil {
-				return &FieldError{field, c.explain(err).Error()}
+				return &FieldError{Field: field, Reason: c.explain(err)}
 			}
 		}
 	}
@@ -208,11 +206,11 @@ func (c *Config) checkServer(t *targetType, guard *outbound.Guard) error {
 	case strings.Contains(c.Certificate, "PRIVATE KEY"):
 		return fieldError("certificate", "must not contain a private key; put the private key in the field \"key\"")
 	case errors.Is(err, outbound.ErrCA):
-		return &FieldError{"ca", err.Error()}
+		return &FieldError{Field: "ca", Reason: err}
 	case err != nil && c.Certificate == "":
-		return &FieldError{"certificate", err.Error()}
+		return &FieldError{Field: "certificate", Reason: err}
 	case err != nil:
-		return &FieldError{"key", err.Error()}
+		return &FieldError{Field: "key", Reason: err}
 	case c.Type == "webhook" && c.usesTLS() && !s.tls:
 		return fieldError("url", "must begin with https:// when tls is true")
 	case (c.CA != "" || c.Certificate != "") && !c.usesTLS():

@@ -17,7 +17,7 @@ func init() {
 		fields: "to",
 		check: func(c *Config) error {
 			if err := mail.CheckAddresses(c.To); err != nil {
-				return &FieldError{"to", err.Error()}
+				return &FieldError{Field: "to", Reason: err}
 			}
 			return nil
 		},

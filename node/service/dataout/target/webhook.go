@@ -18,6 +18,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/domain/decoder"
 	"dormouse/node/core/outbound"
 	"dormouse/node/service/dataout/feed"
@@ -61,7 +62,7 @@ func checkWebhook(c *Config) error {
 	case c.PreviousSecret != "" && signingKey(c.PreviousSecret) == nil:
 		return fieldError("previousSecret", form, minKey)
 	case c.PreviousSecret != "" && c.Secret == "":
-		return fieldError("secret", "is required when previousSecret is set")
+		return fieldError("secret", "is required when %s is set", platform.Field("previousSecret"))
 	case c.Batch < 0 || c.Batch > maxBatch:
 		return fieldError("batch", "must be from 1 to %d", maxBatch)
 	case c.Batch > 0 && c.Format == formatData:
