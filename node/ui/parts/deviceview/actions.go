@@ -2,6 +2,7 @@ package deviceview
 
 import (
 	"net/http"
+	"net/url"
 
 	"dormouse/codec/platform"
 	"dormouse/node/ui/web"
@@ -19,7 +20,7 @@ func renameDevice(v *web.Visit) (string, error) {
 	if name == "" {
 		return "", web.InvalidField("name", "The name must not be empty.")
 	}
-	return returnAddress(v), v.Do(http.MethodPut, platform.ObjectsPath+"/"+v.PathValue("id"),
+	return returnAddress(v), v.Do(http.MethodPut, platform.ObjectsPath+"/"+url.PathEscape(v.PathValue("id")),
 		platform.ObjectChangeJSON{Name: &name}, nil)
 }
 
