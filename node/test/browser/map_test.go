@@ -133,7 +133,7 @@ func TestMap(t *testing.T) {
 	w.visit("/ui/map?q=stat:late+nobody")
 	w.see("No devices match the filter")
 	w.press("Use it")
-	w.until("the corrected filter", `location.pathname === "/ui/map" && document.getElementById("filter").value === "state:late nobody"`)
+	w.until("the corrected filter", `location.pathname === "/ui/map" && document.querySelector("main [name=q]").value === "state:late nobody"`)
 }
 
 // Few markers have names, no name breaks, and both poles fit into a low window.
