@@ -132,8 +132,7 @@ var outcomes = web.Outcomes{
 		"add": "The subgroup $name has been added.", "rename": "Saved. The group has been renamed to “$name”.",
 		"assign": "Saved. The devices have been added to the group.", "unassign": "Saved. The devices have been taken out of the group.",
 	},
-	"groups/{group}/move":   {"move": "Saved. The group has been moved."},
-	"groups/{group}/remove": {"confirm": "The group has been deleted."},
+	"groups/{group}/move": {"move": "Saved. The group has been moved."},
 
 	"operations":             {"back": operationCancelled, "sweep": "The daily check for stuck operations has been switched."},
 	"operations/{operation}": {"back": operationCancelled, "run": "The command has been queued again."},

@@ -13,9 +13,9 @@ func TestPagesNameTheGroupOfTheirFilter(t *testing.T) {
 	w := newWorld(t, start(t))
 	w.call(t, `group = POST {agent}/groups {"path":"Old Town"}`)
 	for address, want := range map[string]string{
-		"/ui/consumption?q=groupid:{group}":          `value="group:&#34;Old Town&#34;"`,
-		"/ui/consumption?group=Old+Town":             `value="group:&#34;Old Town&#34;"`,
-		"/ui/reports/_new?query=q%3Dgroupid:{group}": `name="q" value="group:&#34;Old Town&#34;"`,
+		"/ui/consumption?q=groupid:{group}":          `value="group:"Old Town""`,
+		"/ui/consumption?group=Old+Town":             `value="group:"Old Town""`,
+		"/ui/reports/_new?query=q%3Dgroupid:{group}": `name="q" value="group:"Old Town""`,
 		"/ui/credentials/rotate?q=groupid:{group}":   "Old Town",
 	} {
 		w.user.open(t, w.expand(address)).expect(t, http.StatusOK, want)

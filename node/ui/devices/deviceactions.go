@@ -7,6 +7,7 @@ import (
 	"dormouse/node/api/access"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/words"
 )
 
 // deletionPage asks before a device is deleted.
@@ -32,5 +33,9 @@ func showDeletion(v *web.Visit) (web.View, error) {
 }
 
 func deleteDevice(v *web.Visit) (string, error) {
+	d, err := deviceview.LoadDevice(v, v.PathValue("id"))
+	if err == nil { // otherwise the deletion reports the reason, or the message lacks the name
+		v.Outcome.Message = "The device " + words.ClipForSentence(d.Name) + " has been deleted."
+	}
 	return web.Root + "devices", v.API().DeleteDevice(v.Context(), v.PathValue("id"))
 }

@@ -160,7 +160,7 @@ func confirmRemoval(v *web.Visit) (web.View, error) {
 }
 
 func removeGroup(v *web.Visit) (string, error) {
-	_, requests, err := planRemoval(v)
+	group, requests, err := planRemoval(v)
 	if err != nil {
 		return "", err
 	}
@@ -172,5 +172,6 @@ func removeGroup(v *web.Visit) (string, error) {
 			"Only some of the devices were taken out of the group, because there are too many for one "+
 				"request. Press the button again to continue.")
 	}
+	v.Outcome.Message = "The group " + group.Path + " has been deleted."
 	return web.Root + "groups", err
 }
