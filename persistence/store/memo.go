@@ -244,8 +244,8 @@ func (s *Store) scanWithMemo(m *memo, shard ids.Shard, class wire.Class, from, t
 	c := m.class(class)
 	list, isKnown := c.spans.records(from, to)
 	l := lesson{class: class, version: m.version}
-	horizon := to
-	if !isKnown && len(to) > 0 && !c.hasCostlyGaps {
+	horizon, looksAhead := to, !c.hasCostlyGaps
+	if !isKnown && len(to) > 0 && looksAhead {
 		horizon = c.spans.nextKnown(to)
 	}
 	m.mu.Unlock()
@@ -257,7 +257,7 @@ func (s *Store) scanWithMemo(m *memo, shard ids.Shard, class wire.Class, from, t
 		return s.scanStored(shard, class, from, to, reverse, f)
 	}
 	// The bounds are copied, because f may reuse their memory.
-	err := s.scanAndLearn(&l, shard, from, bytes.Clone(to), bytes.Clone(horizon), f)
+	err := s.scanAndLearn(&l, shard, from, bytes.Clone(to), bytes.Clone(horizon), looksAhead, f)
 	if err == nil {
 		m.learn(&l)
 	}
@@ -275,9 +275,9 @@ func visitKnown(list []knownSpan, reverse bool, f func(key, value []byte) bool) 
 	}
 }
 
-// scanAndLearn scans a range in ascending order, and fills the lesson. If f wants all records, it also looks for the next
+// scanAndLearn scans a range in ascending order, and fills the lesson. It also looks for the next
 // record below horizon. Damage beyond the range does not make it fail. The lesson keeps the memory of horizon.
-func (s *Store) scanAndLearn(l *lesson, shard ids.Shard, from, to, horizon []byte, f func(key, value []byte) bool) error {
+func (s *Store) scanAndLearn(l *lesson, shard ids.Shard, from, to, horizon []byte, looksAhead bool, f func(key, value []byte) bool) error {
 	v, err := s.current(shard, rangeOfScan(l.class, from, horizon))
 	if err != nil {
 		return s.scanStored(shard, l.class, from, to, false, f)
@@ -307,6 +307,18 @@ func (s *Store) scanAndLearn(l *lesson, shard ids.Shard, from, to, horizon []byt
 			l.spans = append(l.spans, last)
 		}
 	}
+	// stop also learns the gap behind the last record, because a caller that looks for one record often reads its neighbours next.
+	stop := func() {
+		until := successor(last.key)
+		if isLearning && looksAhead {
+			it.Next()
+			if it.Valid() {
+				until = bytes.Clone(it.Key()[prefixLen:])
+			}
+			l.isCostly = it.Stats().InternalStats.PointCount > maxGapSteps
+		}
+		endSpan(until)
+	}
 	for it.First(); it.Valid() && isBelow(it.Key()[prefixLen:], to); it.Next() {
 		value, err := it.ValueAndErr()
 		if err != nil {
@@ -325,7 +337,7 @@ func (s *Store) scanAndLearn(l *lesson, shard ids.Shard, from, to, horizon []byt
 			}
 		}
 		if !f(key, value) {
-			endSpan(successor(last.key))
+			stop()
 			return nil
 		}
 		rest = append(append(rest[:0], key...), 0)

@@ -102,6 +102,20 @@ func TestAGapAnswersTheReadsOfLaterKeys(t *testing.T) {
 	}
 }
 
+func TestAScanThatStopsLearnsTheGapBehindItsLastRecord(t *testing.T) {
+	s := opened(t, small(vfs.NewMem()))
+	apply(t, s, put(1, 'b', "c", "value"))
+	apply(t, s, put(1, 'b', "x", "value"))
+	s.switchMemos(true)
+	noError(t, s.Scan(1, 'b', []byte("a"), nil, false, func(_, _ []byte) bool { return false }))
+	for key, want := range map[string]bool{"c": true, "w": true, "x": false} {
+		_, _, isKnown := s.deferred[1].memo.class('b').spans.get([]byte(key))
+		if isKnown != want {
+			t.Errorf("the key %q is known: %v, want %v", key, isKnown, want)
+		}
+	}
+}
+
 func TestRememberedReadsNeverGoBackInTime(t *testing.T) {
 	const rounds = 2000
 	s := opened(t, small(vfs.NewMem()))
