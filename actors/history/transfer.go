@@ -159,6 +159,7 @@ type step struct {
 
 	taken                     map[series.Key]bool // keys of reports and IDs of alarms that are in use
 	movedValues, movedReports int
+	spare                     []series.Point // see parsePoints
 }
 
 func (s *step) full() bool {

@@ -53,7 +53,7 @@ func (s *step) takePoints(bucket series.Bucket) (points []series.Point, whole bo
 				return false
 			}
 			var some []series.Point
-			some, err = s.parsePoints(class, key, value)
+			some, err = s.parsePoints(class, key, value, points == nil)
 			for i := range some {
 				s.movedValues += max(1, len(some[i].Values))
 			}
@@ -77,14 +77,19 @@ func (s *step) takePoints(bucket series.Bucket) (points []series.Point, whole bo
 }
 
 // parsePoints decodes a stored record that holds one measurement (a row) or many (a chunk). It returns
-// nothing for a row that compaction has already copied into a chunk but not yet deleted.
-func (s *step) parsePoints(class wire.Class, key, value []byte) ([]series.Point, error) {
+// nothing for a row that compaction has already copied into a chunk but not yet deleted. The first chunk of a time bucket
+// overwrites the points of the previous bucket.
+func (s *step) parsePoints(class wire.Class, key, value []byte, isFirst bool) ([]series.Point, error) {
 	if class == wire.ClassChunk {
 		k, _, err := series.ParseKey(key)
 		if err != nil {
 			return nil, err
 		}
-		return series.ParseChunk(bytes.Clone(value), k.Time, nil)
+		if !isFirst {
+			return series.ParseChunk(bytes.Clone(value), k.Time, nil)
+		}
+		s.spare, err = series.ParseChunkInto(s.spare, bytes.Clone(value), k.Time, math.MinInt64, math.MaxInt64, nil)
+		return s.spare, err
 	}
 	if at := s.packer.at; len(at) == len(key) && bytes.Equal(at[:4], key[:4]) && bytes.Compare(key, at) <= 0 {
 		s.movedValues++
@@ -126,13 +131,44 @@ func (s *step) putPoints(points []series.Point, shapes *ShapeTable) error {
 	if len(kept) == 0 {
 		return nil
 	}
-	if err := s.avoidOwnPoints(kept); err != nil {
-		return err
-	}
 	for i := range kept {
 		s.mark.Device = max(s.mark.Device, kept[i].Device)
 	}
+	bucket := series.BucketOf(kept[0].Time)
+	hasOwn, err := s.view().hasPointsIn(bucket)
+	if err != nil {
+		return err
+	}
+	if !hasOwn && !s.takesRows(bucket) && isAscending(kept) { // the usual case, with nothing to avoid or to merge with
+		(&merger{recorder: s.Recorder, batch: s.batch}).putChunks(kept)
+		s.advance(&kept[len(kept)-1])
+		return nil
+	}
+	if err := s.avoidOwnPoints(kept); err != nil {
+		return err
+	}
 	return s.write(kept, s.batch)
+}
+
+func isAscending(points []series.Point) bool {
+	for i := 1; i < len(points); i++ {
+		if compare(&points[i-1], &points[i]) >= 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// hasPointsIn reports whether the device has a measurement in a time bucket.
+func (p *Place) hasPointsIn(b series.Bucket) (bool, error) {
+	from, to := p.bucketRange(b)
+	for _, class := range []wire.Class{wire.ClassChunk, wire.ClassMeasurement} {
+		key, err := firstKey(p.State, p.Shard, class, from, to)
+		if err != nil || key != nil {
+			return err == nil, err
+		}
+	}
+	return false, nil
 }
 
 // avoidOwnPoints keeps the given measurements from overwriting the device's committed ones. Each measurement whose key
