@@ -11,7 +11,7 @@ const (
 	burstTime  = 500 * time.Millisecond
 )
 
-// burstDetector watches the rate of the methods that run on this node.
+// burstDetector watches the rate of the changes that run on this node.
 type burstDetector struct {
 	calls atomic.Int64
 	began atomic.Int64 // when the present group of burstCalls calls began, in Unix nanoseconds
@@ -26,9 +26,10 @@ func (b *burstDetector) note() bool {
 	return time.Duration(now-b.began.Swap(now)) < burstTime
 }
 
-// expectRepeatedReads tells the store that many devices are being changed. The store then remembers its reads for a second.
-func (d *Door) expectRepeatedReads() {
-	if d.Env == nil {
+// noteChange counts a method or an item of ChangeAll. After a burst, the store remembers its reads for a second.
+func (d *Door) noteChange() {
+	isBurst := d.bursts.note()
+	if !isBurst || d.Env == nil {
 		return
 	}
 	store, hasMemo := d.Env.State.(interface{ ExpectRepeatedReads() })

@@ -55,6 +55,6 @@
 //
 // A node has one [Pacer]. It watches how long the devices' messages wait for their commits, and the [Pressure] in the
 // loops' queues. Traffic that is served in time slows nothing down. Otherwise, passes rest longer between their steps,
-// according to their [WorkClass], and ChangeAll makes smaller batches. A job therefore needs no limit of its own: it
+// according to their [WorkClass], and ChangeAll changes fewer items at once. A job therefore needs no limit of its own: it
 // reads within [Pacer.Run], on as many goroutines as it likes, each with its own pass, and it writes through ChangeAll.
 package owner

@@ -66,8 +66,8 @@ type Door struct {
 	targets atomic.Pointer[targets]
 	servers [16]Server // request handlers, indexed by request kind (except KindMethod)
 
-	changing atomic.Int64 // the number of running calls of ChangeAll
-	bursts   burstDetector
+	demand atomic.Int64 // the number of items that the running calls of ChangeAll could change at once
+	bursts burstDetector
 
 	mu      sync.Mutex // guards runners
 	runners []*Runner

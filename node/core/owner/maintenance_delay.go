@@ -11,7 +11,7 @@ const (
 	// staleAfter is the length from which a sample is ignored, because most of it is from before the present work.
 	staleAfter = 5 * time.Second
 	// forgetAfter is the time without messages after which a node counts as having no devices to delay, and the time
-	// without batches after which a job counts as finished.
+	// without changes after which a job counts as finished.
 	forgetAfter = time.Second
 	// maxSlowdown is how many times as long work may take because of the delay alone. It is limited, because the delay may
 	// have another cause, such as a slow network.
@@ -20,10 +20,10 @@ const (
 	recovery = 1.25
 )
 
-// The limits for the number of items in one batch of ChangeAll.
+// The limits for the number of items in one window of ChangeAll.
 const (
-	minBatch = 16
-	maxBatch = 512
+	minWindow = 16
+	maxWindow = 512
 )
 
 // delayGauge follows the delay of the devices' messages. It is updated only while there is work to pace.
@@ -81,31 +81,31 @@ func (p *Pacer) yieldProcessor() {
 // changeKind identifies the code that changes one item. The cost of an item differs widely between kinds.
 type changeKind uintptr
 
-// batchChoice is the size that was last chosen for the batches of one kind.
-type batchChoice struct {
+// windowChoice is the size that was last chosen for the windows of one kind.
+type windowChoice struct {
 	size int
 	at   time.Time
 }
 
-// firstBatch returns the size of the first batch of a call of ChangeAll. A long job consists of many calls, so each
+// firstWindow returns the size of the first window of a call of ChangeAll. A long job consists of many calls, so each
 // continues where the last one of its kind has ended.
-func (p *Pacer) firstBatch(kind changeKind) int {
+func (p *Pacer) firstWindow(kind changeKind) int {
 	now := time.Now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.devices.update(now, p.Delay)
 	switch {
 	case now.Sub(p.devices.heardAt) > forgetAfter:
-		return maxBatch
-	case now.Sub(p.batches[kind].at) > forgetAfter: // the cost of an item is unknown
-		return 2 * minBatch
+		return maxWindow
+	case now.Sub(p.windows[kind].at) > forgetAfter: // the cost of an item is unknown
+		return 2 * minWindow
 	}
-	return p.batches[kind].size
+	return p.windows[kind].size
 }
 
-// nextBatch returns the size of the batch that follows a full one of the given size and duration. Resting would not help
-// here, because a device's message can wait for the whole batch that is ahead of it.
-func (p *Pacer) nextBatch(kind changeKind, size int, took time.Duration) int {
+// nextWindow returns the size of a window after it has finished as many items as it holds, in the given time. Resting would
+// not help here, because a device's message can wait for the whole window that is ahead of it.
+func (p *Pacer) nextWindow(kind changeKind, size int, took time.Duration) int {
 	now := time.Now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -114,7 +114,7 @@ func (p *Pacer) nextBatch(kind changeKind, size int, took time.Duration) int {
 	isShort := took < g.tolerable/2
 	switch {
 	case now.Sub(g.heardAt) > forgetAfter+took:
-		size = maxBatch
+		size = maxWindow
 	case g.isLate() && isShort: // something else delays the devices
 	case g.isLate():
 		size = int(float64(size) / min(g.lateness()*recovery, 2))
@@ -123,10 +123,10 @@ func (p *Pacer) nextBatch(kind changeKind, size int, took time.Duration) int {
 	case g.lateness()*recovery < 1:
 		size = int(float64(size) * recovery)
 	}
-	size = min(max(size, minBatch), maxBatch)
-	if p.batches == nil {
-		p.batches = map[changeKind]batchChoice{}
+	size = min(max(size, minWindow), maxWindow)
+	if p.windows == nil {
+		p.windows = map[changeKind]windowChoice{}
 	}
-	p.batches[kind] = batchChoice{size, now}
+	p.windows[kind] = windowChoice{size, now}
 	return size
 }

@@ -79,7 +79,7 @@ type Pacer struct {
 	mu        sync.Mutex
 	restUntil [classes]time.Time // the end of the rests of all steps so far
 	devices   delayGauge
-	batches   map[changeKind]batchChoice
+	windows   map[changeKind]windowChoice
 }
 
 // charge accounts for a step that has just ended, and returns how long its pass must rest. The rests of one class

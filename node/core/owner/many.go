@@ -16,12 +16,12 @@ import (
 
 // ChangeAll calls change for each item. It is the way in which one request changes many items.
 //
-// The items are ordered by the shard that shardOf returns, and are changed in batches. The changes of a batch run
-// concurrently, so each shard commits its share of them together. The leaders of a cluster work in parallel, with one
-// batch each. The [Pacer] chooses the size of a batch, and concurrent or nested calls divide the size of a batch among
-// themselves. Items whose order matters must therefore be passed as one item.
+// The items are ordered by the shard that shardOf returns. A window of them is being changed concurrently, so each shard
+// commits its share of them together, and the leaders of a cluster work in parallel, with one window each. The [Pacer]
+// chooses the size of a window, and concurrent or nested calls divide it among themselves. Items whose order matters
+// must therefore be passed as one item.
 //
-// After an error, ChangeAll finishes the batches that have begun, and returns the first error. Any subset of the items
+// After an error, ChangeAll finishes the items that have begun, and returns the first error. Any subset of the items
 // may then have been changed. No call of change is running when ChangeAll returns.
 func ChangeAll[T any](ctx context.Context, d *Door, items []T, shardOf func(T) ids.Shard, change func(T) error) error {
 	switch len(items) {
@@ -30,38 +30,14 @@ func ChangeAll[T any](ctx context.Context, d *Door, items []T, shardOf func(T) i
 	case 1:
 		return change(items[0])
 	}
-	d.changing.Add(1)
-	defer d.changing.Add(-1)
-	kind := changeKind(reflect.ValueOf(change).Pointer())
+	demand := min(len(items), maxWindow)
+	d.demand.Add(int64(demand))
+	defer d.demand.Add(-int64(demand))
 	var leaders errgroup.Group
 	var hasFailed atomic.Bool
-	for _, rest := range byLeader(d.Cluster, items, shardOf) {
-		leaders.Go(func() error {
-			size := d.Pacer.firstBatch(kind)
-			workers := crew[T]{pacer: &d.Pacer, change: change, items: make(chan T, maxBatch), results: make(chan error, maxBatch)}
-			defer workers.stop()
-			for len(rest) > 0 && !hasFailed.Load() {
-				if !d.YieldToDevices(ctx, ShortYield) {
-					return ctx.Err()
-				}
-				share := max(1, size/int(d.changing.Load()))
-				batch := rest[:min(len(rest), share)]
-				if len(batch) >= burstCalls {
-					d.expectRepeatedReads()
-				}
-				began := time.Now()
-				err := workers.changeTogether(batch)
-				if err != nil {
-					hasFailed.Store(true)
-					return err
-				}
-				if len(batch) == share {
-					size = d.Pacer.nextBatch(kind, size, time.Since(began))
-				}
-				rest = rest[len(batch):]
-			}
-			return nil
-		})
+	for _, own := range byLeader(d.Cluster, items, shardOf) {
+		w := &window[T]{door: d, change: change, demand: demand, hasFailed: &hasFailed}
+		leaders.Go(func() error { return w.slideOver(ctx, own) })
 	}
 	return leaders.Wait()
 }
@@ -78,48 +54,93 @@ func byLeader[T any](c Cluster, items []T, shardOf func(T) ids.Shard) map[ids.No
 	return shares
 }
 
-// probeEvery is how often a batch measures the wait for a processor that its goroutines cause.
-const probeEvery = 5 * time.Millisecond
+const (
+	// probeEvery is how often a window measures the wait for a processor that its goroutines cause.
+	probeEvery = 5 * time.Millisecond
+	// windowParts is the number of parts in which a window is refilled. The items of a part share commits, while the parts
+	// are at different stages, so that one is computed while another waits for its commit.
+	windowParts = 2
+)
 
-// crew is a set of goroutines that serve successive batches. A new goroutine for each item would spend much of its time
-// on growing its stack.
-type crew[T any] struct {
-	pacer   *Pacer
-	change  func(T) error
-	items   chan T     // has room for a whole batch
-	results chan error // has room for a whole batch
-	size    int
-	running sync.WaitGroup
+// window holds the items of one call and one leader that are being changed.
+type window[T any] struct {
+	door      *Door
+	change    func(T) error
+	demand    int          // the call's part of Door.demand
+	hasFailed *atomic.Bool // shared with the windows of the other leaders
+
+	items   chan T     // has room for a whole window
+	results chan error // likewise
+	running int        // the items whose results have not been received
+	err     error      // the first among the results
+
+	// The goroutines serve one item after another. A new one for each item would spend much of its time on growing its stack.
+	workers     sync.WaitGroup
+	workerCount int
 }
 
-// changeTogether changes all items concurrently, and returns the first error.
-func (c *crew[T]) changeTogether(items []T) (err error) {
-	for ; c.size < len(items); c.size++ {
-		c.running.Go(func() {
-			for item := range c.items {
-				c.results <- c.change(item)
-			}
-		})
-	}
-	for _, item := range items {
-		c.items <- item
-	}
+// slideOver changes the items in their order, and returns the first error.
+func (w *window[T]) slideOver(ctx context.Context, rest []T) error {
+	w.items, w.results = make(chan T, w.demand), make(chan error, w.demand)
+	defer w.workers.Wait()
+	defer close(w.items)
 	probe := time.NewTicker(probeEvery)
 	defer probe.Stop()
-	for pending := len(items); pending > 0; {
+	pacer, kind := &w.door.Pacer, changeKind(reflect.ValueOf(w.change).Pointer())
+	size := pacer.firstWindow(kind)
+	roundBegan, finished := time.Now(), 0
+	for len(rest) > 0 || w.running > 0 {
+		share := max(1, size*w.demand/int(w.door.demand.Load()))
+		if finished >= share {
+			size = pacer.nextWindow(kind, size, time.Since(roundBegan))
+			roundBegan, finished = time.Now(), 0
+			continue
+		}
+		if room := share - w.running; len(rest) > 0 && room*windowParts >= share {
+			rest = w.refill(ctx, rest, room)
+			continue
+		}
 		select {
-		case result := <-c.results:
-			err = cmp.Or(err, result)
-			pending--
+		case err := <-w.results:
+			w.running--
+			finished++
+			w.note(err)
 		case <-probe.C:
-			c.pacer.yieldProcessor()
+			pacer.yieldProcessor()
 		}
 	}
-	return err
+	return w.err
 }
 
-// stop ends the goroutines.
-func (c *crew[T]) stop() {
-	close(c.items)
-	c.running.Wait()
+// refill begins up to count items, and returns those that remain to be begun.
+func (w *window[T]) refill(ctx context.Context, rest []T, count int) []T {
+	if !w.door.YieldToDevices(ctx, ShortYield) {
+		w.note(ctx.Err())
+	}
+	if w.hasFailed.Load() {
+		return nil
+	}
+	count = min(count, len(rest))
+	w.running += count
+	for ; w.workerCount < w.running; w.workerCount++ {
+		w.workers.Go(w.work)
+	}
+	for _, item := range rest[:count] {
+		w.door.noteChange()
+		w.items <- item
+	}
+	return rest[count:]
+}
+
+func (w *window[T]) work() {
+	for item := range w.items {
+		w.results <- w.change(item)
+	}
+}
+
+func (w *window[T]) note(err error) {
+	if err != nil {
+		w.err = cmp.Or(w.err, err)
+		w.hasFailed.Store(true)
+	}
 }

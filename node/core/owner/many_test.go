@@ -51,7 +51,7 @@ func newLoneDoor() *Door { return NewDoor(Options{Env: &endpoint.Env{Shards: 4}}
 func TestChangeAllCommitsTheItemsOfAShardTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log batchLog
-		items := upTo(4 * maxBatch)
+		items := upTo(4 * maxWindow)
 		if err := ChangeAll(t.Context(), newLoneDoor(), items, oneOfFourShards, log.change); err != nil {
 			t.Fatal(err)
 		}
@@ -66,11 +66,11 @@ func TestChangeAllCommitsTheItemsOfAShardTogether(t *testing.T) {
 	})
 }
 
-func TestChangeAllStopsAfterTheBatchThatFails(t *testing.T) {
+func TestChangeAllBeginsNoItemAfterAFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		failure := errors.New("the shard has no leader")
 		var finished atomic.Int64
-		err := ChangeAll(t.Context(), newLoneDoor(), upTo(4*maxBatch), oneOfFourShards, func(item int) error {
+		err := ChangeAll(t.Context(), newLoneDoor(), upTo(4*maxWindow), oneOfFourShards, func(item int) error {
 			if item == 0 {
 				return failure
 			}
@@ -78,14 +78,48 @@ func TestChangeAllStopsAfterTheBatchThatFails(t *testing.T) {
 			finished.Add(1)
 			return nil
 		})
-		if err != failure || finished.Load() != maxBatch-1 {
+		if err != failure || finished.Load() != maxWindow-1 {
 			t.Errorf("got %v after %d changes", err, finished.Load())
 		}
 	})
 }
 
-// The items occupy a loop one after another, and a device waits for the whole batch that is ahead of its message.
-func TestBatchesAreAsLargeAsTheDevicesTolerate(t *testing.T) {
+func TestASlowItemDoesNotHoldUpTheOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const slowTime = time.Minute
+		began := time.Now()
+		err := ChangeAll(t.Context(), newLoneDoor(), upTo(8*maxWindow), oneOfFourShards, func(item int) error {
+			wait := commitTime
+			if item == 0 {
+				wait = slowTime
+			}
+			<-time.After(wait)
+			return nil
+		})
+		if took := time.Since(began); err != nil || took != slowTime {
+			t.Errorf("got %v after %v", err, took)
+		}
+	})
+}
+
+func TestNestedCallsLeaveTheOuterOneMuchOfItsWindow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const windows, nested = 8, 2
+		d, began := newLoneDoor(), time.Now()
+		err := ChangeAll(t.Context(), d, upTo(windows*maxWindow), oneOfFourShards, func(int) error {
+			return ChangeAll(t.Context(), d, upTo(nested), oneOfFourShards, func(int) error {
+				<-time.After(commitTime)
+				return nil
+			})
+		})
+		if took := time.Since(began); err != nil || took > 4*windows*nested*commitTime {
+			t.Errorf("got %v after %v", err, took)
+		}
+	})
+}
+
+// The items occupy a loop one after another, and a device waits for the whole window that is ahead of its message.
+func TestWindowsAreAsLargeAsTheDevicesTolerate(t *testing.T) {
 	const calls, itemsPerCall = 20, 1000
 	for _, perItem := range []time.Duration{20 * time.Microsecond, 200 * time.Microsecond, time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
@@ -127,7 +161,7 @@ func TestStallTimeoutEndsOnlyWorkWithoutProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := WithStallTimeout(t.Context(), 2*commitTime)
 		defer cancel()
-		if err := ChangeAll(ctx, newLoneDoor(), upTo(10*maxBatch), oneOfFourShards, new(batchLog).change); err != nil {
+		if err := ChangeAll(ctx, newLoneDoor(), upTo(10*maxWindow), oneOfFourShards, new(batchLog).change); err != nil {
 			t.Errorf("work that makes progress ended with %v", err)
 		}
 		<-ctx.Done()

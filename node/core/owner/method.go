@@ -186,9 +186,7 @@ func (m *Method[S, A, R]) runLocally(ctx context.Context, d *Door, s S, shard id
 	if open == nil {
 		return result, &Elsewhere{By: "this node, which is starting,"}
 	}
-	if d.bursts.note() {
-		d.expectRepeatedReads()
-	}
+	d.noteChange()
 	here := Here{d, shard, open.gate}
 	return m.run(s, context.WithValue(ctx, hereKey{}, here), here, a)
 }

@@ -8,10 +8,10 @@ import (
 )
 
 // yieldStep is the interval at which YieldToDevices checks whether messages are still waiting.
-const yieldStep = 100 * time.Millisecond
+const yieldStep = 10 * time.Millisecond
 
 // ShortYield is the longest pause between two steps of background work whose result a user is waiting for.
-const ShortYield = yieldStep
+const ShortYield = 100 * time.Millisecond
 
 // YieldToDevices pauses background work while messages from devices are waiting to be served. The pause lasts
 // at most for the given duration, so work that yields between its steps still finishes under lasting load.
@@ -33,7 +33,7 @@ type progressKey struct{}
 
 // WithStallTimeout returns a context for work whose duration depends on the number of its items. The context ends, with
 // the cause context.DeadlineExceeded, when the work has not begun a further step for the given time. [ChangeAll] begins
-// a step with each batch.
+// a step whenever it refills its window.
 func WithStallTimeout(ctx context.Context, timeout time.Duration) (watched context.Context, cancel func()) {
 	ctx, end := context.WithCancelCause(ctx)
 	stall := time.AfterFunc(timeout, func() { end(context.DeadlineExceeded) })

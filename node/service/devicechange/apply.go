@@ -80,7 +80,7 @@ func (j *Job) changeAll(ctx context.Context, consent api.Consent, changed *atomi
 	}
 	var outages atomic.Int64
 	recordRequest := j.requestRecorders()
-	return j.forEachTarget(ctx, func(i int) error {
+	return j.forEachTarget(ctx, func(i int32) error {
 		if err := j.checkInterruption(); err != nil {
 			return err
 		}

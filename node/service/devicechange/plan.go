@@ -114,14 +114,14 @@ func (t *tally) listNames() string {
 }
 
 // forEachTarget calls visit with the indexes of the targets concurrently, in the order of their shards and keys.
-func (j *Job) forEachTarget(ctx context.Context, visit func(int) error) error {
+func (j *Job) forEachTarget(ctx context.Context, visit func(int32) error) error {
 	indexes := make([]int32, len(j.targets)) // owner.ChangeAll copies its items, so they should be small
 	for i := range indexes {
 		indexes[i] = int32(i)
 	}
 	door := j.request.Door
 	shardOf := func(i int32) ids.Shard { return door.Env.Shards.OfObject(j.targets[i].id) }
-	return owner.ChangeAll(ctx, door, indexes, shardOf, func(i int32) error { return visit(int(i)) })
+	return owner.ChangeAll(ctx, door, indexes, shardOf, visit) // the pacer tells cheap from costly work by this function
 }
 
 func (j *Job) summarize(found *findings) string {

@@ -60,7 +60,7 @@ func (j *Job) readTargets(ctx context.Context, selected *api.DeviceSet) (*findin
 		j.targets[i].id = id
 	}
 	r := &targetReader{Job: j, selected: selected, found: findings{skipped: map[string]*tally{}}}
-	err := j.forEachTarget(ctx, func(i int) error { return r.read(ctx, &j.targets[i]) })
+	err := j.forEachTarget(ctx, func(i int32) error { return r.read(ctx, &j.targets[i]) })
 	j.targets = slices.DeleteFunc(j.targets, func(t target) bool { return t.endpoint == "" })
 	slices.SortFunc(j.refused, func(a, b Failure) int { return strings.Compare(a.Endpoint, b.Endpoint) })
 	return &r.found, err
