@@ -22,10 +22,13 @@ const (
 	// The outcomes are stored after each step, which should take stepTime, so that the progress is current. The next
 	// leader repeats an unfinished step, which does no harm.
 	stepTime = time.Second
+	// Where single lines are slow, a step takes as long as linesInSeries of them. Fewer lines would hardly shorten it, because
+	// they are processed concurrently.
+	linesInSeries = 3
 	// The number of lines in a step follows from the duration of the previous step.
 	minStepLines   = 16
 	firstStepLines = 256
-	maxStepLines   = 2048
+	maxStepLines   = 8192
 	// keepRows is at most how much of them one write has, bytes.
 	keepRows = 128 << 10
 )
@@ -35,6 +38,7 @@ type pendingLine struct {
 	provision.Line
 	read    uint64 // the position in the file when the line was read
 	outcome connector.Outcome
+	took    time.Duration
 }
 
 // bulk works a file off.
@@ -93,14 +97,21 @@ func (w *worker) processFile(ctx context.Context, j *connector.Job) error {
 		if err != nil {
 			return err
 		}
-		size = nextStepLines(size, time.Since(began))
+		size = nextStepLines(size, time.Since(began), meanDuration(lines))
 	}
 	return readErr
 }
 
-// nextStepLines returns the number of lines that will take stepTime, given the size and the duration of the last step.
-func nextStepLines(lines int, took time.Duration) int {
-	fitting := time.Duration(lines) * stepTime / max(took, time.Millisecond)
+func meanDuration(lines []*pendingLine) (mean time.Duration) {
+	for _, line := range lines {
+		mean += line.took / time.Duration(len(lines))
+	}
+	return mean
+}
+
+// nextStepLines returns the number of lines for the next step, given the size of the last one, its duration, and that of one line.
+func nextStepLines(lines int, took, ofLine time.Duration) int {
+	fitting := time.Duration(lines) * max(stepTime, linesInSeries*ofLine) / max(took, time.Millisecond)
 	return min(max(int(fitting), minStepLines), maxStepLines)
 }
 
@@ -110,6 +121,7 @@ func (w *worker) processLines(ctx context.Context, kind connector.Kind, lines []
 		return w.o.Env.Shards.Of(w.o.Env.Key.Endpoint(line.Device.Endpoint))
 	}
 	return owner.ChangeAll(ctx, w.o.Door, lines, shardOf, func(line *pendingLine) error {
+		began := time.Now()
 		switch {
 		case len(line.Faults) > 0:
 			line.outcome = atFault(&line.Line)
@@ -118,6 +130,7 @@ func (w *worker) processLines(ctx context.Context, kind connector.Kind, lines []
 		default:
 			line.outcome = w.importLine(ctx, &line.Line, kind == connector.Update)
 		}
+		line.took = time.Since(began)
 		if line.outcome.Line == 0 {
 			return errInterrupted
 		}

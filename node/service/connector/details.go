@@ -2,6 +2,7 @@ package connector
 
 import (
 	"context"
+	"reflect"
 
 	"dormouse/internal/domain/provision"
 )
@@ -32,4 +33,10 @@ func hasOnlyDetails(line *provision.Line) bool {
 	unconfigured := provision.Device{Endpoint: line.Device.Endpoint}
 	columns, _ := unconfigured.Difference(&line.Device)
 	return len(columns) == 0
+}
+
+// setsNoConfiguration is like hasOnlyDetails, but is false even for a field with its default value. Such a line cannot differ from
+// any configuration.
+func setsNoConfiguration(line *provision.Line) bool {
+	return !line.Details.IsEmpty() && reflect.DeepEqual(&line.Device, &provision.Device{Endpoint: line.Device.Endpoint})
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"dormouse/actors/connector"
-	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/api"
@@ -33,7 +32,9 @@ func (w *worker) importLine(ctx context.Context, line *provision.Line, update bo
 	var columns []string
 	var details provision.DetailsChange
 	err := patiently(ctx, func() (err error) {
-		columns, err = w.devices.Differences(&line.Device)
+		if !setsNoConfiguration(line) {
+			columns, err = w.devices.Differences(&line.Device)
+		}
 		if err == nil || errors.Is(err, api.ErrNotFound) && hasOnlyDetails(line) {
 			details, err = w.compareDetails(line)
 		}
@@ -98,13 +99,8 @@ func (w *worker) update(ctx context.Context, line *provision.Line, columns []str
 
 // editPatiently is like patiently for a function that edits a device, and lets the worker's watch see the edit.
 func (w *worker) editPatiently(ctx context.Context, endpoint string, try func() error) error {
-	return patiently(ctx, func() error {
-		device, err := w.devices.ExternalID(ctx, platform.Serial, endpoint)
-		if err != nil && !errors.Is(err, api.ErrNotFound) {
-			return err
-		}
-		return w.watch.Edit(ctx, device.Object, try)
-	})
+	device := w.o.Env.Key.Endpoint(endpoint).Object()
+	return patiently(ctx, func() error { return w.watch.Edit(ctx, device, try) })
 }
 
 // warnOfLostDevices adds the results of the watch to the warnings of the file.
