@@ -17,7 +17,7 @@ func TestArgumentsAreGolden(t *testing.T) {
 	for want, args := range map[string]any{
 		`{"credentials":{"endpoint":"e","identity":"i","key":"a2V5"},"replace":true}`: addArgs{platform.NewCredentials{Endpoint: "e", Identity: "i", Key: []byte("key")}, true, keyring.Consent{}},
 		`{"endpoint":"e"}`: removeArgs{"e"},
-		`{"identity":"/w==","endpoint":"e","until":"2027-01-15T08:00:00.001Z"}`:                               claimArgs{[]byte{255}, "e", at},
+		`{"identity":"/w==","endpoint":"e","until":"2027-01-15T08:00:00.001Z"}`:                               claimArgs{[]byte{255}, "e", at, false},
 		`{"fresh":true,"until":"2027-01-15T08:00:00.001Z"}`:                                                   Reservation{true, at},
 		`{"credentials":{"endpoint":"e","identity":"i","updated":"2027-01-15T08:00:00.001Z"},"created":true}`: addedResult{platform.Credentials{Endpoint: "e", Identity: "i", Updated: at}, true},
 	} {

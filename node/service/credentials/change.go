@@ -168,6 +168,6 @@ func (s *Store) remove(ctx context.Context, at owner.Here, r *removeArgs) error 
 // free gives up the claims on identities that an endpoint has no more.
 func (s *Store) free(ctx context.Context, name string, identities []string) {
 	for _, identity := range identities {
-		s.settleSoon(ctx, identity, name, time.Time{})
+		s.settleSoon(ctx, identity, name, time.Time{}, false)
 	}
 }

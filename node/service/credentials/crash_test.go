@@ -81,6 +81,27 @@ func (n *node) all(want map[string]string) bool {
 	return true
 }
 
+func TestAGivenIdentityConfirmsOnlyItsOwnReservation(t *testing.T) {
+	inTime(t, func(t *testing.T, n *node) {
+		until := begin(t).Add(keyring.ReserveFor)
+		for _, c := range []struct {
+			stored keyring.Claim
+			want   string
+		}{
+			{keyring.Claim{Identity: "i", Endpoint: "a", Until: until}, "a"},
+			{keyring.Claim{Identity: "i", Endpoint: "a", Until: until.Add(time.Second)}, "a?"},
+			{keyring.Claim{Identity: "i", Endpoint: "b", Until: until}, "b?"},
+			{keyring.Claim{Identity: "i", Endpoint: "a"}, ""}, // the call is late, and the endpoint has lost the identity
+		} {
+			n.storeClaim(c.stored)
+			err := n.Settle(background, "i", "a", until, true)
+			if got := n.claimed("i"); err != nil || got != c.want {
+				t.Errorf("%+v became %q, %v; want %q", c.stored, got, err, c.want)
+			}
+		}
+	})
+}
+
 // TestSweep settles what is left and nothing else.
 func TestSweep(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {

@@ -39,7 +39,7 @@ func (s *Store) give(ctx context.Context, at owner.Here, name string, identities
 	for _, identity := range identities {
 		r, err := s.Reserve(ctx, identity, name)
 		if err != nil {
-			s.returned(ctx, name, identities, made, false)
+			s.returned(ctx, name, identities, made, false, false)
 			return &identityFault{identity, err}
 		}
 		made = append(made, r)
@@ -52,13 +52,9 @@ func (s *Store) give(ctx context.Context, at owner.Here, name string, identities
 	if open {
 		return lost(a.err)
 	}
-	s.returned(ctx, name, identities, made, a.err == nil || decided(a.err))
+	s.returned(ctx, name, identities, made, a.err == nil || decided(a.err), a.err == nil)
 	if a.err == nil {
-		for _, identity := range a.before {
-			if !slices.Contains(identities, identity) {
-				s.settleSoon(ctx, identity, name, time.Time{})
-			}
-		}
+		s.free(ctx, name, slices.DeleteFunc(slices.Clone(a.before), func(identity string) bool { return slices.Contains(identities, identity) }))
 	}
 	return a.err
 }
@@ -79,10 +75,10 @@ func decided(err error) bool {
 
 // returned settles the reservations that were made. Where the endpoint was not asked,
 // a call that was given up before may still give it an identity that was reserved then.
-func (s *Store) returned(ctx context.Context, name string, identities []string, made []Reservation, asked bool) {
+func (s *Store) returned(ctx context.Context, name string, identities []string, made []Reservation, asked, isGiven bool) {
 	for i, r := range made {
 		if asked || r.Fresh {
-			s.settleSoon(ctx, identities[i], name, r.Until)
+			s.settleSoon(ctx, identities[i], name, r.Until, isGiven)
 		}
 	}
 }
@@ -118,8 +114,8 @@ func lost(err error) error {
 
 // settleSoon has a failure that is nobody's: a claim is good as long as its endpoint
 // has the identity, and blocks nobody for long when it has it not.
-func (s *Store) settleSoon(ctx context.Context, identity, name string, until time.Time) {
-	if err := s.Settle(ctx, identity, name, until); err != nil {
+func (s *Store) settleSoon(ctx context.Context, identity, name string, until time.Time, isGiven bool) {
+	if err := s.Settle(ctx, identity, name, until, isGiven); err != nil {
 		s.logger.Debug("cannot update the reservation of a device identity; the periodic cleanup will do it", "endpoint", name, "error", err)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/api"
+	"dormouse/node/core/listing"
 	"dormouse/node/core/owner"
 )
 
@@ -139,11 +140,12 @@ func (s *Store) has(c keyring.Claim) (bool, error) {
 		return false, nil
 	}
 	e := s.env.Key.Endpoint(c.Endpoint)
-	held, found, err := s.recordOf(s.state, e)
+	state := listing.Request(s.state)
+	held, found, err := s.recordOf(state, e)
 	if err != nil || found && held.Endpoint == c.Endpoint && slices.Contains(held.Identities(), c.Identity) {
 		return err == nil, err
 	}
-	said, found, err := s.provisionOf(s.state, e)
+	said, found, err := s.provisionOf(state, e)
 	return found && said.Device.Endpoint == c.Endpoint && slices.Contains(endpoint.Identities(&said.Device), c.Identity), err
 }
 

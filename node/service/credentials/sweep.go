@@ -29,7 +29,7 @@ func (s *Store) Sweep(ctx context.Context, at owner.Here) error {
 			if !isLeft {
 				continue
 			}
-			if err := s.decide(ctx, at, identity, s.has, keyring.Sweep); err != nil {
+			if err := s.decide(ctx, at, identity, aboutHolder, keyring.Sweep); err != nil {
 				return fmt.Errorf("cannot clean up the reservation of an identity: %w", err)
 			}
 		}

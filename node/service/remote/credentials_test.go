@@ -197,7 +197,7 @@ func TestLateSettle(t *testing.T) {
 			until time.Time
 			left  int
 		}{{first.Until, 1}, {time.Time{}, 1}, {second.Until, 0}} {
-			if err := c.Settle(background, "i", "d", tc.until); err != nil || w.Count(wire.ClassClaim) != tc.left {
+			if err := c.Settle(background, "i", "d", tc.until, false); err != nil || w.Count(wire.ClassClaim) != tc.left {
 				t.Errorf("%v: %v, %d claims are left", tc.until, err, w.Count(wire.ClassClaim))
 			}
 		}
@@ -217,7 +217,7 @@ func TestClaimDecidedOverAMove(t *testing.T) {
 		w.delay = func() (time.Duration, bool) { return time.Second, false }
 		w.mu.Unlock()
 		settled, begun := make(chan error), time.Now()
-		go func() { settled <- w.nodes[0].keys.Settle(background, identity, name, time.Time{}) }()
+		go func() { settled <- w.nodes[0].keys.Settle(background, identity, name, time.Time{}, false) }()
 		synctest.Wait() // it asks what the endpoint has
 		w.move(shard, 3)
 		w.move(shard, 1)
