@@ -104,6 +104,20 @@ func (e *Endpoint) storeProvision(p *Provision, fx *Effects) {
 	e.said = p
 }
 
+// setPath changes the group path in the device's configuration, if it has one.
+func (e *Endpoint) setPath(now time.Time, path string, fx *Effects) error {
+	said, err := e.provisioned()
+	if said == nil {
+		return err
+	}
+	p := *said
+	p.Device.Path = path
+	p.Changed = now
+	p.Serial = NewSerial(now, said.Serial, e.shard.Env.Random()) // an edit that has read the old path must not write it back
+	e.storeProvision(&p, fx)
+	return nil
+}
+
 func (e *Endpoint) announce(now time.Time, ev *Announce, fx *Effects) {
 	before, err := e.announced(now, ev, fx)
 	replyIdentities(ev.Reply, before, err, fx)

@@ -117,6 +117,8 @@ type DropOperation struct {
 // stored; null removes one.
 type SetFragments struct {
 	Fragments platform.Fragments
+	// Path, if not empty, replaces the group path in the device's configuration, unless the fragments are rejected.
+	Path string
 	// Also, if not nil, adds writes to the same batch, unless the fragments are rejected.
 	Also  func(*wire.Batch, *changelog.Subject)
 	Reply func(error)

@@ -24,6 +24,9 @@ func (e *Endpoint) setFragments(now time.Time, ev *SetFragments, fx *Effects) {
 		return
 	}
 	changed, err := e.reg().Settings.With(ev.Fragments)
+	if err == nil && ev.Path != "" {
+		err = e.setPath(now, ev.Path, fx)
+	}
 	if err == nil && ev.Also != nil {
 		ev.Also(&fx.Batch, e.subject(now))
 	}

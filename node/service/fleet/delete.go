@@ -149,7 +149,8 @@ func (f *Fleet) removeLocked(ctx context.Context, at owner.Here, id ids.Object) 
 		return api.Refuse(api.ErrConflict, "The connector device cannot be deleted, because it runs the tenant's commands and bulk registrations.")
 	}
 	c := services.Change{Kind: services.Remove, Object: id, From: f.whose.tenant}
-	m, found, err := f.other(id)
+	v := f.request()
+	m, found, err := v.other(id)
 	if err != nil {
 		return err
 	}
@@ -162,7 +163,7 @@ func (f *Fleet) removeLocked(ctx context.Context, at owner.Here, id ids.Object) 
 		}
 		return f.changeOwner(ctx, at, c, func(ctx context.Context, also services.Write) error { return f.removeOther(ctx, at, &m, also) })
 	}
-	r, found, err := f.records(id.Endpoint())
+	r, found, err := v.records(id.Endpoint())
 	if err != nil || !found {
 		return missing(err, found, id)
 	}

@@ -77,7 +77,7 @@ func (f *Fleet) mergeDetails(ctx context.Context, at owner.Here, a *mergeDetails
 		return err
 	}
 	defer unlock()
-	change, err := f.compareDetails(a.ID, a.Details)
+	change, err := f.request().compareDetails(a.ID, a.Details)
 	if err != nil {
 		return err
 	}

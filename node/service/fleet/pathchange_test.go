@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -61,4 +62,27 @@ func TestRepeatedPathMovesTheDevice(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAHandoverStoresThePathWithTheNewGroup(t *testing.T) {
+	inTime(t, func(t *testing.T, n *node) {
+		n.sealKeys(t)
+		device, registering := n.Register(t.Context(), provision.Device{Endpoint: "meter", Mode: provision.NoSec, Path: "Old"}, api.IdempotencyKey{})
+		group, creating := n.EnsureGroup(t.Context(), "New")
+		before, _, reading := n.requireProvisioned(device)
+		if err := errors.Join(registering, creating, reading); err != nil {
+			t.Fatal(err)
+		}
+		// The second call finds the device in the group, so its caller has to store the path.
+		for i, path := range []string{"New", "Other"} {
+			isComplete, moving := n.handOver(t.Context(), device, group, handover{Path: path}, nil)
+			after, _, reading := n.requireProvisioned(device)
+			if err := errors.Join(moving, reading); err != nil {
+				t.Fatal(err)
+			}
+			if isComplete != (i == 0) || after.Device.Path != "New" || after.Serial <= before.Serial {
+				t.Errorf("with the path %s: complete %v, stored path %q, serial %d after %d", path, isComplete, after.Device.Path, after.Serial, before.Serial)
+			}
+		}
+	})
 }

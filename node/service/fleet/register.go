@@ -262,7 +262,7 @@ func (a changeRegistrationArgs) Shard(env *nodeenv.Base) ids.Shard { return env.
 var changeRegistration = owner.NewVoid("changeRegistration", owner.Again, (*Fleet).changeRegistration)
 
 func (f *Fleet) changeRegistration(ctx context.Context, at owner.Here, a *changeRegistrationArgs) error {
-	p, r, err := f.requireProvisioned(a.ID)
+	p, r, err := f.request().requireProvisioned(a.ID)
 	if err != nil || p.Serial == uint64(a.Call) {
 		return err
 	}
@@ -301,7 +301,7 @@ func (f *Fleet) Rules() provision.Rules {
 
 // tell takes an event to a device of the view and waits for its commit.
 func (f *Fleet) tell(ctx context.Context, at owner.Here, id ids.Object, event func(reply func(error)) endpoint.Event) error {
-	return f.reader().Tell(ctx, at, id, event)
+	return f.request().reader().Tell(ctx, at, id, event)
 }
 
 type suspendArgs struct {

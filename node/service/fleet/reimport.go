@@ -121,16 +121,22 @@ func (f *Fleet) moveToGroup(ctx context.Context, device ids.Object, storedPath s
 			return err
 		}
 	}
+	with := handover{Attributes: attributes}
+	if leaves {
+		with.Leaves = from.group
+	}
+	if !provision.SamePath(to.path, storedPath) {
+		with.Path = to.path
+	}
+	var isComplete bool
 	var err error
 	switch {
-	case to.group != 0 && leaves:
-		err = f.handOver(ctx, device, to.group, handover{Leaves: from.group, Attributes: attributes}, consent)
 	case to.group != 0:
-		err = f.handOver(ctx, device, to.group, handover{Attributes: attributes}, consent)
+		isComplete, err = f.handOver(ctx, device, to.group, with, consent)
 	case leaves:
 		err = unlessGone(f.RemoveChild(ctx, from.group, platform.ChildAssets, device, consent...))
 	}
-	if err != nil {
+	if err != nil || isComplete {
 		return err
 	}
 	return store(to.path)

@@ -61,7 +61,8 @@ func (f *Fleet) changeChildren(ctx context.Context, parent ids.Object, r platfor
 // ancestor, so the checks before the writes are unnecessary.
 func (f *Fleet) AssignNewDevice(ctx context.Context, group, device ids.Object) error {
 	return f.changeChildren(ctx, group, platform.ChildAssets, []ids.Object{device}, true, nil, func(ctx context.Context, device ids.Object) error {
-		return f.link(ctx, group, platform.ChildAssets, device, handover{})
+		_, err := f.link(ctx, group, platform.ChildAssets, device, handover{})
+		return err
 	})
 }
 
@@ -69,26 +70,27 @@ func (f *Fleet) addChild(ctx context.Context, parent ids.Object, r platform.Rela
 	if err := f.noCircle(parent, child); err != nil {
 		return err
 	}
-	return f.link(ctx, parent, r, child, handover{})
+	_, err := f.link(ctx, parent, r, child, handover{})
+	return err
 }
 
 // link writes both ends of a relation. It removes them again if they have closed a cycle, or if the parent is gone.
-func (f *Fleet) link(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object, with handover) error {
+func (f *Fleet) link(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object, with handover) (isHandedOver bool, err error) {
 	up := groups.Link{Object: child, Relation: r.Reverse(), Other: parent}
 	stamp := groups.NewStamp(time.Now(), f.env.Random())
 	if _, err := relate.Call(ctx, f, relateArgs{linkArgs: linkArgs{up.Reverse(), stamp}}); err != nil {
-		return err
+		return false, err
 	}
 	end, err := relate.Call(ctx, f, relateArgs{linkArgs{up, stamp}, with})
 	if errors.Is(err, api.ErrNotFound) || errors.Is(err, api.ErrLimit) { // the child's end is surely not there
 		f.tidy(context.WithoutCancel(ctx), up.Reverse(), stamp)
 	}
 	if err != nil {
-		return err // the parent's end alone is no relation, and goes with the sweep
+		return false, err // the parent's end alone is no relation, and goes with the sweep
 	}
 	if there := end.Stamp; there != stamp { // they were related already, by the stamp that both ends should have
 		_, err := relate.Call(ctx, f, relateArgs{linkArgs: linkArgs{up.Reverse(), there}})
-		return err
+		return false, err
 	}
 	graph := f.request().graph()
 	hasChildren, err := graph.HasChildren(child)
@@ -102,9 +104,9 @@ func (f *Fleet) link(ctx context.Context, parent ids.Object, r platform.Relation
 		}
 	}
 	if errors.Is(err, api.ErrConflict) || errors.Is(err, api.ErrNotFound) {
-		return errors.Join(err, f.removeChild(ctx, parent, r, child))
+		return false, errors.Join(err, f.removeChild(ctx, parent, r, child))
 	}
-	return err
+	return end.IsHandedOver, err
 }
 
 // noCircle refuses a child that is the parent or above it.
@@ -194,6 +196,8 @@ type relateArgs struct {
 // stampResult is the stamp that an end has, or had.
 type stampResult struct {
 	Stamp groups.Stamp `json:"stamp,omitempty"`
+
+	IsHandedOver bool `json:"handedOver,omitempty"` // the call has made the changes of its handover
 }
 
 // The steps of a relation.
@@ -238,25 +242,26 @@ func (f *Fleet) relate(ctx context.Context, at owner.Here, a *relateArgs) (stamp
 		return stampResult{}, err
 	}
 	defer unlock()
-	if found, err := f.exists(l.Object); err != nil || !found {
+	v := f.request()
+	if found, err := v.exists(l.Object); err != nil || !found {
 		return stampResult{}, missing(err, found, l.Object)
 	}
 	if l.Relation.Parents() {
-		parents, err := f.graph().Parents(l.Object)
+		parents, err := v.graph().Parents(l.Object)
 		if err != nil {
 			return stampResult{}, err
 		}
 		if slices.Contains(parents, l) {
-			before, err := f.graph().Stamp(l)
+			before, err := v.graph().Stamp(l)
 			if err != nil || before != 0 {
-				return stampResult{before}, err
+				return stampResult{Stamp: before}, err
 			}
 		}
 		if len(parents) >= groups.MaxParents {
 			return stampResult{}, api.Refuse(api.ErrLimit, "The managed object %s has reached its limit of %d parents.", l.Object, len(parents))
 		}
 	}
-	return stampResult{s}, f.writeWithHandover(ctx, at, l.Object, a.handover, func(b *wire.Batch, child *changelog.Subject) {
+	return stampResult{Stamp: s, IsHandedOver: true}, f.writeWithHandover(ctx, at, l.Object, a.handover, func(b *wire.Batch, child *changelog.Subject) {
 		b.Put(wire.ClassRelation, l.Key(), s.Append(nil))
 		logRelation(b, child, changelog.RelationAdded, l)
 	})
@@ -280,19 +285,20 @@ func (f *Fleet) unrelate(ctx context.Context, at owner.Here, a *linkArgs) (stamp
 		return stampResult{}, err
 	}
 	defer unlock()
+	v := f.request()
 	if !f.whose.all { // the sweep may remove what is left of an object
-		if found, err := f.exists(l.Object); err != nil || !found {
+		if found, err := v.exists(l.Object); err != nil || !found {
 			return stampResult{}, err
 		}
 	}
-	before, err := f.graph().Stamp(l)
+	before, err := v.graph().Stamp(l)
 	switch {
 	case err != nil, !l.Relation.Parents() && before != s:
 		return stampResult{}, err
 	case before == 0:
 		return stampResult{}, api.Refuse(api.ErrNotFound, "The managed object %s is not one of the %s of %s.", l.Object, l.Relation.Reverse(), l.Other)
 	}
-	return stampResult{before}, f.writeAbout(ctx, at, l.Object, func(b *wire.Batch, child *changelog.Subject) {
+	return stampResult{Stamp: before}, f.writeAbout(ctx, at, l.Object, func(b *wire.Batch, child *changelog.Subject) {
 		b.Delete(wire.ClassRelation, l.Key())
 		logRelation(b, child, changelog.RelationRemoved, l)
 	})
