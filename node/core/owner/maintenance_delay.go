@@ -24,6 +24,8 @@ const (
 const (
 	minWindow = 16
 	maxWindow = 512
+	// A leader also serves the calls that the items of the other leaders make, and must have room left for those of devices.
+	maxWindowInCluster = 256
 )
 
 // delayGauge follows the delay of the devices' messages. It is updated only while there is work to pace.

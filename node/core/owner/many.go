@@ -35,8 +35,13 @@ func ChangeAll[T any](ctx context.Context, d *Door, items []T, shardOf func(T) i
 	defer d.demand.Add(-int64(demand))
 	var leaders errgroup.Group
 	var hasFailed atomic.Bool
-	for _, own := range byLeader(d.Cluster, items, shardOf) {
-		w := &window[T]{door: d, change: change, demand: demand, hasFailed: &hasFailed}
+	shares := byLeader(d.Cluster, items, shardOf)
+	limit := maxWindow
+	if len(shares) > 1 {
+		limit = maxWindowInCluster
+	}
+	for _, own := range shares {
+		w := &window[T]{door: d, change: change, demand: demand, limit: limit, hasFailed: &hasFailed}
 		leaders.Go(func() error { return w.slideOver(ctx, own) })
 	}
 	return leaders.Wait()
@@ -67,6 +72,7 @@ type window[T any] struct {
 	door      *Door
 	change    func(T) error
 	demand    int          // the call's part of Door.demand
+	limit     int          // of the size that the pacer chooses
 	hasFailed *atomic.Bool // shared with the windows of the other leaders
 
 	items   chan T     // has room for a whole window
@@ -87,12 +93,12 @@ func (w *window[T]) slideOver(ctx context.Context, rest []T) error {
 	probe := time.NewTicker(probeEvery)
 	defer probe.Stop()
 	pacer, kind := &w.door.Pacer, changeKind(reflect.ValueOf(w.change).Pointer())
-	size := pacer.firstWindow(kind)
+	size := min(pacer.firstWindow(kind), w.limit)
 	roundBegan, finished := time.Now(), 0
 	for len(rest) > 0 || w.running > 0 {
 		share := max(1, size*w.demand/int(w.door.demand.Load()))
 		if finished >= share {
-			size = pacer.nextWindow(kind, size, time.Since(roundBegan))
+			size = min(pacer.nextWindow(kind, size, time.Since(roundBegan)), w.limit)
 			roundBegan, finished = time.Now(), 0
 			continue
 		}
