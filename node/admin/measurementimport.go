@@ -50,6 +50,8 @@ var importReportSchema = schemaOf[historyimport.Report]("MeasurementImport", not
 	"file":          "How the file was understood.",
 	"firstProblems": fmt.Sprintf("The first %d problems, in the order of their rows.", historyimport.MaxListedProblems),
 	"causes":        "Each cause of the problems once, with the number of its problems, the first of them, and the first rows.",
+	"extent":        fmt.Sprintf("The time range of the readings, and their first %d devices and series.", historyimport.MaxListedInExtent),
+	"sample":        "With the parameter sample, the first rows as a small file, with which a dry run can try options.",
 })
 
 func importParameters() []parameter {
@@ -62,6 +64,7 @@ func importParameters() []parameter {
 		{name: historyimport.ParamOtherUnits, schema: boolean, description: "Store readings even if their series has another unit."},
 		{name: historyimport.ParamOtherCase, schema: boolean,
 			description: "Start a series even if the device has one whose name differs only in upper and lower case."},
+		{name: historyimport.ParamSample, schema: boolean, description: "Store and check nothing, and report only the member sample."},
 	}
 	for _, f := range source.Fields {
 		schema := tree{"type": "string"}
@@ -89,6 +92,7 @@ func parseImportRequest(r *http.Request) (request historyimport.Request, err err
 	request.Notify = q.bool(historyimport.ParamNotify)
 	request.OtherUnits = q.bool(historyimport.ParamOtherUnits)
 	request.OtherCase = q.bool(historyimport.ParamOtherCase)
+	request.Sample = q.bool(historyimport.ParamSample)
 	for _, f := range source.Fields {
 		heard(f.Name) // source.ParseOptions reads it
 	}

@@ -2,6 +2,7 @@ package historyimport
 
 import (
 	"slices"
+	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/internal/util/causes"
@@ -22,6 +23,7 @@ const (
 	ParamNotify     = "notify"
 	ParamOtherUnits = "otherUnits"
 	ParamOtherCase  = "otherCase"
+	ParamSample     = "sample"
 )
 
 // EffectReplace is the code with which a user confirms that stored values are replaced.
@@ -35,6 +37,7 @@ type Request struct {
 	Notify     bool // the readings go to subscriptions and streams
 	OtherUnits bool // a series may get readings in a unit other than its own
 	OtherCase  bool // a device may get a series whose name differs from that of another only in upper and lower case
+	Sample     bool // nothing is read but the first rows, and the report has only those
 }
 
 // MaxListedProblems is the number of problems that a Report lists at most.
@@ -59,6 +62,21 @@ type Report struct {
 	FirstProblems []source.Problem `json:"firstProblems"`
 	// Causes has each cause of the problems once, in the order of their first rows.
 	Causes []Cause `json:"causes"`
+	// Extent is omitted if the file has no reading of a known device.
+	Extent Extent `json:"extent,omitzero"`
+	// Sample is an encoded source.Sample, if the request has asked for one.
+	Sample string `json:"sample,omitempty"`
+}
+
+// MaxListedInExtent is the number of devices and of series that an Extent lists at most.
+const MaxListedInExtent = 20
+
+// Extent says where the readings of a file are found after its import.
+type Extent struct {
+	From    time.Time `json:"from"`
+	To      time.Time `json:"to"`      // the time of the latest reading
+	Sources []string  `json:"sources"` // the IDs of the first devices
+	Series  []string  `json:"series"`  // the first ones
 }
 
 // Cause sums up the problems that differ only in their rows, columns and cells.

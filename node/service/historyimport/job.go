@@ -47,6 +47,8 @@ type job struct {
 
 	sorted  int // the number of readings in the sorter
 	handled int // the number of those that have been stored, recognized or refused
+
+	earliest, latest int64 // the times of the readings in the sorter
 }
 
 // run reads a file and stores its readings.
@@ -73,6 +75,7 @@ func (i *Import) run(ctx context.Context, r Request, inAdvance api.Consent, o Ob
 		sorter:        sorter{file: runs, runLength: s.runLength},
 		report:        Report{DryRun: r.DryRun, FirstProblems: []source.Problem{}, File: reader.Describe()},
 		began:         time.Now(),
+		earliest:      math.MaxInt64,
 	}
 	err = j.sortAll(ctx, reader)
 	if err == nil {
@@ -83,10 +86,28 @@ func (i *Import) run(ctx context.Context, r Request, inAdvance api.Consent, o Ob
 	}
 	j.report.File = reader.Describe() // now with its notes and examples
 	j.report.Devices = len(j.catalog.devices)
+	j.report.Extent = j.extent()
 	err = j.storeAll(ctx)
 	j.trimProblems()
 	j.report.Causes = j.causes.Causes()
 	return j.report, err
+}
+
+// extent describes the readings in the sorter.
+func (j *job) extent() (e Extent) {
+	if j.sorted == 0 {
+		return e
+	}
+	e.From, e.To = time.UnixMilli(j.earliest).UTC(), time.UnixMilli(j.latest).UTC()
+	for _, id := range j.catalog.devices[:min(len(j.catalog.devices), MaxListedInExtent)] {
+		e.Sources = append(e.Sources, id.String())
+	}
+	for _, k := range j.catalog.kinds {
+		if len(e.Series) < MaxListedInExtent && !slices.Contains(e.Series, joinedName(k.series)) {
+			e.Series = append(e.Series, joinedName(k.series))
+		}
+	}
+	return e
 }
 
 // item is a reading of the file, or a problem if that is not nil.
@@ -174,6 +195,8 @@ func (j *job) take(ctx context.Context, r *source.Reading) error {
 		return err
 	}
 	j.sorted++
+	j.earliest = min(j.earliest, r.Time)
+	j.latest = max(j.latest, r.Time)
 	return j.sorter.add(reading{device, r.Time, uint32(r.Row), number, r.Value, r.DeviceTime})
 }
 

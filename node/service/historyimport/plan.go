@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/api"
+	"dormouse/node/service/historyimport/source"
 )
 
 // maxNamedDevices limits the devices whose names a plan looks up.
@@ -40,7 +41,7 @@ func (s *Service) Receive(ctx context.Context, to Tenant, body io.Reader, r Requ
 	}
 	i := &Import{service: s, to: to, file: file, request: r, replaced: map[ids.Object]int{}}
 	err = receive(file, body)
-	if err == nil && r.Replace && !r.DryRun {
+	if err == nil && r.Replace && !r.DryRun && !r.Sample {
 		err = i.planReplacing(ctx)
 	}
 	if err != nil {
@@ -89,6 +90,11 @@ func (i *Import) planReplacing(ctx context.Context) error {
 // After an error, the report counts what has been stored so far. Nothing is stored unless the whole file can be read.
 func (i *Import) Run(ctx context.Context, inAdvance api.Consent, o Observer) (Report, error) {
 	defer i.Discard()
+	if i.request.Sample {
+		sample, err := source.TakeSample(ctx, i.file.file, i.file.size)
+		file := source.Description{Columns: []source.Column{}}
+		return Report{DryRun: true, File: file, FirstProblems: []source.Problem{}, Causes: []Cause{}, Sample: sample}, err
+	}
 	return i.run(ctx, i.request, inAdvance, o)
 }
 

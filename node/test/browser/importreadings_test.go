@@ -1,42 +1,58 @@
 package browser
 
 import (
+	"net/http"
 	"testing"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/node/app/apptest"
 )
 
-// Somebody checks a German table until its settings are right, imports it, and then replaces a value.
+// dropLatin1 is like drop for one file whose text is saved with one byte for each letter.
+func (w *window) dropLatin1(id, name, text string) {
+	w.t.Helper()
+	w.until("the field "+id, `(() => {
+		const d = new DataTransfer(), e = document.getElementById(`+quoted(id)+`);
+		d.items.add(new File([Uint8Array.from(`+quoted(text)+`, (c) => c.charCodeAt(0))], `+quoted(name)+`));
+		e.files = d.files;
+		return e.dispatchEvent(new Event("change", {bubbles: true}));
+	})()`)
+}
+
+// Somebody imports a German table without a failed check, replaces a value, and looks at the chart.
 func TestImportReadings(t *testing.T) {
 	t.Parallel()
-	n := start(t, acceptUnknown)
-	n.device(t, "meter-1")
+	n := start(t)
+	id := n.absentDevice(t, "meter-1")
+	n.store(t, http.MethodPost, platform.MeasurementsPath, fields{
+		"source": fields{"id": id}, "type": "water", "time": time.Now(), "water": fields{"volume": fields{"value": 1300, "unit": "m3"}},
+	})
+	n.waitForCount(t, "meter-1", 1)
 	w := open(t, n, desktop)
 	w.signIn("admin", apptest.AdminPassword)
 	w.visit("/ui/data")
 	w.press("Import")
-	w.see("An export of dormouse needs no settings")
-	ask[bool](w, `[...document.querySelectorAll(".fold")].every(d => d.open = true)`)
-	day := time.Now().AddDate(0, 0, -2).Format("02.01.2006")
+	day := time.Now().AddDate(0, 0, -2)
 	table := func(value string) string {
-		return "Nummer;Datum;Uhrzeit;Stand [m3];<b>Ort\nmeter-1;" + day + ";12:00;" + value + ";Hafen\nmeter-9;" + day + ";12:00;7;Hafen\n"
+		date := day.Format("02.01.2006")
+		return "Zähler;Datum;Uhrzeit;Stand [m³];<b>Ort\r\nmeter-1;" + date + ";12:00;" + value + ";Hafen\r\nmeter-9;" + date + ";12:00;7;Hafen\r\n"
 	}
-	w.drop("file", "old.csv", table("1.204,5"))
-	w.press("Check the file")
-	w.see("Specify it with the field “Column of the device”")
+	w.dropLatin1("file", "old.csv", table("1,204"))
+	w.see("They appear when these 3 questions are answered")
+	w.see("<b>Ort")
+	w.press("Import")
+	w.see("Answer the open questions first.")
 	w.expected("422")
 
-	w.fill("Column of the device", "Nummer")
-	w.fill("Time zone", "Europe/Berlin")
-	w.fill("Series", "Stand=water.volume")
-	ask[bool](w, `[...document.querySelectorAll(".fold")].every(d => !(d.open = false))`)
-	w.press("Check the file")
+	w.fill("Stand [m³]", "series:water.volume")
+	w.fill("Encoding", "windows-1252")
+	w.fill("Time zone", "Asia/Tokyo")
+	w.see("12:00, which is 03:00 in UTC.")
+	w.see("1.204 m³")
+	w.inspectInPlace("import-readings")
+	w.press("Check the whole file")
 	w.see("1 reading of 1 device would be imported.")
-	w.see("1204.5 m3")
-	w.see("<b>Ort")
-	w.see("meter-9")
-	w.picture("import-readings")
 	// The test fetches what the browser would save as a file.
 	ask[bool](w, `!!(HTMLFormElement.prototype.submit = function () {
 		fetch(this.action, { method: "POST", body: new FormData(this) }).then(async (r) => window.saved = r.headers.get("Content-Disposition") + await r.text())
@@ -45,16 +61,21 @@ func TestImportReadings(t *testing.T) {
 	w.until("the list of problems", `/^attachment.*row,column,cause\s+3,,.*meter-9/s.test(window.saved)`)
 	w.press("Import")
 	w.see("1 reading of 1 device was imported.")
-	w.press("Import")
-	w.see("1 reading was already stored.")
+	w.picture("import-readings-done")
 
-	w.drop("file", "old.csv", table("1205"))
+	// A file with the same columns keeps the settings, and choosing it withdraws the question about the previous file.
+	w.dropLatin1("file", "old.csv", table("1205"))
+	w.fill("Encoding", "windows-1252")
+	w.see("1205 m³")
 	ask[bool](w, `document.querySelector("[name=replace]").checked = true`)
 	w.press("Import")
 	w.see("Nothing has been stored yet")
-	w.drop("file", "other.csv", table("1300"))
-	w.press("Go ahead")
-	w.see("What this would do has changed since it was shown")
-	w.press("Go ahead")
+	w.dropLatin1("file", "other.csv", table("1206"))
+	w.awaitGone("Replace the values")
+	w.fill("Encoding", "windows-1252")
+	w.press("Import")
+	w.press("Replace the values")
 	w.see("1 stored value was replaced.")
+	w.press("Chart of water.volume")
+	w.until("the chart", `location.pathname === "/ui/data" && document.querySelector("main").innerText.includes("1206")`)
 }

@@ -4,9 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"mime/multipart"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -16,21 +18,27 @@ import (
 	"dormouse/node/service/historyimport"
 	"dormouse/node/service/historyimport/source"
 	"dormouse/node/ui/web"
-	"dormouse/node/ui/web/words"
 	"dormouse/node/view"
 )
 
 const importPermissions = access.DataWrite | access.DataRead | access.InventoryRead
 
+// The page keeps no file. It takes a sample of the chosen file, carries that in a hidden field, and shows on it what the
+// settings do. Only the check and the import need the file again, which a browser with scripts still has.
+const (
+	sampleField   = "sample"
+	fileNameField = "file-name"
+)
+
 // importPage is the form that imports readings, with the result of the file that it has posted.
 type importPage struct {
-	Groups   []importGroup
-	Switches []web.Input
+	Form *importForm // nil until a file has been chosen
 
 	Report  *historyimport.Report
 	Summary string
 	File    []string // sentences about the file
 	Causes  []importCause
+	Charts  []web.Link
 	Plan    *web.ShownPlan // which the user must confirm before anything is stored
 	Confirm string         // the address to which the form is posted to confirm it
 }
@@ -39,18 +47,6 @@ type importPage struct {
 type importCause struct {
 	source.Problem
 	Others string
-}
-
-// importGroup is a part of the form that is folded away until it is needed.
-type importGroup struct {
-	Title  string
-	Inputs []web.Input
-	IsOpen bool
-}
-
-// importGroupTitles has the title of each group, by the name of its first option.
-var importGroupTitles = map[string]string{
-	"deviceColumn": "Devices", "timeColumn": "Times", "valueColumn": "Values and series", "delimiter": "File format",
 }
 
 // serveImport shows and handles the form. It is not a web.FormAction, because it streams the file to the API. The query
@@ -65,109 +61,150 @@ func serveImport(v *web.Visit, w http.ResponseWriter) error {
 	var page importPage
 	if v.Method == http.MethodPost {
 		download := newProblemsDownload(w, v.URL.Query().Has("problems"))
-		err := v.StreamForm(w, func(file *multipart.Part) (err error) {
-			page.Report, err = sendReadings(v, w, file, download)
-			return err
-		})
+		err := v.StreamForm(w, func(file *multipart.Part) error { return page.handle(v, w, file, download) })
 		if download.finish(err) {
 			return nil
 		}
 		page.takeResult(v, err)
 	}
-	page.fillInputs(v.PostForm)
 	v.Site.Render(w, v, web.View{Template: "import-readings", Title: "Import readings", Section: "data", Data: page})
 	return nil
 }
 
-func (p *importPage) takeResult(v *web.Visit, err error) {
-	if err == nil && p.Report == nil { // StreamForm has answered a repeated submission
-		return
+// handle does what the pressed button says, unless the file is not the one whose rows the user has seen.
+func (p *importPage) handle(v *web.Visit, w http.ResponseWriter, file *multipart.Part, download *problemsDownload) (err error) {
+	pressed := v.URL.Query()
+	hadSample := v.PostForm.Get(sampleField) != ""
+	isNew := file != nil && (pressed.Has("new") || !hadSample || file.FileName() != v.PostForm.Get(fileNameField))
+	switch {
+	case isNew:
+		err = takeSample(v, file)
+	case !hadSample:
+		err = web.InvalidInput("Choose a file first.")
 	}
-	if err == nil {
+	if err != nil {
+		return err
+	}
+	p.Form, err = loadImportForm(v)
+	switch {
+	case err != nil, pressed.Has("new"), pressed.Has("preview"), !hadSample:
+		return err
+	case isNew:
+		return web.InvalidInput("Nothing has been done, because this is another file. The page now shows its first rows.")
+	case len(p.Form.Open) > 0:
+		return web.InvalidInput("Answer the open questions first. %s", strings.Join(p.Form.Open, " "))
+	case file == nil:
+		return web.InvalidInput("Choose the file again. The page has kept only its first rows, and your settings.")
+	}
+	query := p.Form.query(v)
+	if pressed.Has("check") || pressed.Has("problems") {
+		query.Set(historyimport.ParamDryRun, "true")
+	}
+	p.Report, err = sendReadings(v, w, file, query, download)
+	return err
+}
+
+// takeSample puts the sample of a file into the posted form. It keeps the settings if the file has the same columns as the
+// previous one.
+func takeSample(v *web.Visit, file *multipart.Part) error {
+	var report historyimport.Report
+	err := v.Post(historyimport.Path+"?"+historyimport.ParamSample+"=true", "application/octet-stream", file, &report)
+	if err != nil {
+		v.PostForm.Del(sampleField)
+		return err
+	}
+	v.PostForm.Set(sampleField, report.Sample)
+	v.PostForm.Set(fileNameField, file.FileName())
+	v.PostForm.Del("encoding")
+	v.PostForm.Del(askedField)
+	_, outline, err := loadOutline(v)
+	if err != nil || shapeOf(outline) != v.PostForm.Get(shapeField) {
+		kept := []string{"proof", "submission", sampleField, fileNameField}
+		maps.DeleteFunc(v.PostForm, func(name string, _ []string) bool { return !slices.Contains(kept, name) })
+	}
+	return nil
+}
+
+func (p *importPage) takeResult(v *web.Visit, err error) {
+	if err != nil {
+		p.takeFailure(v, *web.AsError(err))
+	}
+	if p.Report != nil {
 		p.Summary = view.SummarizeImport(p.Report)
 		p.File = view.DescribeImportFile(&p.Report.File)
-		for _, c := range p.Report.Causes {
-			c.First.Cause = withImportLabels(c.First.Cause)
-			p.Causes = append(p.Causes, importCause{c.First, view.DescribeImportCause(c)})
-		}
-		return
+		p.Causes = causesOf(p.Report)
+		p.Charts = chartsOf(v, p.Report)
+		p.Form.learnFrom(v, p.Report)
 	}
-	failure := *web.AsError(err)
-	failure.Message = withImportLabels(failure.Message)
-	plan := failure.Plan()
-	if plan == nil {
-		v.FormError = &failure
-		return
+	if p.Form != nil {
+		p.Form.complete(v)
 	}
-	p.Plan = web.ShowPlan(v, plan)
-	p.Confirm = v.URL.Path + "?" + url.Values{"confirm": {p.Plan.Confirmation}}.Encode()
 }
+
+func (p *importPage) takeFailure(v *web.Visit, failure web.Error) {
+	plan := failure.Plan()
+	if plan != nil {
+		p.Plan = web.ShowPlan(v, plan)
+		p.Confirm = v.URL.Path + "?" + url.Values{"confirm": {p.Plan.Confirmation}}.Encode()
+		return
+	}
+	if p.Form != nil {
+		p.Form.askAbout(failure.Message)
+	}
+	failure.Message = withImportLabels(failure.Message)
+	v.FormError = &failure
+}
+
+func causesOf(report *historyimport.Report) (all []importCause) {
+	for _, c := range report.Causes {
+		c.First.Cause = withImportLabels(c.First.Cause)
+		all = append(all, importCause{c.First, view.DescribeImportCause(c)})
+	}
+	return all
+}
+
+// chartsOf returns a link for each series that an import has stored or found, to its chart over the time of the file.
+func chartsOf(v *web.Visit, report *historyimport.Report) (links []web.Link) {
+	e := report.Extent
+	if report.DryRun || report.Added+report.Present == 0 {
+		return nil
+	}
+	margin := max(e.To.Sub(e.From)/50, time.Minute)
+	q := web.NonEmptyQuery("from", e.From.Add(-margin).Format(time.RFC3339), "to", e.To.Add(margin).Format(time.RFC3339))
+	if len(e.Sources) == report.Devices {
+		q.Set("q", "id:"+strings.Join(e.Sources, ","))
+	}
+	for _, name := range e.Series {
+		links = append(links, web.Link{Name: "Chart of " + name, Address: web.DataURL(q, "series", name)})
+	}
+	return links
+}
+
+// declinedClock matches the advice of the import for a file that has no times of day.
+var declinedClock = regexp.MustCompile(`set the option (time|date)Column to -`)
 
 // withImportLabels names the fields of the form in a message that names options.
 func withImportLabels(message string) string {
-	return source.RenameOptions(message, func(f source.Field) string { return "the field “" + f.Label + "”" }, view.ImportSwitches...)
-}
-
-func (p *importPage) fillInputs(typed url.Values) {
-	for _, f := range source.Fields {
-		if title := importGroupTitles[f.Name]; title != "" {
-			p.Groups = append(p.Groups, importGroup{Title: title})
+	message = declinedClock.ReplaceAllString(message, "give the dates the meaning “"+web.OptionLabel(columnRoles, string(source.HoldsOnlyDate))+"”")
+	return source.RenameOptions(message, func(f source.Field) string {
+		role, isColumn := roleOfOption[f.Name]
+		if isColumn {
+			return "the meaning “" + web.OptionLabel(columnRoles, string(role)) + "”"
 		}
-		in := web.Input{Name: f.Name, Label: f.Label, Value: typed.Get(f.Name), Hint: hintOf(f)}
-		if f.IsList {
-			in.Type = "textarea"
-			in.Hint += " Enter one in each line."
+		if f.Name == "series" {
+			return "the list of series"
 		}
-		if f.Choices != nil {
-			in.Options = []web.InputOption{{Label: "Not specified"}}
-		}
-		for _, choice := range f.Choices {
-			in.Options = append(in.Options, web.InputOption{Value: choice, Label: choice})
-		}
-		group := &p.Groups[len(p.Groups)-1]
-		group.Inputs = append(group.Inputs, in)
-		group.IsOpen = group.IsOpen || in.Value != ""
-	}
-	for _, f := range view.ImportSwitches {
-		p.Switches = append(p.Switches, web.Input{Name: f.Name, Label: f.Label, Type: "checkbox", Value: typed.Get(f.Name)})
-	}
-}
-
-// hintOf turns the help text of an option into a sentence, in which the placeholder is an ordinary word.
-func hintOf(f source.Field) string {
-	parts := strings.Split(f.Help, "`")
-	for i := 1; i < len(parts); i += 2 {
-		parts[i] = strings.ToLower(parts[i])
-	}
-	return words.Capitalize(strings.Join(parts, "")) + "."
-}
-
-// importQuery converts the form into the parameters of the API.
-func importQuery(v *web.Visit) url.Values {
-	q := url.Values{}
-	for _, f := range slices.Concat(source.Fields, view.ImportSwitches) {
-		for line := range strings.Lines(v.PostForm.Get(f.Name)) {
-			if strings.TrimSpace(line) != "" {
-				q.Add(f.Name, strings.TrimSpace(line))
-			}
-		}
-	}
-	if v.URL.Query().Has("check") || v.URL.Query().Has("problems") {
-		q.Set(historyimport.ParamDryRun, "true")
-	}
-	return q
+		return "the field “" + f.Label + "”"
+	}, view.ImportSwitches...)
 }
 
 // sendReadings passes the file on to the API, and waits for the report.
-func sendReadings(v *web.Visit, w http.ResponseWriter, file *multipart.Part, download *problemsDownload) (*historyimport.Report, error) {
-	if file == nil {
-		return nil, web.InvalidInput("Choose a file first.")
-	}
+func sendReadings(v *web.Visit, w http.ResponseWriter, file io.Reader, query url.Values, download *problemsDownload) (*historyimport.Report, error) {
 	v.Request = v.WithContext(client.Confirm(v.Context(), v.URL.Query()["confirm"]...))
 	out := http.NewResponseController(w)
 	body := io.MultiReader(file, readerFunc(func() { _ = out.SetWriteDeadline(time.Time{}) })) // the import has no time limit
 	var last historyimport.Event
-	err := v.PostForLines(historyimport.Path+"?"+importQuery(v).Encode(), historyimport.MediaEvents, body, func(line []byte) {
+	err := v.PostForLines(historyimport.Path+"?"+query.Encode(), historyimport.MediaEvents, body, func(line []byte) {
 		last = historyimport.Event{}
 		_ = json.Unmarshal(line, &last) // a response without a report is an error below
 		if last.Problem != nil {

@@ -22,18 +22,8 @@ type importPage struct {
 	Wrong    string         // why the file cannot be read at all
 }
 
-// encodingChoice is an option of the field that names the encoding of a file.
-type encodingChoice struct{ Name, Region string }
-
-// Encodings lists the legacy code pages in which spreadsheets save CSV files.
-func (importPage) Encodings() []encodingChoice {
-	return []encodingChoice{
-		{"windows-1252", "Western European"}, {"windows-1250", "Central European"}, {"windows-1251", "Cyrillic"},
-		{"windows-1253", "Greek"}, {"windows-1254", "Turkish"}, {"windows-1255", "Hebrew"}, {"windows-1256", "Arabic"},
-		{"windows-1257", "Baltic"}, {"windows-1258", "Vietnamese"}, {"windows-874", "Thai"}, {"shift_jis", "Japanese"},
-		{"gbk", "Simplified Chinese"}, {"big5", "Traditional Chinese"}, {"euc-kr", "Korean"}, {"macintosh", "Western European on a Mac"},
-	}
-}
+// Encodings lists the options of the field that names the encoding of a file.
+func (importPage) Encodings() []web.Encoding { return web.Encodings }
 
 func showImport(v *web.Visit) (web.View, error) {
 	if !v.Can(access.DeviceAdmin) {

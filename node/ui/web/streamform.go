@@ -13,9 +13,8 @@ import (
 )
 
 const (
-	// maxStreamedFields limits the fields before the file of a streamed form.
-	maxStreamedFields     = 32
-	maxStreamedFieldBytes = 8 << 10
+	// maxStreamedFields limits the fields before the file of a streamed form. Together, they can have MaxFormBytes.
+	maxStreamedFields = 4096
 	// uploadIdleTimeout limits how long the server waits for the next bytes of an upload.
 	uploadIdleTimeout = 30 * time.Second
 	// maxDrainedBytes limits how much of a rejected file is read and discarded. Reading it is necessary
@@ -64,6 +63,7 @@ func (v *Visit) readFields() (file *multipart.Part, err error) {
 	if err != nil {
 		return nil, err
 	}
+	room := int64(MaxFormBytes)
 	for range maxStreamedFields {
 		part, err := parts.NextPart()
 		switch {
@@ -72,9 +72,13 @@ func (v *Visit) readFields() (file *multipart.Part, err error) {
 		case err != nil || part.FileName() != "":
 			return part, err
 		}
-		value, err := io.ReadAll(http.MaxBytesReader(nil, part, maxStreamedFieldBytes))
+		value, err := io.ReadAll(http.MaxBytesReader(nil, part, room))
 		if err != nil {
 			return nil, err
+		}
+		room -= int64(len(part.FormName()) + len(value))
+		if room < 0 {
+			break
 		}
 		v.PostForm.Add(part.FormName(), string(value))
 	}

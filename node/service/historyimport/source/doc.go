@@ -5,5 +5,7 @@
 // guesses. A cell that has two meanings, such as 03/04/2025 or 1,234, is read only if an option decides between them, or if
 // other cells of the file prove one convention and none contradicts it.
 //
+// A form works on a [Sample] of a file: it shows the [Outline], and asks the [Question]s that the sample leaves open.
+//
 // The package knows no devices, stored series or retention rules. Its memory does not grow with the number of rows.
 package source

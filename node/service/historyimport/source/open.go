@@ -38,21 +38,46 @@ func Open(ctx context.Context, file io.ReaderAt, size int64, o Options) (*Reader
 	if size > MaxFileSize {
 		return nil, api.Refuse(api.ErrTooLarge, "The file is larger than the limit of %d GiB. Split it into smaller files.", MaxFileSize>>30)
 	}
+	format, err := formatOf(file, size)
+	switch {
+	case err != nil:
+		return nil, err
+	case format == formatParquet:
+		return openParquet(ctx, file, size, s)
+	case format == formatWorkbook:
+		return openWorkbook(ctx, file, size, s)
+	case format == formatSample:
+		return openSample(ctx, file, size, s)
+	}
+	return openCSV(ctx, file, size, s)
+}
+
+// The formats of files.
+const (
+	formatCSV      = "CSV"
+	formatWorkbook = "xlsx"
+	formatParquet  = "Parquet"
+	formatSample   = "sample"
+)
+
+func formatOf(file io.ReaderAt, size int64) (string, error) {
 	head := make([]byte, min(size, 64))
-	_, err = file.ReadAt(head, 0)
+	_, err := file.ReadAt(head, 0)
 	if err != nil && err != io.EOF {
-		return nil, fmt.Errorf("reading the file: %w", err)
+		return "", fmt.Errorf("reading the file: %w", err)
 	}
 	binary := provision.DescribeBinary(head)
 	switch {
 	case strings.HasPrefix(string(head), readingfile.Magic):
-		return openParquet(ctx, file, size, s)
+		return formatParquet, nil
 	case table.IsWorkbook(head):
-		return openWorkbook(ctx, file, size, s)
+		return formatWorkbook, nil
+	case strings.HasPrefix(string(head), sampleMagic):
+		return formatSample, nil
 	case binary != "":
-		return nil, refuse("The file cannot be read, because it is %s.", binary)
+		return "", refuse("The file cannot be read, because it is %s.", binary)
 	}
-	return openCSV(ctx, file, size, s)
+	return formatCSV, nil
 }
 
 func openCSV(ctx context.Context, file io.ReaderAt, size int64, s *settings) (*Reader, error) {
@@ -66,7 +91,7 @@ func openCSV(ctx context.Context, file io.ReaderAt, size int64, s *settings) (*R
 		if c.isBetterThan(best) {
 			best = c
 			rows := csvRows(ctx, file, size, s.Encoding, csvDialect{delimiter, c.isValid() && c.isExport})
-			r = Reader{rows: rows, description: Description{Format: "CSV", Delimiter: characterNames[string(delimiter)]}}
+			r = Reader{rows: rows, description: Description{Format: formatCSV, Delimiter: characterNames[string(delimiter)]}}
 		}
 	}
 	if !best.isValid() {
@@ -82,7 +107,15 @@ func openWorkbook(ctx context.Context, file io.ReaderAt, size int64, s *settings
 	if err != nil {
 		return nil, refuseWorkbook(ctx, err)
 	}
-	names := book.Sheets()
+	once := func(sheet int) rowSource { return sheetRows(ctx, book, sheet) }
+	again := func(sheet int) rowSource {
+		return func(visit rowVisitor) error { return sheetRows(ctx, book.Copy(), sheet)(visit) }
+	}
+	return openSheets(book.Sheets(), once, again, s)
+}
+
+// openSheets chooses the one of the named sheets that has readings. It searches them with once, and reads that one with again.
+func openSheets(names []string, once, again func(int) rowSource, s *settings) (*Reader, error) {
 	isChosen := func(name string) bool { return s.Sheet == "" || strings.EqualFold(name, s.Sheet) }
 	if !slices.ContainsFunc(names, isChosen) {
 		return nil, refuse("The workbook has no sheet %s. Its sheets are %s.", quote(s.Sheet), listNames(names))
@@ -93,7 +126,7 @@ func openWorkbook(ctx context.Context, file io.ReaderAt, size int64, s *settings
 		if !isChosen(name) {
 			continue
 		}
-		c, err := findHeader(sheetRows(ctx, book, i), s)
+		c, err := findHeader(once(i), s)
 		if err != nil {
 			return nil, err
 		}
@@ -109,8 +142,8 @@ func openWorkbook(ctx context.Context, file io.ReaderAt, size int64, s *settings
 	if !best.isValid() {
 		return nil, best.refusal()
 	}
-	r := &Reader{description: Description{Format: "xlsx", Sheet: names[sheet]}}
-	r.rows = func(visit rowVisitor) error { return sheetRows(ctx, book.Copy(), sheet)(visit) }
+	r := &Reader{description: Description{Format: formatWorkbook, Sheet: names[sheet]}}
+	r.rows = again(sheet)
 	if len(names) > 1 {
 		r.description.Notes = []string{"These sheets are not imported: " + listNames(slices.Delete(names, sheet, sheet+1)) + "."}
 	}

@@ -33,7 +33,7 @@ func openParquet(ctx context.Context, file io.ReaderAt, size int64, s *settings)
 	if c.isExport && p.value != absent {
 		c.recognize(&p.exact, "", []string{provision.PlainName(readingfile.ColumnExactValue)}, "exact form of rounded values")
 	}
-	r := &Reader{description: Description{Format: "Parquet"}}
+	r := &Reader{description: Description{Format: formatParquet}}
 	r.rows = func(visit rowVisitor) error { return refuseParquet(p.eachRow(ctx, file, size, visit)) }
 	return r.adopt(c)
 }

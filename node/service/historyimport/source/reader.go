@@ -290,6 +290,7 @@ func (r *Reader) readValue(column *valueColumn, cells []table.Value, at instant)
 		m = r.meanings.get(l, column, labels{column.index, nameAt(cells, l.series), l.unitAt(cells), nameAt(cells, l.kind)})
 	}
 	if m.cause != "" {
+		r.noteUnknownSeries(nameAt(cells, l.series))
 		return r.problem(absent, m.cause)
 	}
 	r.reading.Series = m.series
@@ -327,11 +328,29 @@ func (r *Reader) deliver() error {
 		r.sections.noteReading(one)
 	}
 	if len(r.description.Examples) < maxExamples {
-		at := time.UnixMilli(one.Time).In(cmp.Or(r.layout.zone, time.UTC))
-		r.description.Examples = append(r.description.Examples, Example{
-			Row: one.Row, Device: one.Device.Name, Time: at.Format(time.RFC3339Nano), Type: one.Type,
-			Series: readingfile.SeriesName(one.Series), Value: one.Value.String(), Unit: one.Series.Unit,
-		})
+		r.description.Examples = append(r.description.Examples, r.example())
 	}
 	return r.visit(one)
+}
+
+// example returns r.reading in a form for people.
+func (r *Reader) example() Example {
+	one := &r.reading
+	at := time.UnixMilli(one.Time).In(cmp.Or(r.layout.zone, time.UTC))
+	return Example{
+		Row: one.Row, Device: one.Device.Name, Time: at.Format(time.RFC3339Nano), Type: one.Type,
+		Series: readingfile.SeriesName(one.Series), Value: one.Value.String(), Unit: one.Series.Unit,
+	}
+}
+
+// noteUnknownSeries lists a name in the column of the series that is no series, and to which no option gives one.
+func (r *Reader) noteUnknownSeries(name string) {
+	listed := r.description.UnknownSeries
+	if r.layout.isExport || len(listed) == maxSeriesNames || slices.Contains(listed, name) {
+		return
+	}
+	_, cause := r.layout.seriesNamed(name)
+	if cause != "" {
+		r.description.UnknownSeries = AddSeriesName(listed, name)
+	}
 }

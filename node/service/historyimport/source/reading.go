@@ -66,6 +66,8 @@ type Description struct {
 	Notes []string `json:"notes,omitempty"`
 	// Examples are the first readings of the file.
 	Examples []Example `json:"examples,omitempty"`
+	// UnknownSeries are the first names in the column of the series that still need a series.
+	UnknownSeries []string `json:"unknownSeries,omitempty"`
 }
 
 // Column says how one column of a file is used.

@@ -72,6 +72,7 @@ func (r *Reader) surveyOrder() {
 	r.order = &orderSurvey{seed: maphash.MakeSeed(), series: map[uint64]seriesOrder{}, hasBothHours: map[seriesHour]bool{}, rowsAtTimes: map[uint64]uint8{}}
 	surveyor := *r
 	surveyor.description.Examples = nil
+	surveyor.description.UnknownSeries = nil
 	surveyor.lastTimedRow = 0
 	surveyor.otherHeader = 0
 	surveyor.chosenHours = map[uint64]int64{}
