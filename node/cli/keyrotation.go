@@ -236,7 +236,7 @@ func (k *keysCommand) retire() error {
 		return err
 	}
 	for _, sentence := range status.Consequences() {
-		fmt.Fprintln(k.Out, sentence)
+		fmt.Fprintln(k.Out, printable(sentence))
 	}
 	k.printWarnings(status.Remarks())
 	if k.dryRun {

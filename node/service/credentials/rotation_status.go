@@ -2,6 +2,8 @@ package credentials
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"dormouse/actors/keyring"
 	"dormouse/internal/domain/provision"
@@ -30,12 +32,46 @@ type RotationStatus struct {
 	LosingBootstrap   int64 `json:"losingBootstrap"`
 	UnprovenBootstrap int64 `json:"unprovenBootstrap"`
 
+	// UsingNewKey counts the devices that have connected with their new key, whatever their bootstrap key does.
+	UsingNewKey int64 `json:"usingNewKey,omitempty"`
+
+	// These have the first endpoint names, in alphabetical order, of the devices that are counted above.
+	UsingNewKeyNames     []string `json:"usingNewKeyNames,omitempty"`
+	LockedOutNames       []string `json:"lockedOutNames,omitempty"`
+	LosingBootstrapNames []string `json:"losingBootstrapNames,omitempty"`
+
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-// Count adds one device.
-func (s *RotationStatus) Count(r keyring.Ring) {
+// MaxNames limits each list of names in a RotationStatus.
+const MaxNames = 10
+
+// withNames returns the first names of a sorted list and further ones.
+func withNames(list []string, names ...string) []string {
+	for _, name := range names {
+		i, isListed := slices.BinarySearch(list, name)
+		if !isListed && i < MaxNames {
+			list = slices.Insert(list[:min(len(list), MaxNames-1)], i, name)
+		}
+	}
+	return list
+}
+
+// JoinNames lists count devices, of which some are named, as in "a, b and 3 more".
+func JoinNames(names []string, count int64) string {
+	if count > int64(len(names)) {
+		names = append(slices.Clone(names), fmt.Sprint(count-int64(len(names)), " more"))
+	}
+	return human.And(names)
+}
+
+// Count adds the device with the given endpoint name.
+func (s *RotationStatus) Count(name string, r keyring.Ring) {
 	s.Devices++
+	if r.Server.Progress == keyring.InUse && len(r.Server.Older) == 0 && !r.Server.IsReinstated && !r.HasReverted {
+		s.UsingNewKey++
+		s.UsingNewKeyNames = withNames(s.UsingNewKeyNames, name)
+	}
 	s.addState(search.KeyStates[r.State()], 1)
 	if r.KeepsBootstrapKey {
 		s.BootstrapKeyStaysValid++
@@ -50,8 +86,10 @@ func (s *RotationStatus) Count(r keyring.Ring) {
 	switch {
 	case len(r.Server.Older) > 0, r.HasReverted, r.NeedsOlderKey() && r.Server.Progress != keyring.InUse:
 		s.LockedOut++
+		s.LockedOutNames = withNames(s.LockedOutNames, name)
 	case r.NeedsOlderKey():
 		s.LosingBootstrap++
+		s.LosingBootstrapNames = withNames(s.LosingBootstrapNames, name)
 	case r.Bootstrap.Progress == keyring.Delivered:
 		s.UnprovenBootstrap++
 	}
@@ -80,25 +118,45 @@ func (s *RotationStatus) CountBootstrap(d *provision.Device, gate keyring.PlainG
 // keep it open for all devices.
 func (s RotationStatus) BootstrapsToOpen() int64 { return s.PlainBootstrap - s.AlwaysOpen }
 
+// counters returns the addresses of all counts apart from States.
+func (s *RotationStatus) counters() []*int64 {
+	return []*int64{
+		&s.Devices, &s.Old, &s.BootstrapKeyStaysValid, &s.KeyFromEdit, &s.AwaitingBackup, &s.KeysInServers, &s.WithBootstrap,
+		&s.PlainBootstrap, &s.AlwaysOpen, &s.OnlyBootstrapKey, &s.LockedOut, &s.LosingBootstrap, &s.UnprovenBootstrap, &s.UsingNewKey,
+	}
+}
+
+func (s *RotationStatus) nameLists() []*[]string {
+	return []*[]string{&s.UsingNewKeyNames, &s.LockedOutNames, &s.LosingBootstrapNames}
+}
+
 // Add adds the counts of other devices.
 func (s *RotationStatus) Add(other RotationStatus) {
-	s.Devices += other.Devices
-	s.Old += other.Old
-	s.BootstrapKeyStaysValid += other.BootstrapKeyStaysValid
-	s.KeyFromEdit += other.KeyFromEdit
-	s.AwaitingBackup += other.AwaitingBackup
-	s.KeysInServers += other.KeysInServers
-	s.WithBootstrap += other.WithBootstrap
-	s.PlainBootstrap += other.PlainBootstrap
-	s.AlwaysOpen += other.AlwaysOpen
-	s.OnlyBootstrapKey += other.OnlyBootstrapKey
-	s.LockedOut += other.LockedOut
-	s.LosingBootstrap += other.LosingBootstrap
-	s.UnprovenBootstrap += other.UnprovenBootstrap
+	for i, count := range s.counters() {
+		*count += *other.counters()[i]
+	}
+	for i, list := range s.nameLists() {
+		*list = withNames(*list, *other.nameLists()[i]...)
+	}
 	s.Warnings = append(s.Warnings, other.Warnings...)
 	for name, n := range other.States {
 		s.addState(name, n)
 	}
+}
+
+// Without returns the status of the devices that remain if some of them, whose status is given, are left out.
+func (s RotationStatus) Without(some RotationStatus) RotationStatus {
+	for i, count := range s.counters() {
+		*count = max(*count-*some.counters()[i], 0) // the two may have been counted at different times
+	}
+	for i, list := range s.nameLists() {
+		*list = slices.DeleteFunc(slices.Clone(*list), func(name string) bool { return slices.Contains(*some.nameLists()[i], name) })
+	}
+	s.States = maps.Clone(s.States)
+	for name, n := range some.States {
+		s.addState(name, -n)
+	}
+	return s
 }
 
 func (s *RotationStatus) addState(name string, n int64) {
@@ -154,7 +212,9 @@ func (s RotationStatus) Harms() int64 { return s.LockedOut + s.LosingBootstrap }
 // Consequences describes what a retirement would do.
 func (s RotationStatus) Consequences() sentences {
 	list := sentences{fmt.Sprintf("Retiring the older keys of %s will lock out %s.", human.Count(s.Old, "device"), human.Count(s.LockedOut, "device"))}
+	list.addNames(s.LockedOutNames, s.LockedOut)
 	list.add(s.LosingBootstrap, "%s will stay connected, but will be unable to bootstrap.")
+	list.addNames(s.LosingBootstrapNames, s.LosingBootstrap)
 	list.add(s.UnprovenBootstrap, "The new bootstrap key was accepted, but not yet used, by %s.")
 	return list
 }
@@ -187,6 +247,13 @@ type sentences []string
 func (s *sentences) add(n int64, format string) {
 	if n > 0 {
 		*s = append(*s, fmt.Sprintf(format, human.Count(n, "device")))
+	}
+}
+
+// addNames names the devices that the previous sentence has counted.
+func (s *sentences) addNames(names []string, count int64) {
+	if len(names) > 0 {
+		*s = append(*s, "This concerns "+JoinNames(names, count)+".")
 	}
 }
 

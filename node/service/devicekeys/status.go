@@ -123,7 +123,7 @@ func (k *keyCollector) take(device Holder, keys endpoint.KeyStatus, changed time
 	switch {
 	case !k.terms.Match(&search.Device{KeyState: int(keys.State())}, nil, changed):
 	case k.limit == 0:
-		k.Status.Count(keys.Ring)
+		k.Status.Count(device.Endpoint, keys.Ring)
 		k.counted[device.ID] = true
 		if keys.Ring.AwaitsBackup(func() time.Time { return k.backupBegan }) {
 			k.Status.AwaitingBackup++

@@ -14,100 +14,96 @@ import (
 	"dormouse/node/ui/web/words"
 )
 
-// maxKeyHolders limits the devices that are named for each state of the keys.
-const maxKeyHolders = 10
-
-// keyHolder is a device that a row of the page "Keys" names.
-type keyHolder struct {
-	web.Link
-	IsReplaced bool
-}
+const (
+	// maxKeyHolders limits the devices that are named for each state of the keys.
+	maxKeyHolders = 10
+	// replacedTerm selects the devices that are out of service for good, and therefore never fetch a new key.
+	replacedTerm = "state:replaced"
+)
 
 // keyRow is one state of the keys, with the first of its devices.
 type keyRow struct {
 	credentials.RotationRow
-	Devices    []keyHolder
+	Devices    []web.Link
 	More       int64 // the devices that are not named
 	IsSwitched bool  // the devices connect with their new key
 }
 
 func keyFilter(s keyring.State) string { return "key:" + search.KeyStates[s] }
 
-// switchedStates are those in which a device needs no older key for the LwM2M server, because it has taken its new one.
-var switchedStates = []string{
-	keyFilter(keyring.StateInUse), keyFilter(keyring.StateCutOff), keyFilter(keyring.StateBootstrapRefused),
-	keyFilter(keyring.StateOldBootstrap),
+// switchedStates are those in which every device connects with its new key.
+var switchedStates = []string{keyFilter(keyring.StateInUse), keyFilter(keyring.StateCutOff), keyFilter(keyring.StateBootstrapRefused)}
+
+// withTerms returns a filter for those of a filter's devices that also match further terms.
+func withTerms(filter, terms string) string {
+	if filter == platform.AllDevices {
+		return terms
+	}
+	return strings.TrimSpace(filter + " " + terms)
 }
 
-// addRows names the devices in each state. It also says how many devices use their new key, and how many never will
-// because they have been replaced.
-func (p *keysPage) addRows(v *web.Visit) {
-	var switched int64
-	for _, state := range p.Status.Rows() {
-		row := keyRow{RotationRow: state, IsSwitched: slices.Contains(switchedStates, state.Filter)}
-		row.Devices, _ = p.findHolders(v, state.Filter)
-		row.More = max(state.Count-int64(len(row.Devices)), 0)
-		if row.IsSwitched {
-			switched += state.Count
+// separateReplaced splits the status into that of the replaced devices and that of the others.
+func (p *keysPage) separateReplaced(v *web.Visit) (err error) {
+	if p.ticked == nil && p.Status.Devices > 0 {
+		s := p.selections[0]
+		if s.Endpoint != "" {
+			s.Filter, s.Endpoint = "endpoint:"+search.Quote(s.Endpoint), ""
 		}
+		s.Filter = withTerms(s.Filter, replacedTerm)
+		p.replaced, err = credentials.RotationClient{API: v.API(), Selections: []credentials.RotationSelection{s}}.Status(v.Context())
+	}
+	p.InService = p.Status.Without(p.replaced)
+	return err
+}
+
+// addRows names the devices in each state, and those that use their new key. The replaced devices get one row of their own.
+func (p *keysPage) addRows(v *web.Visit) {
+	for _, state := range p.InService.Rows() {
+		row := p.newRow(v, state)
+		row.IsSwitched = slices.Contains(switchedStates, state.Filter)
 		p.Rows = append(p.Rows, row)
 	}
-	if switched+p.Status.Old > 0 {
-		p.Switched = words.Count(switched, "device") + human.OneOrMany(switched, " uses its", " use their") + " new key."
+	if p.replaced.Devices > 0 {
+		p.Rows = append(p.Rows, p.newRow(v, credentials.RotationRow{
+			Count: p.replaced.Devices, Filter: replacedTerm, IsOld: p.replaced.Old > 0,
+			Text: "The device has been replaced, so a rotation does not wait for it. It needs its keys only if you undo the replacement.",
+		}))
 	}
-	if p.Status.Harms() == 0 || p.Names != nil {
-		return
-	}
-	_, replaced := p.findHolders(v, "key:old -"+keyFilter(keyring.StateOldBootstrap)+" state:replaced")
-	if replaced > 0 {
-		p.Replaced = "Do not wait for " + words.Count(replaced, "replaced device") + ", which cannot fetch a new key. " +
-			"Retiring the older keys affects such a device only if you undo its replacement."
+	switched := p.InService.UsingNewKey
+	if switched+p.InService.Old > 0 {
+		p.Switched = words.Count(switched, "device") + human.OneOrMany(switched, " uses its", " use their") + " new key"
+		if len(p.InService.UsingNewKeyNames) > 0 {
+			p.Switched += ": " + credentials.JoinNames(p.InService.UsingNewKeyNames, switched)
+		}
+		p.Switched += "."
 	}
 }
 
-// findHolders returns the first of the selected devices that match further terms, and the number of all of them.
-func (p *keysPage) findHolders(v *web.Visit, terms string) (holders []keyHolder, total int64) {
+func (p *keysPage) newRow(v *web.Visit, state credentials.RotationRow) keyRow {
+	row := keyRow{RotationRow: state}
 	switch {
 	case p.ticked != nil:
-		return p.ticked[terms], int64(len(p.ticked[terms]))
+		row.Devices = p.ticked[state.Filter]
 	case p.Names != nil:
-		return []keyHolder{{Link: web.Link{Name: p.Names[0]}}}, 1
+		row.Devices = []web.Link{{Name: p.Names[0]}}
+	default:
+		if p.replaced.Devices > 0 && state.Filter != replacedTerm {
+			row.Filter += " -" + replacedTerm
+		}
+		found, _ := fleetview.FindDevices(v, withTerms(p.terms, row.Filter), "", maxKeyHolders) // after an error, the devices are only counted
+		for _, d := range found.Devices {
+			row.Devices = append(row.Devices, web.Link{Name: d.Name, Address: web.DeviceURL(d.ID, "")})
+		}
 	}
-	if p.terms != platform.AllDevices {
-		terms = p.terms + " " + terms
-	}
-	found, _ := fleetview.FindDevices(v, terms, "", maxKeyHolders) // after an error, the devices are only counted
-	for _, d := range found.Devices {
-		holders = append(holders, keyHolder{web.Link{Name: d.Name, Address: web.DeviceURL(d.ID, "")}, !d.ReplacedAt.IsZero()})
-	}
-	return holders, found.Count.Total
+	row.More = max(state.Count-int64(len(row.Devices)), 0)
+	return row
 }
 
-// nameHarmedDevices returns the warnings that name the devices which still need an older key.
-func (p *keysPage) nameHarmedDevices() (warnings []string) {
-	var names []string
-	for _, row := range p.Rows {
-		if !row.IsOld || row.Filter == keyFilter(keyring.StateOldBootstrap) {
-			continue
-		}
-		for _, d := range row.Devices {
-			name := d.Name
-			if d.IsReplaced {
-				name += " (replaced)"
-			}
-			names = append(names, name)
-		}
+// consequences describes what retiring the older keys would do, and to which devices.
+func (p *keysPage) consequences() string {
+	text := strings.Join(p.InService.Consequences(), " ")
+	if p.replaced.Old > 0 {
+		text += " It also ends the older keys of " + words.Count(p.replaced.Old, "replaced device") + ", which matters only if you undo a replacement."
 	}
-	if len(names) == 0 {
-		return nil
-	}
-	more := p.Status.Harms() - int64(len(names))
-	if more > 0 {
-		names = append(names, "and "+words.Number(more)+" more, which the page “Keys” links to")
-	}
-	warnings = append(warnings, "These devices still need an older key: "+strings.Join(names, ", ")+".")
-	if p.Replaced != "" {
-		warnings = append(warnings, p.Replaced)
-	}
-	return warnings
+	return text
 }

@@ -32,19 +32,21 @@ const withoutBackup = "without-backup"
 // keysPage shows the keys of the devices that the URL selects: those ticked in the device list (the parameter device),
 // one device (endpoint), or else all that match a filter (q).
 type keysPage struct {
-	Names           []string // the endpoint names, unless a filter selects the devices
-	Filter          string   // with the names of its groups
-	Status          credentials.RotationStatus
+	Names           []string                   // the endpoint names, unless a filter selects the devices
+	Filter          string                     // with the names of its groups
+	Status          credentials.RotationStatus // of all selected devices
+	InService       credentials.RotationStatus // without the replaced ones
 	CanChange, Done bool
 	MaySpare        bool // the filter leaves out the devices that an exclusion may cover
 
 	query      url.Values
 	selections []credentials.RotationSelection
-	terms      string                 // the filter as the URL has it
-	ticked     map[string][]keyHolder // the ticked devices, by the filter for the state of their keys
+	terms      string // the filter as the URL has it
+	replaced   credentials.RotationStatus
+	ticked     map[string][]web.Link // the ticked devices, by the filter for the state of their keys
 
-	Rows               []keyRow
-	Switched, Replaced string // see addRows
+	Rows     []keyRow
+	Switched string // see addRows
 }
 
 func loadKeys(v *web.Visit) (p keysPage, err error) {
@@ -54,7 +56,6 @@ func loadKeys(v *web.Visit) (p keysPage, err error) {
 	case params.Has("device"):
 		p.query = url.Values{"device": params["device"]}
 		err = p.addTicked(v, params["device"])
-		return p, err
 	case params.Get("endpoint") != "":
 		p.Names = []string{params.Get("endpoint")}
 		p.query = url.Values{"endpoint": p.Names}
@@ -70,7 +71,12 @@ func loadKeys(v *web.Visit) (p keysPage, err error) {
 			p.query.Set(fleetview.IncludeUnknown, "true")
 		}
 	}
-	p.Status, err = p.client(v).Status(v.Context())
+	if err == nil && p.ticked == nil {
+		p.Status, err = p.client(v).Status(v.Context())
+	}
+	if err == nil {
+		err = p.separateReplaced(v)
+	}
 	return p, err
 }
 
@@ -86,22 +92,24 @@ func (p *keysPage) addTicked(v *web.Visit, ticked []string) error {
 	if len(devices) == 0 {
 		return web.InvalidInput("The selected devices no longer exist.")
 	}
-	p.ticked = map[string][]keyHolder{}
+	p.ticked = map[string][]web.Link{}
 	for _, id := range slices.Sorted(maps.Keys(devices)) {
 		p.Names = append(p.Names, devices[id].Endpoint)
 		one := []credentials.RotationSelection{{Endpoint: devices[id].Endpoint}}
 		status, err := credentials.RotationClient{API: v.API(), Selections: one}.Status(v.Context())
-		if web.IsNotFound(err) {
+		if web.IsNotFound(err) || err == nil && len(status.Rows()) == 0 {
 			continue
 		}
 		if err != nil {
 			return err
 		}
 		p.Status.Add(status)
-		for _, row := range status.Rows() {
-			holder := keyHolder{web.Link{Name: devices[id].Name, Address: web.DeviceURL(id, "")}, devices[id].IsReplaced()}
-			p.ticked[row.Filter] = append(p.ticked[row.Filter], holder)
+		state := status.Rows()[0].Filter
+		if devices[id].IsReplaced() {
+			state = replacedTerm
+			p.replaced.Add(status)
 		}
+		p.ticked[state] = append(p.ticked[state], web.Link{Name: devices[id].Name, Address: web.DeviceURL(id, "")})
 		p.selections = append(p.selections, one...)
 	}
 	return nil
@@ -172,14 +180,17 @@ func showRotation(v *web.Visit) (web.View, error) {
 		Question: "Rotate the keys of " + words.Count(count, "device") + "?", Count: count, Button: "Rotate the keys", Plan: web.ShowPlan(v, plan),
 		Effect: "A device's old key stays valid until the device uses the new one.",
 	}
-	if lacking := p.Status.Devices - p.Status.WithBootstrap; lacking > 0 {
+	if lacking := p.InService.Devices - p.InService.WithBootstrap; lacking > 0 {
 		c.Warnings = []string{"No key can be delivered to " + words.Count(lacking, "device") + " without bootstrap. " +
 			"You must install the new key on such a device yourself."}
 	}
-	if p.Status.WithBootstrap == 0 {
+	if p.replaced.Devices > 0 {
+		c.Effect += " The rotation does not wait for " + words.Count(p.replaced.Devices, "replaced device") + "."
+	}
+	if p.InService.WithBootstrap == 0 {
 		return p.confirm(v, "rotate", c)
 	}
-	c.Effect += " A campaign delivers the keys to " + words.Count(p.Status.WithBootstrap, "device") + " by bootstrap. " +
+	c.Effect += " A campaign delivers the keys to " + words.Count(p.InService.WithBootstrap, "device") + " by bootstrap. " +
 		"It begins with a few devices, and continues if they come back. " +
 		"Devices with a bootstrap key also get a new one, and the old one stays valid until you retire it."
 	if v.URL.Query().Has(withoutBackup) {
@@ -238,11 +249,10 @@ func showRetirement(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	p.addRows(v)
 	count := int64(plan.TargetCount)
 	return p.confirm(v, "retire", web.Confirmation{
 		Question: "Retire the older keys of " + words.Count(count, "device") + "?", Count: count, Button: "Retire the keys", Plan: web.ShowPlan(v, plan),
-		Effect: strings.Join(p.Status.Consequences(), " "), Warnings: append(p.nameHarmedDevices(), p.Status.Remarks()...),
+		Effect: p.consequences(), Warnings: p.InService.Remarks(),
 		Digest: strconv.FormatInt(p.Status.Harms(), 10),
 	})
 }
