@@ -25,7 +25,7 @@ var editableResources = []editable{
 	{read: "getOption", writes: "setOption deleteOption"},
 	{read: "getDeviceDefaults", writes: "updateDeviceDefaults"},
 	{read: "getPostOperations", writes: "setPostOperations"},
-	{read: "getWaking", writes: "updateWaking deleteWaking", except: "callsToday failedToday lastFailure"},
+	{read: "getWaking", writes: "updateWaking deleteWaking", except: "callsToday failedToday lastFailure failures"},
 	{read: "getSweep", writes: "setSweep", only: "enabled"},
 	{read: "getRetentionRule", writes: "updateRetentionRule deleteRetentionRule", except: "warning"},
 	{

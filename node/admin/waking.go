@@ -3,6 +3,7 @@ package admin
 import (
 	"net/http"
 
+	"dormouse/codec/platform"
 	"dormouse/node/api/access"
 	"dormouse/node/service/wakeup"
 )
@@ -25,13 +26,16 @@ func WakingRoutes(service *wakeup.Service) RouteSet {
 				body:    wakingChangeSchema, example: wakingExample, answer: wakingSchema},
 			{id: "deleteWaking", method: "DELETE", path: wakeup.Path, serve: need(access.TenantAdmin, h.remove), scope: denied,
 				summary: "Remove the webhook that wakes devices"},
+			{id: "testWaking", method: "POST", path: wakeup.TestPath, serve: need(access.TenantAdmin, withJSON(h.test)), scope: denied, quotaFree: true,
+				summary: "Call the webhook for a device now, whether or not it is asleep; the call counts against the tenant's daily limit",
+				body:    wakingTestSchema, example: `{"endpointId":"valve-7"}`, answer: wakingTestResultSchema, audit: "waking.tested", limit: noTimeout},
 		})
 	}}
 }
 
 var (
 	wakingChangeSchema = schemaOf[wakeup.Change]("WakingChange", notes{
-		"":                 "A new webhook requires url. The fields state, pauseReason, secretNames, callsToday, failedToday, lastFailure and warnings are ignored.",
+		"":                 "A new webhook requires url. The fields state, pauseReason, secretNames, callsToday, failedToday, lastFailure, failures and warnings are ignored.",
 		"url":              "The provider's URL. Its path and query may have placeholders such as {{number}}.",
 		"method":           "POST, PUT or GET. The default is POST.",
 		"headers":          "All further headers. Their values may have placeholders such as {{secret.token}}.",
@@ -51,7 +55,14 @@ var (
 		"callsToday":  "The number of calls that were counted since midnight UTC. Omitted if there were none.",
 		"failedToday": "The number of those calls that have failed, or whose outcome is unknown.",
 		"lastFailure": "The time and the error of the last of those failures.",
+		"failures":    "The last of those failures for up to ten devices, newest first.",
 	}).enum("state", "off paused on")
+	wakingTestSchema       = schemaOf[wakeup.TestCall]("WakingTest", notes{"endpointId": "The endpoint name of a device that has a wakeNumber."})
+	wakingTestResultSchema = schemaOf[platform.Wake]("WakingTestResult", notes{
+		"state":    "WOKEN means that the provider has accepted the call.",
+		"reason":   "The provider's error.",
+		"response": "An excerpt of the response with which the provider has accepted the call, without secrets.",
+	}).enum("state", "WOKEN FAILED UNKNOWN")
 )
 
 func (h wakingHandlers) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
@@ -64,6 +75,11 @@ func (h wakingHandlers) get(_ http.ResponseWriter, r *http.Request) (answer, err
 func (h wakingHandlers) update(_ http.ResponseWriter, r *http.Request, c wakeup.Change) (answer, error) {
 	shown, err := h.service.Update(r.Context(), callerOf(r), c)
 	return jsonAnswer("", shown, err)
+}
+
+func (h wakingHandlers) test(_ http.ResponseWriter, r *http.Request, t wakeup.TestCall) (answer, error) {
+	outcome, err := h.service.Test(r.Context(), callerOf(r), t)
+	return jsonAnswer("", outcome, err)
 }
 
 func (h wakingHandlers) remove(_ http.ResponseWriter, r *http.Request) (answer, error) {

@@ -55,3 +55,29 @@ func TestWakingWithClientCredentialsAndASender(t *testing.T) {
 	s.await(s.submitWaking(s.addAbsent("valve", "100")), `"state":"WOKEN"`) // the provider checks the token
 	s.run(0, "", "waking", "set", "--token-url", "none")
 }
+
+func TestATestCallCountsAndNamesItsDevice(t *testing.T) {
+	t.Parallel()
+	s := newWakingScene(t, "--per-device", "1", "--per-day", "3")
+	s.provider.on("200", func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "No credit", http.StatusPaymentRequired) })
+	valve, pump := s.addAbsent("valve", "100"), s.addAbsent("pump", "200")
+	s.run(0, "", "devices", "add", "mute")
+	test := func(status int, name, want string) {
+		t.Helper()
+		reply, err := s.n.api.Expect(status, http.MethodPost, wakeup.TestPath, `{"endpointId":"`+name+`"}`)
+		check(t, err)
+		expectWords(t, string(reply.Body), want)
+	}
+	test(http.StatusUnprocessableEntity, "nobody", "no device with the endpoint name")
+	test(http.StatusUnprocessableEntity, "mute", "has no number")
+	s.run(0, "", "waking", "pause")
+	test(http.StatusConflict, "valve", "waking is paused")
+	s.run(0, "", "waking", "resume")
+
+	test(http.StatusOK, "valve", `"state":"WOKEN"`)
+	test(http.StatusOK, "pump", "402 Payment Required: No credit")
+	s.await(wakeup.Path, `"failures":[{"deviceId":"`+pump+`"`)
+	s.await(s.submitWaking(valve), `"state":"WOKEN"`) // the device still has its one call
+	test(http.StatusConflict, "valve", "daily limit")
+	s.provider.awaitCalls(t, "map[100:2 200:1]")
+}

@@ -165,7 +165,7 @@ var outcomes = web.Outcomes{
 	"settings/retention":          {"save": "Saved. The retention rule has been stored.", "remove": "The retention rule has been removed."},
 	"settings/waking": {
 		"save": "Saved. The webhook has been stored.", "remove": "The webhook has been removed.",
-		"pause": "Waking has been paused.", "resume": "Waking has been resumed.",
+		"pause": "Waking has been paused.", "resume": "Waking has been resumed.", "test": shownByPage,
 	},
 
 	"me":               {"password": "Your password has been changed.", "taste": "Your preferences have been saved."},

@@ -2,12 +2,22 @@ package wakeup
 
 import (
 	"slices"
+	"time"
 
+	"dormouse/codec/ids"
 	"dormouse/internal/domain/waking"
 )
 
 // Path is the API path of a tenant's webhook for waking devices.
 const Path = "/service/lwm2m-agent/waking"
+
+// TestPath is the API path to which a TestCall is posted.
+const TestPath = Path + "/test"
+
+// TestCall names the device for which the webhook is called as a test.
+type TestCall struct {
+	Endpoint string `json:"endpointId"`
+}
 
 // These constants are the values of Settings.State.
 const (
@@ -30,13 +40,21 @@ type Webhook struct {
 
 // Status holds the fields that the server adds to a Webhook.
 type Status struct {
-	State       string   `json:"state,omitempty"`
-	PauseReason string   `json:"pauseReason,omitempty"`
-	SecretNames []string `json:"secretNames,omitempty"`
-	CallsToday  int      `json:"callsToday,omitempty"`
-	FailedToday int      `json:"failedToday,omitempty"`
-	LastFailure string   `json:"lastFailure,omitempty"` // the time and the error of today's last failed call
-	Warnings    []string `json:"warnings,omitempty"`
+	State       string    `json:"state,omitempty"`
+	PauseReason string    `json:"pauseReason,omitempty"`
+	SecretNames []string  `json:"secretNames,omitempty"`
+	CallsToday  int       `json:"callsToday,omitempty"`
+	FailedToday int       `json:"failedToday,omitempty"`
+	LastFailure string    `json:"lastFailure,omitempty"` // the time and the error of today's last failed call
+	Failures    []Failure `json:"failures,omitempty"`    // the last of today's failed calls, newest first
+	Warnings    []string  `json:"warnings,omitempty"`
+}
+
+// Failure is a call that has failed, or whose outcome is unknown.
+type Failure struct {
+	Device ids.Object `json:"deviceId,string"`
+	Time   time.Time  `json:"time"`
+	Reason string     `json:"reason"`
 }
 
 // Settings is the API's form of a tenant's webhook.

@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -31,7 +33,11 @@ type tenantCount struct {
 	waking.Count
 	Failed      int           `json:"failed,omitempty"`
 	LastFailure platform.Wake `json:"lastFailure,omitzero"`
+	Failures    []Failure     `json:"failures,omitempty"` // from format level 9 on
 }
+
+// maxFailures limits the failed calls that are kept. Each device has only its last one there.
+const maxFailures = 10
 
 func putCount(b *wire.Batch, tenant string, c tenantCount) {
 	b.Put(wire.ClassDefinition, countKey(tenant), append([]byte(countHead), platform.Encode(c)...))
@@ -90,17 +96,18 @@ func (s *Service) countAtLeader(ctx context.Context, at owner.Here, _ *access.Pr
 type failureArgs struct {
 	Tenant string        `json:"tenant"`
 	Call   platform.Wake `json:"call"`
+	Device ids.Object    `json:"device,omitempty,string"`
 }
 
 // countFailure may be repeated, because nothing is decided by the number of failures.
 var countFailure = system.NewMethod("countWakeFailure", owner.Again, (*Service).countFailureAtLeader)
 
 // noteFailure counts a call that the provider has not accepted.
-func (s *Service) noteFailure(ctx context.Context, a failureArgs) error {
+func (s *Service) noteFailure(ctx context.Context, tenant string, device ids.Endpoint, call platform.Wake) error {
 	select {
 	case s.counting <- struct{}{}:
 		defer func() { <-s.counting }()
-		_, err := countFailure.Call(ctx, s, nil, a)
+		_, err := countFailure.Call(ctx, s, nil, failureArgs{tenant, call, device.Object()})
 		return err
 	case <-ctx.Done():
 		return ctx.Err()
@@ -111,10 +118,16 @@ func (s *Service) countFailureAtLeader(ctx context.Context, at owner.Here, _ *ac
 	err = s.o.Group.Turn(ctx, at, nil, func(c *system.Change) error {
 		count, err := readCount(c.Group, a.Tenant)
 		isCounted = err == nil && count.Failed < count.Calls // a removed tenant has no calls
-		if isCounted {
-			putCount(&c.Batch, a.Tenant, tenantCount{count.Count, count.Failed + 1, a.Call})
+		if !isCounted {
+			return err
 		}
-		return err
+		failures := count.Failures
+		if a.Device != 0 && s.o.Group.FormatLevel() >= format.Ninth {
+			failures = slices.DeleteFunc(failures, func(f Failure) bool { return f.Device == a.Device })
+			failures = slices.Insert(failures[:min(len(failures), maxFailures-1)], 0, Failure{a.Device, a.Call.Time, a.Call.Reason})
+		}
+		putCount(&c.Batch, a.Tenant, tenantCount{count.Count, count.Failed + 1, a.Call, failures})
+		return nil
 	})
 	return isCounted && err == nil, err
 }

@@ -72,12 +72,12 @@ func (w *worker) call(ctx context.Context, r waking.Request) error {
 	if err != nil || device.Last.State == platform.WakeAccepted {
 		return err
 	}
-	return w.noteFailure(ctx, failureArgs{tenant, device.Last})
+	return w.noteFailure(ctx, tenant, r.Endpoint, device.Last)
 }
 
 // prepare returns the HTTP request that wakes a device. The text of an error is a reason for the operation's status.
-func (w *worker) prepare(ctx context.Context, r waking.Request, webhook *record, subject *waking.Subject) (*providerCall, error) {
-	secrets, err := w.openSecrets(access.Named(r.Tenant), webhook)
+func (s *Service) prepare(ctx context.Context, r waking.Request, webhook *record, subject *waking.Subject) (*providerCall, error) {
+	secrets, err := s.openSecrets(access.Named(r.Tenant), webhook)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func (w *worker) prepare(ctx context.Context, r waking.Request, webhook *record,
 		DeviceID: r.Endpoint.Object().String(), OperationID: r.Operation.String(),
 	}
 	if webhook.UsesTrigger() {
-		instance, err := w.o.Fleet(r.Tenant).ServerInstance(ctx, r.Endpoint.Object())
+		instance, err := s.o.Fleet(r.Tenant).ServerInstance(ctx, r.Endpoint.Object())
 		if err != nil {
 			return nil, errors.New("the trigger cannot be addressed: " + strings.TrimSuffix(api.SentenceOf(err).Text, "."))
 		}

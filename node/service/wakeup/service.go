@@ -20,6 +20,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/waking"
+	"dormouse/node/api"
 	"dormouse/node/core/outbound"
 	"dormouse/node/core/owner"
 	"dormouse/node/core/system"
@@ -28,6 +29,7 @@ import (
 // Fleet gives access to one tenant's devices and operations. Package node/service/fleet implements it.
 type Fleet interface {
 	WakeSubject(id ids.Operation, now time.Time) (waking.Subject, error)
+	Registration(ctx context.Context, device ids.Object) (api.Registration, error)
 	ServerInstance(ctx context.Context, device ids.Object) (uint16, error)
 	CountWakeNumbers(ctx context.Context, devices []ids.Object) (int64, error)
 }

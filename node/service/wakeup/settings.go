@@ -81,6 +81,7 @@ func (s *Service) show(tenant string, r *record) (Settings, error) {
 	status := Status{State: On, SecretNames: r.NeededSecrets(), CallsToday: count.On(s.today())}
 	if status.CallsToday > 0 && count.Failed > 0 {
 		status.FailedToday = count.Failed
+		status.Failures = count.Failures
 		status.LastFailure = operations.FormatTime(count.LastFailure.Time) + ": " + count.LastFailure.Reason
 	}
 	if r.UsesTrigger() && r.Sender == "" {

@@ -14,6 +14,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/app/apptest"
+	"dormouse/node/service/wakeup"
 )
 
 // The tests in this file check that a page acts on what the user sees, keeps what the user has typed, and says what it has
@@ -268,6 +269,7 @@ func TestPagesOfDevicesSayWhatIsTrue(t *testing.T) {
 	n.assignToGroup(t, "North/Harbour", path.Base(page))
 	n.assignToGroup(t, "Pumps", path.Base(page))
 	n.keyedDevice(t, "keyed")
+	worn := path.Base(n.keyedDevice(t, "keyed-worn"))
 	w := open(t, n, desktop)
 	w.signIn("admin", apptest.AdminPassword)
 
@@ -301,15 +303,46 @@ func TestPagesOfDevicesSayWhatIsTrue(t *testing.T) {
 	w.picture("keep-group")
 
 	// The pages about keys name the devices.
-	w.visit("/ui/credentials/rotate?q=keyed")
+	n.expect(t, http.StatusOK, http.MethodPut, platform.DeviceAddress(worn, "replacement"), `{"device":"`+n.absentDevice(t, "spare")+`"}`)
+	n.waitForCount(t, "state:replaced", 1)
+	w.visit("/ui/credentials/rotate?q=keyed*")
+	w.see("The rotation does not wait for 1 replaced device.")
 	w.press("Rotate the keys")
 	w.see("Saved with warnings")
-	n.waitForCount(t, "key:old", 1)
+	n.waitForCount(t, "key:old", 2)
 	w.visit("/ui/credentials?q=")
+	w.see("An older key is still valid for 1 of 1 device")
+	w.see("only if you undo the replacement. older key valid\nkeyed-worn")
 	w.see("0 devices use their new key.")
 	w.until("the device", `document.querySelector("main td .sub a").innerText === "keyed"`)
 	w.inspectInPlace("keys-named")
 	w.press("Retire older keys…")
-	w.see("These devices still need an older key: keyed.")
+	w.see("will lock out 1 device. This concerns keyed. It also ends the older keys of 1 replaced device")
 	w.picture("keys-retire")
+}
+
+func TestAFailingReceiverIsNamedAsSuch(t *testing.T) {
+	t.Parallel()
+	hook := newReceiver(t, http.StatusServiceUnavailable)
+	n := start(t, maySendOut)
+	id := n.store(t, http.MethodPost, platform.RegistrationsPath, fields{"endpointId": "valve", "securityMode": "NO_SEC", "wakeNumber": "+491700"})
+	n.expect(t, http.StatusOK, http.MethodPut, wakeup.Path, `{"url":"`+hook.url+`"}`)
+	n.store(t, http.MethodPost, subscriptionsPath, fields{"name": "plant", "kinds": []string{"events"}, "target": fields{"type": "webhook", "url": hook.url}})
+	n.store(t, http.MethodPost, "/event/events", fields{"source": fields{"id": id}, "type": "note", "text": "Checked", "time": time.Now()})
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+
+	// Waking says which device's call has failed.
+	w.visit("/ui/settings/waking")
+	w.fill("Endpoint name of a device", "valve")
+	w.press("Make a test call")
+	w.see("The test call has failed.")
+	w.until("the device", `document.querySelector("main td a").pathname === "/ui/devices/`+id+`"`)
+	w.inspectInPlace("waking-failed")
+
+	// Forwarding is not catching up while every delivery fails.
+	w.visit("/ui/out/plant")
+	w.see("Delivery to the target is failing")
+	w.see("behind")
+	w.lacks("catching up")
 }

@@ -69,6 +69,7 @@ func TestImportingReadingsWithoutScripts(t *testing.T) {
 	for _, format := range []string{"csv", "xlsx", "parquet"} {
 		export := string(w.expect(t, http.StatusOK, http.MethodGet, "/measurement/measurements/export?type=heat&dateFrom=2020-01-01&format="+format, "").Body)
 		p = empty.press("?preview", export, nil)
+		t.Log(format, p.text("import-settings"))
 		p.expect(t, http.StatusOK, "The file is an export of dormouse", `<td class="r">8.5 </td>`)
 		p.press("", export, nil).expect(t, http.StatusOK, "1 reading was already stored.")
 	}

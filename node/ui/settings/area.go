@@ -18,10 +18,11 @@ func Area() web.Area {
 		Templates: templates,
 		Pages: map[string]web.Page{
 			"settings/waking": {
-				Show: showWaking,
+				Show: showWaking, FormTimeout: testCallTimeout,
 				Actions: map[string]web.FormAction{
 					"save": saveAndMarkSecrets, "remove": web.ChangeAction(removeWaking),
 					"pause": web.Undoable(pauseWaking(true), "resume"), "resume": pauseWaking(false),
+					"test": web.ChangeAction(testWaking),
 				},
 			},
 			"settings/retention": {

@@ -2,6 +2,7 @@ package settings
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"maps"
 	"net/http"
@@ -12,7 +13,9 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/waking"
 	"dormouse/node/service/wakeup"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/words"
 )
 
 // secretInput begins the name of the input that replaces a stored secret.
@@ -23,7 +26,20 @@ type wakingPage struct {
 	Tabs                 []web.Tab
 	Placeholders         []string
 	Save, Toggle, Remove *web.ChangeForm // Toggle and Remove are nil if there is no webhook
+	Test                 *web.ChangeForm // nil unless waking is on
+	Tested               *platform.Wake  // the outcome of the test call that the user has just made
+	Failed               []failedCall
 }
+
+// failedCall is a call of today that the provider has not accepted.
+type failedCall struct {
+	Device web.Link
+	At     words.Moment
+	Reason string
+}
+
+// testCallTimeout covers two attempts with an access token each.
+const testCallTimeout = 4*waking.CallTimeout + web.PageTimeout
 
 // showWaking shows the webhook that wakes devices, with the form that changes it.
 func showWaking(v *web.Visit) (web.View, error) {
@@ -42,7 +58,40 @@ func showWaking(v *web.Visit) (web.View, error) {
 	if p.Paused {
 		p.Toggle = web.NewChangeForm(v, "resume", "Resume", "")
 	}
+	if p.State == wakeup.On {
+		p.Test = web.NewChangeForm(v, "test", "Make a test call", "", web.Input{
+			Name: "endpointId", Label: "Endpoint name of a device", Required: true,
+			Hint: "The saved webhook is really called, with the number in the device's settings.",
+		})
+	}
+	p.Tested, _ = v.FormResult.(*platform.Wake)
+	p.addFailedCalls(v)
 	return web.View{Template: "waking", Title: "Waking", Section: "settings", Data: p}, nil
+}
+
+func (p *wakingPage) addFailedCalls(v *web.Visit) {
+	var wanted []string
+	for _, f := range p.Failures {
+		wanted = append(wanted, f.Device.String())
+	}
+	devices, _ := deviceview.LoadDevices(v, wanted) // without the names, the reasons are still of use
+	for i, f := range p.Failures {
+		device := web.Link{Name: "A device that cannot be shown"}
+		if devices[wanted[i]] != nil {
+			device = web.Link{Name: devices[wanted[i]].Name, Address: web.DeviceURL(wanted[i], "")}
+		}
+		p.Failed = append(p.Failed, failedCall{device, v.Clock.Moment(f.Time), f.Reason})
+	}
+}
+
+// testWaking makes a test call, and shows the page again with its outcome.
+func testWaking(v *web.Visit) (web.APIChange, error) {
+	showOutcome := func(answer []byte) (string, error) {
+		outcome := new(platform.Wake)
+		v.FormResult = outcome
+		return "", cmp.Or(json.Unmarshal(answer, outcome), web.ErrShowFormAgain)
+	}
+	return web.APIChange{Method: http.MethodPost, Path: wakeup.TestPath, Body: wakeup.TestCall{Endpoint: v.FormText("endpointId")}, OnAnswer: showOutcome}, nil
 }
 
 func wakingInputs(s *wakeup.Settings) []web.Input {

@@ -11,6 +11,12 @@ cases:
     do: save
     fields: {url: "https://sms.example.com/{{digits}}", headers: "Authorization: Bearer {{secret.token}}", newSecrets: "abc==", success: "^OK", sender: "+49171000", perDay: "40"}
     rival: {perDay: "50"}
+  - page: settings/waking
+    do: test
+    before:
+      - 'PUT {agent}/waking {"url":"{receiver}","allowUnencrypted":true,"secrets":{"token":"abc"}}'
+      - 'POST {agent}/deviceRegistration {"endpointId":"sleeper","securityMode":"NO_SEC","wakeNumber":"+491700"}'
+    fields: {endpointId: sleeper}
   - {page: settings/waking, do: pause}
   - {page: settings/waking, do: resume}
   - {page: settings/waking, do: remove}

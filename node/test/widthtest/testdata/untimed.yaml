@@ -122,7 +122,8 @@ It handles the configuration, whose size does not depend on the fleet, or no sto
   dormouse types show
 
 It handles the tenant's one webhook for waking, or the number of one device: >-
-  GET /ui/settings/waking, GET /~/waking, PUT /~/waking, DELETE /~/waking, dormouse waking number, dormouse waking pause,
+  GET /ui/settings/waking, GET /~/waking, PUT /~/waking, DELETE /~/waking, POST /~/waking/test,
+  dormouse waking number, dormouse waking pause,
   dormouse waking remove, dormouse waking resume, dormouse waking set, dormouse waking show
 
 Its cost depends on the size of a file, and make bench-history measures it: >-
