@@ -154,8 +154,9 @@ var outcomes = web.Outcomes{
 		"save": "Saved. The report $report has been changed.", "send": shownByPage, "remove": "The report $report has been removed.",
 		"pause": "The report $report has been paused.", "resume": "The report $report has been resumed.",
 	},
-	"schedules/_new": {"save": "The schedule $name has been created."},
+	"schedules/_new": {"save": "The schedule $name has been created.", "preview": shownByPage},
 	"schedules/{schedule}": {
+		"preview": shownByPage,
 		"save": "Saved. The schedule $schedule has been changed.", "run": "A run of the schedule $schedule has been requested.",
 		"pause": "The schedule $schedule has been paused.", "resume": "The schedule $schedule has been resumed.",
 		"remove": "The schedule $schedule has been removed.",

@@ -132,8 +132,6 @@ func (d *Definition) parse() (p plan, err error) {
 	switch {
 	case d.Command == "" || len(d.Command) > maxCommand:
 		return p, invalid("command", "must be a device command of at most %d bytes, such as \"read /3/0/9\".", maxCommand)
-	case d.Cron == "" || len(d.Cron) > maxCron:
-		return p, invalid("cron", "must be a cron expression of at most %d bytes, such as \"30 2 * * *\".", maxCron)
 	case (d.Group == "") == (d.Filter == ""):
 		return p, invalid("filter", "select the devices with either a group or a filter. The filter * selects all devices.")
 	case d.Group != "":
@@ -142,14 +140,9 @@ func (d *Definition) parse() (p plan, err error) {
 			return p, invalid("group", "must be the ID of a device group, not %.64q.", d.Group)
 		}
 	}
-	zone, err := api.LoadZone(d.TimeZone)
+	p.calendar, err = d.parseTimes()
 	if err != nil {
-		return p, invalid("timeZone", "must be a name or an offset, such as Europe/Berlin or +05:45, not %.64q.", d.TimeZone)
-	}
-	p.calendar, err = parseCalendar(d.Cron, zone)
-	if err != nil {
-		return p, invalid("cron", "%.64q is not valid: %v. Give the minute, hour, day of the month, month and day of the week "+
-			"(0 to 7, or SUN to SAT), as in \"30 2 * * *\".", d.Cron, err)
+		return p, err
 	}
 	const day = 24 * time.Hour
 	for _, f := range []struct {
@@ -171,6 +164,22 @@ func (d *Definition) parse() (p plan, err error) {
 		}
 	}
 	return p, nil
+}
+
+func (d *Definition) parseTimes() (c calendar, _ error) {
+	if d.Cron == "" || len(d.Cron) > maxCron {
+		return c, invalid("cron", "must be a cron expression of at most %d bytes, such as \"30 2 * * *\".", maxCron)
+	}
+	zone, err := api.LoadZone(d.TimeZone)
+	if err != nil {
+		return c, invalid("timeZone", "must be a name or an offset, such as Europe/Berlin or +05:45, not %.64q.", d.TimeZone)
+	}
+	c, err = parseCalendar(d.Cron, zone)
+	if err != nil {
+		return c, invalid("cron", "%.64q is not valid: %v. Give the minute, hour, day of the month, month and day of the week "+
+			"(0 to 7, or SUN to SAT), as in \"30 2 * * *\".", d.Cron, err)
+	}
+	return c, nil
 }
 
 // permissions returns what a user needs to run the schedule.

@@ -39,7 +39,7 @@ func TestImportReadings(t *testing.T) {
 		return "Zähler;Datum;Uhrzeit;Stand [m³];<b>Ort\r\nmeter-1;" + date + ";12:00;" + value + ";Hafen\r\nmeter-9;" + date + ";12:00;7;Hafen\r\n"
 	}
 	w.dropLatin1("file", "old.csv", table("1,204"))
-	w.see("They appear when these 3 questions are answered")
+	w.see("They appear when these 4 questions are answered")
 	w.see("<b>Ort")
 	w.press("Import")
 	w.see("Answer the open questions first.")
@@ -49,6 +49,8 @@ func TestImportReadings(t *testing.T) {
 	w.fill("Encoding", "windows-1252")
 	w.fill("Time zone", "Asia/Tokyo")
 	w.see("12:00, which is 03:00 in UTC.")
+	w.see("Row 2 gets the value 1204.")
+	w.choose("The comma")
 	w.see("1.204 m³")
 	w.inspectInPlace("import-readings")
 	w.press("Check the whole file")

@@ -1,64 +1,79 @@
 package schedules
 
 import (
+	"cmp"
 	"net/http"
-	"slices"
+	"strconv"
 	"strings"
 
+	"dormouse/codec/platform"
+	"dormouse/node/api"
 	"dormouse/node/service/schedules"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
+	"dormouse/node/ui/web/words"
 	"dormouse/node/view"
 )
 
-// definitionInputs returns the fields of the form that edits d.
-func definitionInputs(v *web.Visit, d *schedules.Definition) (inputs []web.Input, err error) {
-	group := d.Group
-	if group != "" {
-		tree, err := web.LoadGroups(v, "")
-		if err != nil {
-			return nil, err
-		}
-		group = web.GroupText(tree, group)
+// selectionInput returns the field that selects the devices of d. It shows the schedule's group as a filter.
+func selectionInput(v *web.Visit, d *schedules.Definition) web.Input {
+	filter := d.Filter
+	if d.Group != "" {
+		filter = fleetview.NameGroups(v, web.GroupFilter(d.Group))
 	}
-	return []web.Input{
-		{Name: "text", Field: "command", Label: "Commands", Type: "textarea", Value: d.Command, Required: true, Hint: "One on each line, such as read /3/0/9."},
-		{Name: "group", Label: "Group", Type: "group", Value: group, Together: "devices", Hint: "Its subgroups are included."},
-		{Name: "filter", Label: "Or a search filter", Value: d.Filter, Together: "devices", Hint: "Such as group:North type:water, or * for all devices."},
-		fleetview.IncludeUnknownField(d.IncludeUnknown),
-		{Name: "cron", Label: "Cron expression", Value: d.Cron, Required: true,
-			Hint: "Minute, hour, day of the month, month and day of the week. 30 2 * * * means 02:30 on every day."},
-		{Name: "timeZone", Label: "Time zone", Value: d.TimeZone, Hint: "Such as Europe/Berlin."},
-		{Name: "maxDelay", Label: "Latest start", Value: d.MaxDelay, Hint: "How late a run may start after an outage, such as 1h."},
-		{Name: "expiresAfter", Label: "Commands expire after", Value: d.ExpiresAfter,
-			Hint: "Such as 4h. If it is empty, they expire when the next run is due."},
-		{Name: "spacing", Label: "Delay between devices", Value: d.Spacing, Hint: "Such as 500ms. If it is empty, the delay is 1ms."},
-	}, nil
+	return web.Input{Name: "filter", Field: "group", Label: "Devices", Type: "selection", Value: filter, Hint: "Choose a group or other terms. * stands for all devices."}
 }
 
+// addDevices counts the devices that a run would select now.
+func (p *preview) addDevices(v *web.Visit, filter string, includesUnknown bool) {
+	if strings.TrimSpace(filter) == "" {
+		p.Devices = "No devices are chosen yet."
+		return
+	}
+	var found api.Found
+	query := web.NonEmptyQuery("q", filter, "pageSize", "1", "strict", "true", "includeUnknown", strconv.FormatBool(includesUnknown))
+	err := v.Get(platform.DevicesPath, query, &found)
+	if err != nil {
+		p.Devices = web.AsError(err).Message
+		return
+	}
+	count := words.Count(found.Count.Total, "device")
+	if !found.Count.Exact {
+		count = "at least " + count
+	}
+	p.Devices = "A run would now go to " + count + "."
+	p.DevicesPage = web.DevicesURL(filter)
+}
+
+// showNew begins with the devices that the URL's parameter q selects.
 func showNew(v *web.Visit) (web.View, error) {
 	if err := v.User.Must(schedules.ChangePermissions); err != nil {
 		return web.View{}, err
 	}
-	d := schedules.Definition{TimeZone: "UTC", MaxDelay: "1h"}
-	if zone := v.Clock.Zone; zone != nil && strings.Contains(zone.String(), "/") {
-		d.TimeZone = zone.String()
+	d := schedules.Definition{
+		Command: "read /3/0/9", Filter: fleetview.NameGroups(v, v.URL.Query().Get("q")),
+		Cron: "30 2 * * *", TimeZone: web.ZoneOf(v.Clock).String(), MaxDelay: defaultDelay,
 	}
-	inputs, err := definitionInputs(v, &d)
-	name := web.Input{Name: "name", Label: "Name", Required: true, Hint: "Letters, digits, dots, hyphens and underscores."}
-	form := web.NewChangeForm(v, "save", "Add the schedule", "main", slices.Insert(inputs, 0, name)...)
-	return web.View{Template: "new-schedule", Title: "Add a schedule", Section: section, Data: form}, err
+	return web.View{Template: "new-schedule", Title: "Add a schedule", Section: section, Data: newDefinitionForm(v, &d, true)}, nil
 }
 
-// postedDefinition returns the API request for the fields of definitionInputs.
+// postedDefinition returns the API request for the fields of a definitionForm. It leaves out the devices unless the user has
+// changed them, so that a schedule for a group stays one.
 func postedDefinition(v *web.Visit) (schedules.Change, error) {
-	groups, err := web.ChosenGroups(v, "", "group")
+	cron, err := postedCron(v)
 	posted := func(name string) *string { return new(v.FormText(name)) }
-	return schedules.Change{
-		Command: new(web.ShellText(v)), Group: new(strings.Join(groups, ",")), Filter: posted("filter"), Cron: posted("cron"),
+	c := schedules.Change{
+		Command: new(cmp.Or(v.FormText("what"), web.ShellText(v))), Cron: &cron,
 		TimeZone: posted("timeZone"), MaxDelay: posted("maxDelay"), ExpiresAfter: posted("expiresAfter"), Spacing: posted("spacing"),
 		IncludeUnknown: new(fleetview.IncludesUnknown(v)),
-	}, err
+	}
+	if v.FormText("filter") == "" {
+		return c, web.InvalidField("filter", "Choose the devices, or enter * for all of them.")
+	}
+	if web.IsEdited(v, "filter") {
+		c.Filter = posted("filter")
+	}
+	return c, err
 }
 
 func add(v *web.Visit) (web.APIChange, error) {

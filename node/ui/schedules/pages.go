@@ -30,13 +30,15 @@ type scheduleView struct {
 	schedules.Schedule
 	Address string
 	Look    web.Look
+	Times   string   // empty if only the cron expression says when the schedule runs
 	Next    []string // in the schedule's time zone
 	Last    string   // the result of the last run
 }
 
 func newScheduleView(s *schedules.Schedule) scheduleView {
 	shown := scheduleView{
-		Schedule: *s, Address: pageOf(s.Name), Look: cmp.Or(stateLooks[s.State], web.Look{Icon: "s-unknown", Kind: "late", Word: s.State}),
+		Schedule: *s, Address: pageOf(s.Name), Times: describeTimes(&s.Definition),
+		Look: cmp.Or(stateLooks[s.State], web.Look{Icon: "s-unknown", Kind: "late", Word: s.State}),
 	}
 	for _, t := range s.NextRuns {
 		shown.Next = append(shown.Next, t.Format(timeLayout))
@@ -81,9 +83,11 @@ type runView struct {
 
 type schedulePage struct {
 	scheduleView
-	Runs              []runView
-	Earlier           string          // the address of the page with earlier runs, if there are any
-	Save, Run, Remove *web.ChangeForm // nil if the user may not change schedules
+	Runs        []runView
+	IsEditing   bool            // the form has been posted
+	Earlier     string          // the address of the page with earlier runs, if there are any
+	Save        *definitionForm // this and the next two are nil if the user may not change schedules
+	Run, Remove *web.ChangeForm
 
 	RunPlan     *web.ShownPlan
 	ResumeToken string // binds the button Resume to the schedule as it is shown; empty if resuming must ask
@@ -94,12 +98,10 @@ func showSchedule(v *web.Visit) (web.View, error) {
 	if err := v.Get(schedules.Address(v.PathValue("schedule")), nil, &s); err != nil {
 		return web.View{}, err
 	}
-	p := schedulePage{scheduleView: newScheduleView(&s)}
+	p := schedulePage{scheduleView: newScheduleView(&s), IsEditing: v.PostForm.Has("timeZone")}
 	err := p.readRuns(v)
-	if err == nil && v.Can(schedules.ChangePermissions) {
-		var inputs []web.Input
-		inputs, err = definitionInputs(v, &s.Definition)
-		p.Save = web.NewEditForm(v, "save", "Save", "main", inputs...)
+	if err == nil && v.Can(schedules.ChangePermissions) && web.StreamOf(v.Request) == nil { // the forms have no live parts
+		p.Save = newDefinitionForm(v, &s.Definition, false)
 		p.offerRuns(v)
 		p.Remove = web.NewChangeForm(v, "remove", "Remove the schedule", "red")
 	}
