@@ -31,8 +31,12 @@ type keyRow struct {
 
 func keyFilter(s keyring.State) string { return "key:" + search.KeyStates[s] }
 
-// switchedStates are those in which every device connects with its new key.
-var switchedStates = []string{keyFilter(keyring.StateInUse), keyFilter(keyring.StateCutOff), keyFilter(keyring.StateBootstrapRefused)}
+// switchedStates are those in which every device has taken its new key for the LwM2M server. In other states, some devices may
+// have taken it too, and still wait for their bootstrap key.
+var switchedStates = []string{
+	keyFilter(keyring.StateInUse), keyFilter(keyring.StateCutOff), keyFilter(keyring.StateBootstrapRefused),
+	keyFilter(keyring.StateOldBootstrap),
+}
 
 // withTerms returns a filter for those of a filter's devices that also match further terms.
 func withTerms(filter, terms string) string {
