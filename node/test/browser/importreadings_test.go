@@ -41,6 +41,7 @@ func TestImportReadings(t *testing.T) {
 	w.dropLatin1("file", "old.csv", table("1,204"))
 	w.see("They appear when these 4 questions are answered")
 	w.see("<b>Ort")
+	w.inspectInPlace("import-readings")
 	w.press("Import")
 	w.see("Answer the open questions first.")
 	w.expected("422")
@@ -52,7 +53,6 @@ func TestImportReadings(t *testing.T) {
 	w.see("Row 2 gets the value 1204.")
 	w.choose("The comma")
 	w.see("1.204 m³")
-	w.inspectInPlace("import-readings")
 	w.press("Check the whole file")
 	w.see("1 reading of 1 device would be imported.")
 	// The test fetches what the browser would save as a file.

@@ -40,7 +40,7 @@ func TestImportingReadingsWithoutScripts(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, start(t))
 	w.call(t, `POST {agent}/deviceRegistration {"endpointId":"wz-1","securityMode":"NO_SEC"}`)
-	empty := importPage{w.user.open(t, "/ui/data/import"), t, w.user}
+	open := func() importPage { return importPage{w.user.open(t, "/ui/data/import"), t, w.user} }
 	day := time.Now().AddDate(0, 0, -3).Format("02.01.2006")
 
 	// Each row names its series. The second name, which needs an encoding, first occurs far below the sample.
@@ -49,8 +49,8 @@ func TestImportingReadingsWithoutScripts(t *testing.T) {
 		file += "wz-1;" + day + time.Date(0, 1, 1, 8, minute, 0, 0, time.UTC).Format(" 15:04") + ";Volumen;1.204\r\n"
 	}
 	file += "wz-1;" + day + " 12:00;W\xe4rme;8,5\r\n"
-	p := empty.press("?preview", file, nil)
-	p.expect(t, http.StatusOK, "Wärme – Western European", "In which time zone", "Row 2 gets the value 1204.", "Row 2 gets the value 1.204.")
+	p := open().press("?preview", file, nil)
+	p.expect(t, http.StatusOK, "Wärme – Western European", "In which time zone", "Row 2 gets the value 1204.", "Row 2 gets the value 1.204, which is between 1 and 2.")
 	p = p.press("?preview", "", url.Values{"meaning-3": {"series"}, "encoding": {"windows-1252"}, "timeZone": {"Asia/Tokyo"}, "decimalMark": {"comma"}})
 	p.expect(t, http.StatusOK, "Which series does each name stand for?")
 	chooseSeries := func(name, series string) url.Values {
@@ -68,8 +68,7 @@ func TestImportingReadingsWithoutScripts(t *testing.T) {
 	// dormouse's own exports need no settings.
 	for _, format := range []string{"csv", "xlsx", "parquet"} {
 		export := string(w.expect(t, http.StatusOK, http.MethodGet, "/measurement/measurements/export?type=heat&dateFrom=2020-01-01&format="+format, "").Body)
-		p = empty.press("?preview", export, nil)
-		t.Log(format, p.text("import-settings"))
+		p = open().press("?preview", export, nil)
 		p.expect(t, http.StatusOK, "The file is an export of dormouse", `<td class="r">8.5 </td>`)
 		p.press("", export, nil).expect(t, http.StatusOK, "1 reading was already stored.")
 	}

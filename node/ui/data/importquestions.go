@@ -3,7 +3,9 @@ package data
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -162,6 +164,10 @@ func effectOf(option string, e *source.Example) string {
 	switch option {
 	case "decimalMark":
 		result = "the value " + e.Value
+		value, _ := strconv.ParseFloat(e.Value, 64) // the import has written it
+		if value != math.Floor(value) {             // a reader who is used to decimal commas could take the point for a separator
+			result += fmt.Sprintf(", which is between %.0f and %.0f", math.Floor(value), math.Floor(value)+1)
+		}
 	case "timeZone", "repeatedHour":
 		result += ", which is " + at.UTC().Format("15:04") + " in UTC"
 	}

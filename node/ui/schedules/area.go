@@ -19,8 +19,10 @@ func Area() web.Area {
 		Pages: map[string]web.Page{
 			"schedules": {Show: showList},
 			// A schedule's name cannot begin with an underscore, so "_new" cannot hide a schedule's page.
-			"schedules/_new": {Show: showNew, Actions: map[string]web.FormAction{"save": web.ChangeAction(add), "preview": web.ShowFormAgain}},
-			"schedules/{schedule}": {Show: showSchedule, Actions: map[string]web.FormAction{
+			"schedules/_new": {Show: withLivePreview(showNew), Actions: map[string]web.FormAction{
+				"save": web.ChangeAction(add), "preview": web.ShowFormAgain,
+			}},
+			"schedules/{schedule}": {Show: withLivePreview(showSchedule), Actions: map[string]web.FormAction{
 				"save": web.ChangeAction(change), "run": web.ChangeAction(runNow), "remove": web.ChangeAction(remove),
 				"pause": web.Undoable(web.ChangeAction(pause), "resume"), "resume": web.ChangeAction(resume), "preview": web.ShowFormAgain,
 			}},

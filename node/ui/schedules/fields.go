@@ -97,14 +97,30 @@ func newDefinitionForm(v *web.Visit, d *schedules.Definition, isNew bool) *defin
 	}
 	f.More.Open = includesUnknown || cmp.Or(current("expiresAfter", d.ExpiresAfter), current("spacing", d.Spacing)) != "" ||
 		current("maxDelay", d.MaxDelay) != defaultDelay
-	times, err := *d, error(nil)
 	if isPosted {
-		times.TimeZone = v.FormText("timeZone")
-		times.Cron, err = postedCron(v)
+		f.Preview = postedPreview(v)
+		return f
 	}
-	f.Preview.addRuns(v, &times, err)
+	f.Preview.addRuns(v, d, nil)
 	f.Preview.addDevices(v, f.Fields["filter"].Value, includesUnknown)
 	return f
+}
+
+func postedPreview(v *web.Visit) (p preview) {
+	cron, err := postedCron(v)
+	p.addRuns(v, &schedules.Definition{Cron: cron, TimeZone: v.FormText("timeZone")}, err)
+	p.addDevices(v, v.FormText("filter"), fleetview.IncludesUnknown(v))
+	return p
+}
+
+// withLivePreview sends only the preview, instead of the whole page, when a script asks for it while the user types.
+func withLivePreview(show func(*web.Visit) (web.View, error)) func(*web.Visit) (web.View, error) {
+	return func(v *web.Visit) (web.View, error) {
+		if v.PostForm.Get("do") != "preview" || v.Header.Get("HX-Request") == "" {
+			return show(v)
+		}
+		return web.View{Template: "only-schedule-preview", Data: postedPreview(v)}, v.User.Must(schedules.ChangePermissions)
+	}
 }
 
 const defaultDelay = "1h"
