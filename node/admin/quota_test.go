@@ -43,6 +43,7 @@ var openWhenFull = []string{
 	"POST " + platform.IdentitySearchPath, "POST /try", "POST /dead", "POST /trial", "POST /plain-bootstrap",
 	"POST deviceChanges/suspend", "POST deviceChanges/resume", "POST /stop-keeping", "POST /unassign", "POST /erase", "POST deviceChanges/remove",
 	"POST /retire", "POST /secondFactor", "POST /secondFactor/confirm", "POST /secondFactor/remove", "PUT /loginPolicy",
+	"POST /waking/test",
 }
 
 // A new route is refused to a full tenant, unless somebody decides that it stores nothing.
