@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"dormouse/codec/model"
+	"dormouse/codec/platform"
 	"dormouse/node/service/devicetypes"
 )
 
@@ -40,7 +41,8 @@ func (t *typesCommand) add() error {
 					return err
 				}
 				refused = append(refused, shown(a.name))
-				_ = t.say("%s: %v", shown(a.name), err)
+				flags := map[string]string{"replace=true": "--replace"}
+				_ = t.say("%s: %s", shown(a.name), platform.MessageOf(err).Reword(func(field string) string { return flags[field] }))
 			}
 		}
 	}
