@@ -1,8 +1,12 @@
 package admin
 
 import (
+	"context"
+	"io"
 	"math"
+	"mime/multipart"
 	"net/http"
+	"net/textproto"
 
 	"dormouse/codec/series"
 	"dormouse/internal/domain/retraction"
@@ -13,6 +17,8 @@ import (
 
 // archiving are the permissions of the archive's routes. Unlike a backup, an archive is not encrypted.
 const archiving = access.PlatformAdmin | access.DataRead
+
+const mediaParts = "multipart/mixed"
 
 // ArchiveRoutes returns the API routes from which `dormouse archive` updates a Parquet archive.
 func ArchiveRoutes(feed api.ArchiveFeed) RouteSet {
@@ -30,6 +36,8 @@ func (x archiveRoutes) routes() []route {
 	}
 	tenant := parameter{name: "tenantId", schema: tree{"type": "string"}, description: "The tenant's ID. The default is management."}
 	created := number("tenantCreated", "The field created of the tenant in "+api.ArchivePath+".")
+	days := parameter{name: "dayCount", schema: tree{"type": "integer", "minimum": 1, "maximum": api.MaxArchiveDays},
+		description: "The number of days. The default is 1. The files of several days are the parts of a multipart response."}
 	return inArea("cluster", []route{
 		{id: "getArchiveCluster", method: "GET", path: api.ArchivePath, serve: need(archiving, x.cluster), scope: denied,
 			summary: "Identify the cluster and its tenants for a Parquet archive", answer: archiveClusterSchema},
@@ -46,8 +54,8 @@ func (x archiveRoutes) routes() []route {
 			summary: "List a digest of a tenant's readings for each day that overlaps a period", answer: archiveDaysSchema,
 			parameters: []parameter{tenant, created, number("periodNumber", "A period from "+api.ArchivePeriodsPath+".")}, changesMany: true},
 		{id: "getArchiveReadings", method: "GET", path: api.ArchiveReadingsPath, serve: needRaw(archiving, http.HandlerFunc(x.readings)), scope: denied,
-			summary: "Stream a tenant's readings of one day as a Parquet file", text: readingfile.MediaType, limit: noTimeout,
-			parameters: []parameter{tenant, created, number("dayNumber", "The day in UTC, counted from 1 January 1970.")}},
+			summary: "Stream a tenant's readings as one Parquet file for each day", text: readingfile.MediaType + " " + mediaParts, limit: noTimeout,
+			parameters: []parameter{tenant, created, number("dayNumber", "The first day in UTC, counted from 1 January 1970."), days}},
 	})
 }
 
@@ -120,11 +128,36 @@ func (x archiveRoutes) readings(w http.ResponseWriter, r *http.Request) {
 	q := parseQuery(r.URL.RawQuery)
 	tenant := q.archiveTenant()
 	day := retraction.Day(q.integer("dayNumber", 0, 0, int64(retraction.DayOf(series.MaxTime))))
+	count := int(q.integer("dayCount", 1, 1, api.MaxArchiveDays))
 	file := newExportStream(w)
 	file.media = readingfile.MediaType
 	file.name = day.String() + ".parquet"
+	send := func() error {
+		return x.feed.WriteDays(r.Context(), tenant, day, 1, func(write func(io.Writer) error) error { return write(file) })
+	}
+	if count > 1 {
+		parts := multipart.NewWriter(file)
+		file.media = mediaParts + "; boundary=" + parts.Boundary()
+		file.name = ""
+		send = func() error { return x.writeParts(r.Context(), tenant, day, count, parts) }
+	}
 	const failure = "the readings for an archive were interrupted before the file was complete"
-	x.sendDownload(w, r, "cluster", failure, file, q.err, func() error { return x.feed.WriteDay(r.Context(), tenant, day, file) })
+	x.sendDownload(w, r, "cluster", failure, file, q.err, send)
+}
+
+// writeParts writes the file of each day as one part.
+func (x archiveRoutes) writeParts(ctx context.Context, t api.ArchiveTenant, first retraction.Day, count int, parts *multipart.Writer) error {
+	err := x.feed.WriteDays(ctx, t, first, count, func(write func(io.Writer) error) error {
+		part, err := parts.CreatePart(textproto.MIMEHeader{"Content-Type": {readingfile.MediaType}})
+		if err != nil {
+			return err
+		}
+		return write(part)
+	})
+	if err != nil {
+		return err
+	}
+	return parts.Close()
 }
 
 // fromArchiveParameter is the query parameter of the routes that [orFromArchive] wraps.

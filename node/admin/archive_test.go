@@ -34,8 +34,8 @@ func (emptyFeed) Days(context.Context, api.ArchiveTenant, series.Bucket) (api.Ar
 	return api.ArchiveDays{Days: []api.ArchiveDay{}}, nil
 }
 
-func (emptyFeed) WriteDay(_ context.Context, _ api.ArchiveTenant, _ retraction.Day, to io.Writer) error {
-	return readingfile.NewWriter(to).Close()
+func (emptyFeed) WriteDays(_ context.Context, _ api.ArchiveTenant, _ retraction.Day, _ int, store api.FileStorer) error {
+	return store(func(to io.Writer) error { return readingfile.NewWriter(to).Close() })
 }
 
 func init() { features["ArchiveRoutes"] = statelessFeature(admin.ArchiveRoutes(emptyFeed{})) }

@@ -18,6 +18,9 @@ const (
 	ArchiveReadingsPath    = ArchivePath + "/readings"
 )
 
+// MaxArchiveDays is the number of days that one request for ArchiveReadingsPath can cover.
+const MaxArchiveDays = 32
+
 // FromArchiveParameter is the query parameter with which a deletion asks to remove the readings from archives too.
 const FromArchiveParameter = "fromArchive"
 
@@ -33,9 +36,13 @@ type ArchiveFeed interface {
 	Periods(ctx context.Context, t ArchiveTenant) (ArchivePeriods, error)
 	// Days returns the digests of the days that overlap a time bucket.
 	Days(ctx context.Context, t ArchiveTenant, period series.Bucket) (ArchiveDays, error)
-	// WriteDay writes a tenant's readings of one day as a Parquet file, sorted by time and source.
-	WriteDay(ctx context.Context, t ArchiveTenant, day retraction.Day, to io.Writer) error
+	// WriteDays passes a tenant's readings of count consecutive days to store, as one Parquet file for each day, sorted by
+	// time and source. It may end after fewer days, but not before the first one.
+	WriteDays(ctx context.Context, t ArchiveTenant, first retraction.Day, count int, store FileStorer) error
 }
+
+// FileStorer takes the next of several files. It calls write once, and fails if that fails.
+type FileStorer func(write func(io.Writer) error) error
 
 // ArchiveCluster identifies a cluster as in the manifests of its backups.
 type ArchiveCluster struct {

@@ -76,7 +76,6 @@ func (inv *invocation) archiveReadings(path, erasedTenant string, takesOver, sta
 	progress := inv.showProgress("")
 	result, err := updateArchive(ctx, path, parquetarchive.Options{
 		Feed: archiveFeed{inv.api.withoutTimeout()}, Store: store, TakesOver: takesOver, Missing: refuseNewArchive(d, takesOver, startsOver),
-		DownloadsAhead: archiveDownloadsAhead,
 		Erase: parquetarchive.TenantErasure{Partition: erasedTenant, Confirm: func(t parquetarchive.RemovedTenant) error {
 			progress.end()
 			return inv.api.requireConsent(describeTenantErasure(t))
@@ -197,9 +196,6 @@ func (inv *invocation) openStore(path string) (archive.Store, error) {
 	}
 	return store, err
 }
-
-// archiveDownloadsAhead keeps the node busy while the command checks and stores a day. Each download needs a temporary file.
-const archiveDownloadsAhead = 2
 
 // updateArchive locks the store of o for one run. It leaves no trace in a destination that it refuses.
 func updateArchive(ctx context.Context, path string, o parquetarchive.Options) (parquetarchive.Result, error) {

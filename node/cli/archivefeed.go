@@ -1,11 +1,14 @@
 package cli
 
 import (
+	"bufio"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"mime"
+	"mime/multipart"
 	"net/http"
 	"net/url"
 	"time"
@@ -74,18 +77,45 @@ func (f archiveFeed) Days(ctx context.Context, t api.ArchiveTenant, period serie
 	return askFeed[api.ArchiveDays](ctx, f, http.MethodGet, path)
 }
 
-func (f archiveFeed) WriteDay(ctx context.Context, t api.ArchiveTenant, day retraction.Day, to io.Writer) error {
+func (f archiveFeed) WriteDays(ctx context.Context, t api.ArchiveTenant, first retraction.Day, count int, store api.FileStorer) error {
 	download := newBackupDownload(ctx) // it fails if the node falls silent
 	defer download.Close()
-	path := fmt.Sprintf("%s&dayNumber=%d", archivePathOf(api.ArchiveReadingsPath, t), day)
-	body, err := f.node.stream(download.ctx, http.MethodGet, path, nil)
+	path := fmt.Sprintf("%s&dayNumber=%d&dayCount=%d", archivePathOf(api.ArchiveReadingsPath, t), first, count)
+	response, err := f.node.client().Send(download.ctx, http.MethodGet, path, nil, nil)
 	if err != nil {
-		return err
+		return f.node.explain(err)
 	}
-	download.body = body
-	_, err = io.Copy(to, download)
+	download.body = response.Body
+	err = storeFiles(download, response.Header.Get("Content-Type"), store)
 	if errors.Is(err, archive.ErrIncomplete) {
-		return fmt.Errorf("the readings of tenant %s for %s were cut off; the node's log has the reason", t.ID, day)
+		return fmt.Errorf("the readings of tenant %s for %s were cut off; the node's log has the reason", t.ID, first)
 	}
 	return err
+}
+
+// storeFiles stores each part of a multipart body. Any other body is one file, which is all that release 0.7.0 sends.
+func storeFiles(body io.Reader, contentType string, store api.FileStorer) error {
+	storeFrom := func(file io.Reader) error {
+		return store(func(to io.Writer) error {
+			_, err := io.Copy(to, file)
+			return err
+		})
+	}
+	_, parameters, _ := mime.ParseMediaType(contentType) // the caller checks the files
+	if parameters["boundary"] == "" {
+		return storeFrom(body)
+	}
+	parts := multipart.NewReader(bufio.NewReaderSize(body, exportBuffer), parameters["boundary"])
+	for {
+		part, err := parts.NextRawPart()
+		if err == io.EOF {
+			return nil
+		}
+		if err == nil {
+			err = storeFrom(part)
+		}
+		if err != nil {
+			return err
+		}
+	}
 }

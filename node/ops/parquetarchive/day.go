@@ -18,7 +18,7 @@ func (r *run) mergeDay(ctx context.Context, t *transfer) error {
 	p := t.partition
 	d := t.day
 	known := p.Days[d]
-	download, digest, err := r.await(ctx, t)
+	download, digest, err := r.accept(ctx, t)
 	if err != nil {
 		return err
 	}
@@ -39,20 +39,19 @@ func (r *run) mergeDay(ctx context.Context, t *transfer) error {
 	return nil
 }
 
-// await returns the result of a transfer, and makes sure that the moves of the downloaded devices are known. The download
+// accept returns the download of a transfer, and makes sure that the moves of the downloaded devices are known. The download
 // is nil if the cluster has no readings of the day.
-func (r *run) await(ctx context.Context, t *transfer) (_ *download, digest uint64, err error) {
-	<-t.done
-	if t.download != nil {
-		digest = t.download.digest
+func (r *run) accept(ctx context.Context, t *transfer) (_ *download, digest uint64, _ error) {
+	download, err := t.check(ctx)
+	if download != nil {
+		digest = download.digest
 	}
 	known := t.partition.Days[t.day]
 	isSurveyed := known != nil && known.Digest == digest
-	err = t.err
 	if err == nil && !isSurveyed && r.isArchivedElsewhere(t.partition, t.day) {
 		err = r.readCutoffs(ctx) // a device may have brought archived readings since the survey
 	}
-	return t.download, digest, err
+	return download, digest, err
 }
 
 // mergeDownload merges the download of p, which may be nil, into all files of the day that it concerns.

@@ -10,7 +10,7 @@
 //	removedtenants.go  how the readings of a removed tenant are erased
 //	survey.go    how fingerprints reveal the days that have changed
 //	run.go       the order of these steps
-//	download.go  how the cluster's readings of a day are fetched and checked
+//	download.go  how the cluster's readings of the due days are fetched and checked
 //	day.go       the merge of one day
 //	files.go     how files are found in the store and put into it
 //	failures.go  how a run continues after the failure of one day or tenant

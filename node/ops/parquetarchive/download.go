@@ -1,9 +1,15 @@
 package parquetarchive
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"iter"
+	"maps"
+	"math"
+	"slices"
 
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/retraction"
@@ -17,63 +23,117 @@ type download struct {
 	digest  uint64 // as the cluster computes it
 }
 
-// transfer downloads a day in a goroutine, which does not touch the state of the run.
-type transfer struct {
+// dueDay is a day of a partition that must be merged.
+type dueDay struct {
 	partition *partition
 	day       day
-
-	cancel   context.CancelFunc
-	received chan struct{} // is closed when the node has nothing more to do
-	done     chan struct{} // is closed when the following fields are set
-	download *download     // nil if the cluster has no readings
-	err      error
-	spools   spools
 }
 
-// beginTransfer begins to download a day. The caller must close the transfer.
+// dueDays returns the days that are due. The oldest come first, because those are the next to expire in the cluster, but
+// each partition has its turn for as many days as one request can cover.
+func (r *run) dueDays() (due []dueDay) {
+	oldest := day(math.MaxInt32)
+	for _, p := range r.Partitions {
+		for _, d := range slices.Sorted(maps.Keys(p.Days)) {
+			if p.Days[d].IsDue && !p.isUnsurveyed {
+				due = append(due, dueDay{p, d})
+				oldest = min(oldest, d)
+			}
+		}
+	}
+	turnOf := func(d dueDay) day { return (d.day - oldest) / api.MaxArchiveDays }
+	slices.SortStableFunc(due, func(a, b dueDay) int { return cmp.Compare(turnOf(a), turnOf(b)) })
+	return due
+}
+
+// countConsecutive returns how many of the first days one request can cover, which is at least one.
+func countConsecutive(due []dueDay) int {
+	p := due[0].partition
+	count := 0
+	for count < min(len(due), api.MaxArchiveDays) && due[count] == (dueDay{p, due[0].day + day(count)}) && p.hasPeriodOf(due[count].day) {
+		count++
+	}
+	return max(count, 1)
+}
+
+// transfer is what the cluster has sent for a day.
+type transfer struct {
+	dueDay
+	content *io.SectionReader // nil if the cluster cannot have any readings of the day
+	err     error
+	spools  spools
+}
+
+var errNoFile = errors.New("the node has sent no file")
+
+// transfers downloads count consecutive days with one request, and yields at least the first of them. A transfer with an
+// error is the last one. While the caller merges a day, a goroutine receives the next.
 //
-// If the previous transfer, which may be nil, is for the same day, this one waits for it. The tenants of a day must be read
-// in the order in which they are merged, because only the later one finds out that a device has moved between them.
-func (r *run) beginTransfer(ctx context.Context, p *partition, d day, previous *transfer) *transfer {
-	t := &transfer{partition: p, day: d, received: make(chan struct{}), done: make(chan struct{})}
-	ctx, t.cancel = context.WithCancel(ctx)
-	var turn chan struct{}
-	if previous != nil && previous.day == d {
-		turn = previous.received
+// The request has ended when the iteration does. The tenants of a day must be read in the order in which they are merged,
+// because only the later one finds out that a device has moved between them.
+func (r *run) transfers(ctx context.Context, first dueDay, count int) iter.Seq[*transfer] {
+	return func(yield func(*transfer) bool) {
+		if !first.partition.hasPeriodOf(first.day) {
+			yield(&transfer{dueDay: first})
+			return
+		}
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		received := make(chan *transfer)
+		go receive(ctx, r.Feed, first.partition.Tenant, first, count, received)
+		isWanted := true
+		for t := range received {
+			isWanted = isWanted && yield(t)
+			t.spools.close()
+			if !isWanted {
+				cancel()
+			}
+		}
 	}
-	go t.run(ctx, r.Feed, p.Tenant, p.hasPeriodOf(d), turn)
-	return t
 }
 
-func (t *transfer) run(ctx context.Context, feed Feed, tenant api.ArchiveTenant, mayHaveReadings bool, turn <-chan struct{}) {
-	defer close(t.done)
-	if turn != nil {
-		<-turn
+// receive sends the transfers to a channel, and closes it. It does not touch the state of the run.
+func receive(ctx context.Context, feed Feed, tenant api.ArchiveTenant, first dueDay, count int, received chan<- *transfer) {
+	defer close(received)
+	next := &transfer{dueDay: first}
+	end := first.day + day(count)
+	err := feed.WriteDays(ctx, tenant, first.day, count, func(write func(io.Writer) error) (err error) {
+		if next.day == end {
+			return errors.New("the node has sent too many files")
+		}
+		next.content, err = next.spools.fill(write)
+		if err != nil {
+			return err
+		}
+		complete := next
+		next = &transfer{dueDay: dueDay{first.partition, next.day + 1}}
+		received <- complete
+		return nil
+	})
+	if err == nil && next.day == first.day {
+		err = errNoFile
 	}
-	var content *io.SectionReader
-	if mayHaveReadings {
-		content, t.err = t.spools.fill(func(w io.Writer) error { return feed.WriteDay(ctx, tenant, t.day, w) })
+	if err != nil && next.day < end {
+		next.err = err
+		received <- next
 	}
-	close(t.received)
-	if !mayHaveReadings || t.err != nil {
-		return
+}
+
+// check returns the download of a transfer, or nil if the cluster has no readings of the day.
+func (t *transfer) check(ctx context.Context) (*download, error) {
+	if t.err != nil || t.content == nil {
+		return nil, t.err
 	}
-	checked, err := checkDownload(ctx, content)
+	checked, err := checkDownload(ctx, t.content)
 	switch {
 	case ctx.Err() != nil:
-		t.err = context.Cause(ctx)
+		return nil, context.Cause(ctx)
 	case err != nil:
-		t.err = blameNode(err)
-	case checked.rows > 0:
-		t.download = checked
+		return nil, blameNode(err)
+	case checked.rows == 0:
+		return nil, nil
 	}
-}
-
-// close ends the transfer, and deletes its file.
-func (t *transfer) close() {
-	t.cancel()
-	<-t.done
-	t.spools.close()
+	return checked, nil
 }
 
 func blameNode(err error) error { return fmt.Errorf("the node has sent an unusable file: %w", err) }

@@ -3,15 +3,12 @@ package parquetarchive
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
-	"testing/synctest"
 
-	"dormouse/codec/ids"
-	"dormouse/internal/domain/retraction"
 	"dormouse/node/api"
 	"dormouse/node/core/readingfile"
 )
@@ -19,11 +16,11 @@ import (
 // alteredCluster is a cluster whose files come from a function.
 type alteredCluster struct {
 	*cluster
-	writeDay func(ctx context.Context, t api.ArchiveTenant, d day, to io.Writer) error
+	writeDays func(t api.ArchiveTenant, first day, count int, store api.FileStorer) error
 }
 
-func (c alteredCluster) WriteDay(ctx context.Context, t api.ArchiveTenant, d day, to io.Writer) error {
-	return c.writeDay(ctx, t, d, to)
+func (c alteredCluster) WriteDays(_ context.Context, t api.ArchiveTenant, first day, count int, store api.FileStorer) error {
+	return c.writeDays(t, first, count, store)
 }
 
 func fileOf(t *testing.T, rows []row) []byte {
@@ -52,9 +49,11 @@ func TestANewDayIsStoredAsSentButOnlyIfItCanBeMerged(t *testing.T) {
 	damaged[50] ^= 1 // in the first page
 	store := newStore()
 	send := func(file []byte) error {
-		_, err := Run(t.Context(), Options{Store: store, Feed: alteredCluster{c, func(_ context.Context, _ api.ArchiveTenant, _ day, to io.Writer) error {
-			_, err := to.Write(file)
-			return err
+		_, err := Run(t.Context(), Options{Store: store, Feed: alteredCluster{c, func(_ api.ArchiveTenant, _ day, _ int, store api.FileStorer) error {
+			return store(func(to io.Writer) error {
+				_, err := to.Write(file)
+				return err
+			})
 		}}})
 		return err
 	}
@@ -82,34 +81,39 @@ func TestANewDayLacksErasedReadingsThatTheClusterStillHas(t *testing.T) {
 	wantValues(t, store, "a:2")
 }
 
-func TestDaysAreDownloadedConcurrentlyButTheTenantsOfADayInTurn(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCluster("a", "b")
-		for i, tenant := range []string{"a", "b", "a"} {
-			c.add(tenant, ids.Object(i+1), (firstDay + retraction.Day(i/2)).Start(), int64(i))
-		}
-		var mu sync.Mutex
-		var begun []string
-		release := make(chan struct{})
-		feed := alteredCluster{c, func(ctx context.Context, tenant api.ArchiveTenant, d day, to io.Writer) error {
-			mu.Lock()
-			begun = append(begun, tenant.ID)
-			mu.Unlock()
-			<-release
-			return c.WriteDay(ctx, tenant, d, to)
-		}}
-		go func() {
-			synctest.Wait()
-			if !slices.Equal(begun, []string{"a", "a"}) {
-				t.Errorf("the downloads of %q have begun", begun)
+func TestConsecutiveDaysShareARequest(t *testing.T) {
+	for _, test := range []struct {
+		name             string
+		most             int // the days in one response
+		damaged          day // fails each request that covers it
+		requests, values string
+	}{
+		{"usually", 32, -1, "a0+3 a4+1 b1+2 a40+1", "a:0 a:1 a:2 a:4 a:40 b:1 b:2"},
+		{"with release 0.7.0", 1, -1, "a0+3 a1+2 a2+1 a4+1 b1+2 b2+1 a40+1", "a:0 a:1 a:2 a:4 a:40 b:1 b:2"},
+		{"with a damaged day", 32, 1, "a0+3 a0+1 a1+1 a2+1 a4+1 b1+1 b2+1 a40+1", "a:0 a:2 a:4 a:40 b:2"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			c := newCluster("a", "b")
+			for _, d := range []day{0, 1, 2, 4, 40} {
+				c.add("a", 1, (firstDay + d).Start(), int64(d))
 			}
-			close(release)
-		}()
-		store := newStore()
-		_, err := Run(t.Context(), Options{Feed: feed, Store: store, DownloadsAhead: 2})
-		if err != nil {
-			t.Fatal(err)
-		}
-		wantValues(t, store, "a:0 a:2 b:1")
-	})
+			for _, d := range []day{1, 2} {
+				c.add("b", 2, (firstDay + d).Start(), int64(d))
+			}
+			var requests []string
+			feed := alteredCluster{c, func(tenant api.ArchiveTenant, first day, count int, store api.FileStorer) error {
+				requests = append(requests, fmt.Sprintf("%s%d+%d", tenant.ID, first-firstDay, count))
+				if first <= firstDay+test.damaged && firstDay+test.damaged < first+day(count) {
+					return errFaulty
+				}
+				return c.WriteDays(t.Context(), tenant, first, min(count, test.most), store)
+			}}
+			store := newStore()
+			_, err := Run(t.Context(), Options{Feed: feed, Store: store})
+			if (err != nil) != (test.damaged >= 0) || strings.Join(requests, " ") != test.requests {
+				t.Errorf("the requests are %q, and the run returns %v", requests, err)
+			}
+			wantValues(t, store, test.values)
+		})
+	}
 }

@@ -3,7 +3,6 @@ package parquetarchive
 import (
 	"context"
 	"errors"
-	"io"
 	"io/fs"
 	"strings"
 	"testing"
@@ -53,13 +52,13 @@ func (c *faultyCluster) Periods(ctx context.Context, t api.ArchiveTenant) (api.A
 	return c.cluster.Periods(ctx, t)
 }
 
-func (c *faultyCluster) WriteDay(ctx context.Context, t api.ArchiveTenant, d day, to io.Writer) error {
+func (c *faultyCluster) WriteDays(ctx context.Context, t api.ArchiveTenant, first day, count int, store api.FileStorer) error {
 	c.isDown = c.dies
 	if c.isDown {
 		c.downloads++
 		return errFaulty
 	}
-	return c.cluster.WriteDay(ctx, t, d, to)
+	return c.cluster.WriteDays(ctx, t, first, count, store)
 }
 
 func TestAFailingTenantStopsNoOtherButAFailingNodeEndsTheRun(t *testing.T) {

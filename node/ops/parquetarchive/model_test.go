@@ -244,7 +244,7 @@ func TestAgainstAModel(t *testing.T) {
 			}
 			if abandons {
 				store.writesLeft = random.IntN(5)
-				_, _ = Run(t.Context(), Options{Feed: m, Store: store, DownloadsAhead: 2}) // it may or may not be killed
+				_, _ = Run(t.Context(), Options{Feed: m, Store: store}) // it may or may not be killed
 				for _, r := range m.readings {
 					m.doubtful[r.row] = true
 				}
@@ -269,7 +269,7 @@ func (m *model) killAtEachWrite(t *testing.T, before *memoryStore, comparesPlace
 	var results []*memoryStore
 	for writes := 0; ; writes++ {
 		store := &memoryStore{objects: maps.Clone(before.objects), writesLeft: writes}
-		_, err := Run(t.Context(), Options{Feed: m, Store: store, DownloadsAhead: 2})
+		_, err := Run(t.Context(), Options{Feed: m, Store: store})
 		if err != nil && !errors.Is(err, errKilled) {
 			t.Fatal(err)
 		}

@@ -79,11 +79,14 @@ func (r *run) archiveRedated(ctx context.Context, p *partition, d day, download 
 
 // mergeOutOfTurn merges a day without changing its state, as a run does that is killed afterwards.
 func (r *run) mergeOutOfTurn(ctx context.Context, p *partition, d day, rules mergeRules) error {
-	t := r.beginTransfer(ctx, p, d, nil)
-	defer t.close()
-	download, _, err := r.await(ctx, t)
-	if err != nil || download == nil {
-		return err
+	for t := range r.transfers(ctx, dueDay{p, d}, 1) {
+		download, _, err := r.accept(ctx, t)
+		if err == nil && download != nil {
+			err = r.mergeDownload(ctx, p, d, download, rules)
+		}
+		if err != nil {
+			return err
+		}
 	}
-	return r.mergeDownload(ctx, p, d, download, rules)
+	return nil
 }

@@ -2,7 +2,6 @@ package parquetarchive
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,8 +47,6 @@ type Options struct {
 	// Missing, if it is not nil, is the error for a store without an archive. Otherwise the run creates one.
 	Missing error
 	Erase   TenantErasure
-	// DownloadsAhead is the number of further days that are downloaded concurrently with the one that is merged next.
-	DownloadsAhead int
 	// Progress is called before each step. It may be nil.
 	Progress func(activity Activity, partition string, done, total int)
 }
@@ -325,56 +322,33 @@ func (r *run) readCutoffs(ctx context.Context) error {
 	return nil
 }
 
-// dueDay is a day of a partition that must be merged.
-type dueDay struct {
-	partition *partition
-	day       day
-}
-
-// dueDays returns the days that are due, oldest first, because those are the next to expire in the cluster.
-func (r *run) dueDays() (due []dueDay) {
-	for _, p := range r.Partitions {
-		for d, known := range p.Days {
-			if known.IsDue && !p.isUnsurveyed {
-				due = append(due, dueDay{p, d})
-			}
-		}
-	}
-	slices.SortStableFunc(due, func(a, b dueDay) int { return cmp.Compare(a.day, b.day) })
-	return due
-}
-
-// mergeDueDays merges one day after another, while the next ones are being downloaded.
+// mergeDueDays merges all days that are due.
 func (r *run) mergeDueDays(ctx context.Context) error {
 	due := r.dueDays()
-	ahead := r.DownloadsAhead
-	if r.hasRedatedReadings() {
-		ahead = 0 // a merge out of turn must not be followed by that of an older download
-	}
-	var begun []*transfer
-	var latest *transfer
-	defer func() {
-		for _, t := range begun {
-			t.close()
+	// A merge out of turn must not be followed by that of an older download.
+	isOneByOne := r.hasRedatedReadings()
+	for done := 0; done < len(due); {
+		count := 1
+		if !isOneByOne {
+			count = countConsecutive(due[done:])
 		}
-	}()
-	for done, current := range due {
-		r.Progress(Merging, current.partition.Name, done, len(due))
-		for _, next := range due[done+len(begun) : min(done+ahead+1, len(due))] {
-			latest = r.beginTransfer(ctx, next.partition, next.day, latest)
-			begun = append(begun, latest)
-		}
-		err := r.mergeDay(ctx, begun[0])
-		begun[0].close()
-		begun = begun[1:]
-		if err != nil {
-			err = r.survive(ctx, fmt.Errorf("day %s of tenant %s was not archived: %w", current.day, current.partition.Name, err))
-		}
-		if err == nil && time.Since(r.savedAt) > checkpointEvery {
-			err = r.save(ctx)
-		}
-		if err != nil {
-			return err
+		for t := range r.transfers(ctx, due[done], count) {
+			if t.err != nil && count > 1 { // the cause may lie in any of the days, and must not fail the others
+				isOneByOne = true
+				break
+			}
+			r.Progress(Merging, t.partition.Name, done, len(due))
+			done++
+			err := r.mergeDay(ctx, t)
+			if err != nil {
+				err = r.survive(ctx, fmt.Errorf("day %s of tenant %s was not archived: %w", t.day, t.partition.Name, err))
+			}
+			if err == nil && time.Since(r.savedAt) > checkpointEvery {
+				err = r.save(ctx)
+			}
+			if err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -263,7 +263,17 @@ func (c *cluster) Days(_ context.Context, t api.ArchiveTenant, b series.Bucket) 
 	return all, nil
 }
 
-func (c *cluster) WriteDay(_ context.Context, t api.ArchiveTenant, d day, to io.Writer) error {
+func (c *cluster) WriteDays(_ context.Context, t api.ArchiveTenant, first day, count int, store api.FileStorer) error {
+	for d := range day(count) {
+		err := store(func(to io.Writer) error { return c.writeDay(t, first+d, to) })
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *cluster) writeDay(t api.ArchiveTenant, d day, to io.Writer) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.downloads++

@@ -6,18 +6,15 @@ package archivefeed
 
 import (
 	"context"
-	"io"
 	"slices"
 	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/retraction"
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/core/owner"
-	"dormouse/node/core/readingfile"
 	"dormouse/node/service/telemetry"
 )
 
@@ -122,24 +119,4 @@ func (s *Service) Days(ctx context.Context, t api.ArchiveTenant, period series.B
 		return api.ArchiveDays{}, err
 	}
 	return s.o.Telemetry.In(access.Stored(t.ID)).Days(ctx, period)
-}
-
-// WriteDay implements api.ArchiveFeed.
-func (s *Service) WriteDay(ctx context.Context, t api.ArchiveTenant, day retraction.Day, to io.Writer) error {
-	if err := s.checkTenant(ctx, t); err != nil {
-		return err
-	}
-	file := readingfile.NewWriter(to)
-	var rows readingfile.Splitter
-	f := api.MeasurementFilter{From: time.UnixMilli(day.Start()), To: time.UnixMilli(day.End())}
-	err := s.o.Telemetry.In(access.Stored(t.ID)).EachMeasurement(ctx, f, func(m *api.StoredMeasurement) error {
-		return rows.Each(m, file.Write)
-	})
-	if err == nil {
-		err = s.checkTenant(ctx, t) // the readings may otherwise be those of a new tenant with this ID
-	}
-	if err != nil {
-		return err
-	}
-	return file.Close()
 }
