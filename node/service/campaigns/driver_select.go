@@ -174,8 +174,9 @@ func (s *driver) selectParticipants(ctx context.Context, at owner.Here, a *selec
 	}
 	var picker rollout.Picker
 	image := imageURL(j.Prototype)
+	needsChange := c.Plan.NeedsChange()
 	for _, f := range facts {
-		if !c.Selected && c.Plan.ExpectedDismissal(f, c.Exclusions) == nil && c.Plan.NeedsChange(f) && f.TakesImage(image) {
+		if !c.Selected && c.Plan.ExpectedDismissal(f, c.Exclusions) == nil && needsChange(f) && f.TakesImage(image) {
 			found.Fit++
 			picker.Add(*f)
 		}

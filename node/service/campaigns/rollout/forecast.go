@@ -88,7 +88,8 @@ func (c *Course) Forecast(now time.Time, samples [][]Facts, bytes int64) *Foreca
 	o := Outlook{Now: now, Bytes: bytes, Opened: c.Opened, Passed: c.Tally.All().Passed}
 	for wave, sample := range samples {
 		w := c.Tally.Wave(wave)
-		needing := slices.DeleteFunc(slices.Clone(sample), func(f Facts) bool { return !c.Plan.NeedsChange(&f) })
+		needsChange := c.Plan.NeedsChange()
+		needing := slices.DeleteFunc(slices.Clone(sample), func(f Facts) bool { return !needsChange(&f) })
 		already := apportion(w.Open(), []int{len(sample) - len(needing), len(needing)})[0]
 		o.Waves = append(o.Waves, WaveOutlook{ToChange: w.Open() - already, Sample: needing, Succeeded: w.Of[campaign.Succeeded] + already, Watched: w.Watched})
 	}

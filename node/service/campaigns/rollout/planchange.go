@@ -129,10 +129,11 @@ func (p *Plan) Terms(id int64, started time.Time) campaign.Terms {
 	return t
 }
 
-// NeedsChange reports whether the campaign still has to change the device that f describes. It returns false
-// only if the plan is a plain firmware update and the device already has that version. For other plans it
-// returns true, because f does not show whether the device already has the change.
-func (p *Plan) NeedsChange(f *Facts) bool {
+// NeedsChange returns a function that reports whether the campaign still has to change the device that f describes. The
+// result is false only if the plan is a plain firmware update and the device already has that version. For other plans it
+// is true, because f does not show whether the device already has the change.
+func (p *Plan) NeedsChange() func(f *Facts) bool {
 	u := p.FirmwareUpdate()
-	return u == nil || u.Force || u.VersionResource != "" || u.Version == "" || u.Version != f.Firmware || p.SoftwareUpdate() != nil
+	isAlways := u == nil || u.Force || u.VersionResource != "" || u.Version == "" || p.SoftwareUpdate() != nil
+	return func(f *Facts) bool { return isAlways || u.Version != f.Firmware }
 }

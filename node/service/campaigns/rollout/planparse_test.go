@@ -243,7 +243,7 @@ func TestPlanKinds(t *testing.T) {
 		{`"firmware":null,"profile":{"name":"b"}`, campaign.Profile, ``, true},
 	} {
 		p := parsedWith(t, c.members)
-		operation, needed := string(p.Operation()), p.NeedsChange(&Facts{Traits: Traits{Firmware: "2"}})
+		operation, needed := string(p.Operation()), p.NeedsChange()(&Facts{Traits: Traits{Firmware: "2"}})
 		if p.Kind() != c.kind || !strings.Contains(operation, c.operation) || (operation == "") != (c.operation == "") || needed != c.needed {
 			t.Errorf("%s: %s, %s, needed %v", c.members, p.Kind(), operation, needed)
 		}

@@ -41,12 +41,13 @@ type classifiedSample struct {
 // sample of the targeted devices, the counts are scaled up so that they add up exactly to s.Total.
 func (p *Plan) Preview(s *Sample) Preview {
 	e := classifiedSample{Sample: s, plan: p, unfit: map[string]int{}}
+	needsChange := p.NeedsChange()
 	for _, f := range s.Facts {
 		if d := p.ExpectedDismissal(&f, s.Exclusions); d != nil {
 			e.unfit[d.Reason]++
 		} else if !f.TakesImage(s.URL) {
 			e.unfit["The firmware package is for a different type of device."]++
-		} else if p.NeedsChange(&f) {
+		} else if needsChange(&f) {
 			e.fit = append(e.fit, f)
 		} else {
 			e.already = append(e.already, f)
