@@ -161,6 +161,9 @@ const MeasurementExportPath = platform.MeasurementsPath + "/export"
 // for SourceName, Endpoint and Shape, which never change.
 type StoredMeasurement struct {
 	series.Key // the source and the time
+	// SourceText is the ID of the source in decimal digits, or empty. An export sets it, because formatting the ID for
+	// each row would take a quarter of its time.
+	SourceText string
 	SourceName string
 	Endpoint   string        // the endpoint name of the source, or empty if it is not an LwM2M device
 	Shape      *series.Shape // the type, and the name and unit of each value

@@ -104,6 +104,7 @@ type textTable struct {
 	rows    []int32 // indexes of entries
 	latest  int32   // the entry of the latest row
 	// slots is a hash table with linear probing, whose length is a power of two. It has the indexes of entries plus 1.
+	// With a Go map, writing the file of a million devices takes 1.7 times as long.
 	slots []int32
 
 	bytes     int                  // the most that the dictionaries of the three columns hold

@@ -58,7 +58,7 @@ func (w *SummaryWriter) Write(s *api.Summary) error {
 	g.addNumber(1, s.Max)
 	g.addNumber(2, s.Last)
 	g.doubles[3] = append(g.doubles[3], s.Mean)
-	g.texts[deviceTexts].add(w.names.textOf(s.Source), s.SourceName, s.Endpoint)
+	g.texts[deviceTexts].add(s.Source.String(), s.SourceName, s.Endpoint)
 	g.texts[seriesTexts].add(w.names.nameOf(0, &s.Series), s.Series.Unit, "")
 	return w.file.endRow()
 }

@@ -201,11 +201,13 @@ func (m *merger) readSource(r *spooledRun, offset uint64) error {
 	if err != nil || len(text) < 8 {
 		return cmp.Or(err, series.ErrRecord)
 	}
-	endpoint, name, ok := cutText(text[8:])
+	digits, names, _ := cutText(text[8:]) // after a failure, the next call fails too
+	endpoint, name, ok := cutText(names)
 	if !ok {
 		return series.ErrRecord
 	}
 	m.current.Device = ids.Object(binary.BigEndian.Uint64([]byte(text[:8])))
+	m.current.SourceText = digits
 	m.current.Endpoint = endpoint
 	m.current.SourceName = name
 	if name == "" {

@@ -187,10 +187,12 @@ func (b *runBuilder) add(key series.Key, shape *series.Shape, row *series.Row) e
 	return nil
 }
 
-// useSource adds a device to the texts: its ID, its endpoint name with the length, and its name unless that is the same.
+// useSource adds a device to the texts: its ID in 8 bytes and in digits, its endpoint name, and its name unless that is the
+// same.
 func (b *runBuilder) useSource(device ids.Object) error {
 	name, endpoint, err := namesOf(b.sources, b.tenant, device)
-	b.encoding = wire.AppendText(device.Append(b.encoding[:0]), endpoint)
+	b.encoding = wire.AppendText(device.Append(b.encoding[:0]), device.String())
+	b.encoding = wire.AppendText(b.encoding, endpoint)
 	if name != endpoint {
 		b.encoding = append(b.encoding, name...)
 	}

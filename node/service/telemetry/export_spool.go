@@ -18,7 +18,7 @@ type exportLimits struct {
 	rowMemory, textMemory int
 }
 
-var usualExportLimits = exportLimits{run: 1 << 20, spool: 2 << 30, rowMemory: 16 << 20, textMemory: 48 << 20}
+var usualExportLimits = exportLimits{run: 1 << 20, spool: 2 << 30, rowMemory: 16 << 20, textMemory: 64 << 20}
 
 var errNoRoomToSort = api.Refuse(api.ErrUnprocessable, "The node has too little temporary space to sort the values of one time or period. "+
 	"Select fewer devices with a group or a search filter, or free some space on the node's disk.")
