@@ -158,7 +158,7 @@ func TestSettingsOfADevice(t *testing.T) {
 	w.signIn("admin", apptest.AdminPassword)
 	for _, page := range []string{n.keyedDevice(t, "keyed"), n.page(t, n.device(t, "stranger"))} {
 		w.visit(page + "/settings")
-		w.within("s-lwm2mRequestTimeout", "180000 ms\tNode setting")
+		w.within("s-lwm2mRequestTimeout", "3 minutes\tNode setting")
 		w.press("Change Advanced")
 		w.fill("Time for an answer", "5")
 		w.fill("Values are written as", "TLV")
@@ -167,7 +167,7 @@ func TestSettingsOfADevice(t *testing.T) {
 		w.expected("422")
 		w.fill("Time for an answer", "20000")
 		w.press("Save")
-		w.within("s-lwm2mRequestTimeout", "20000 ms\tThis device")
+		w.within("s-lwm2mRequestTimeout", "20 seconds\tThis device")
 		var stored struct {
 			Lwm2mRequestTimeout int
 			SerializationFormat string

@@ -46,7 +46,7 @@ func TestTenantDefaults(t *testing.T) {
 	becomes(plain, "awake")
 	becomes(special, "alwaysOn")
 	w.visit(n.page(t, plain) + "/settings")
-	w.see("600000 ms")
+	w.see("10 minutes")
 	w.see("Tenant default")
 	w.visit(n.page(t, special) + "/settings")
 	w.lacks("Tenant default")

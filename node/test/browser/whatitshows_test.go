@@ -62,7 +62,7 @@ func TestPagesOfUsersDoWhatTheyShow(t *testing.T) {
 	w.inspectInPlace("audit-entry")
 	w.fill("Search terms", "platform-admin ann")
 	file := w.download("CSV")
-	if strings.Count(file, "\n") != 2 || !strings.Contains(file, "lastName from nothing to "+long) || strings.Contains(file, "…") {
+	if strings.Count(file, "\n") != 2 || !strings.Contains(file, "last name from nothing to "+long) || strings.Contains(file, "…") {
 		t.Errorf("the export is %s", file)
 	}
 	w.fill("Until", "2020-01-01")

@@ -1,7 +1,6 @@
 package dataout
 
 import (
-	"cmp"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -142,10 +141,8 @@ func newSentRows(list []client.SentMessage, source string, clock words.Clock) (r
 		if row.Text != whole {
 			row.Whole = source
 		}
-		if m.DeviceID != "" {
-			row.Device.Name = cmp.Or(m.Endpoint, m.DeviceID)
-		}
 		if m.Endpoint != "" { // only LwM2M devices have a page
+			row.Device.Name = m.Endpoint
 			row.Device.Address = web.DeviceURL(url.PathEscape(m.DeviceID), "")
 		}
 		rows = append(rows, row)

@@ -92,6 +92,9 @@ func (p *defaultPage) input() web.Input {
 		Name: "value", Label: "Default of this tenant", Value: p.Value, Field: p.Name,
 		Hint: "A duration such as 2 min, or a number in " + p.Unit + ". Leave empty to use the server's default.",
 	}
+	if p.Value != "" && p.Unit != "" {
+		in.Value = describeAmount(p.Value, p.Unit)
+	}
 	if p.Choices != nil {
 		in.Type = "select"
 		in.Hint = ""

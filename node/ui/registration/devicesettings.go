@@ -234,7 +234,7 @@ func newSettingRow(f *provision.Field, own map[string]string, usual settingDefau
 	case f.Kind == provision.KindBoolean:
 		row.Shown = map[string]string{"true": "Yes", "false": "No"}[row.Shown]
 	case f.Unit != "":
-		row.Shown += " " + f.Unit
+		row.Shown = describeAmount(row.Shown, f.Unit)
 	}
 	row.From = cmp.Or(usual.From, "Default")
 	if row.Own {

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/provision"
+	"dormouse/internal/util/human"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 )
@@ -67,6 +69,17 @@ var securityModes = []web.Choice{{Value: "PSK", Name: "Pre-shared key"},
 	{Value: "X509", Name: "Certificate"}, {Value: "EST", Name: "New certificate by EST"},
 	{Value: "RPK", Name: "Raw public key"}, {Value: "NO_SEC", Name: "None"}}
 
+// pageHints replace those descriptions of fields that name other fields as the API does, or flags of a node.
+var pageHints = map[string]string{
+	"bootstrapSecurityMode": "How the device authenticates with the bootstrap server. By default, it does so as with the LwM2M server, " +
+		"or without a key if bootstrap gives it a new key.",
+	"lwm2mRequestTimeout":                    "How long the server waits for the response to each request of an operation. The node's settings limit this time.",
+	"autoManageAvailabilityRequiredInterval": "If yes, the device counts as lost when its registration lifetime is over. If no, enter how long it may be silent.",
+	"bootstrapRawPublicKey":                  "The device's public key for the bootstrap server. By default, it is the same as for the LwM2M server.",
+	"keepFormerKey":                          "If yes, the previous certificate or public key remains valid until the device first uses the new one.",
+	web.PrivateKeyField:                      "The private key for the device's certificate or public key, which bootstrap writes to the device. It is never shown or exported.",
+}
+
 // keyHint tells the user how to enter a key.
 const keyHint = "Enter the key in hexadecimal, two digits per byte, such as 00a1ff."
 
@@ -74,7 +87,7 @@ const keyHint = "Enter the key in hexadecimal, two digits per byte, such as 00a1
 // the type of input.
 func newFormField(f *provision.Field, value string) formField {
 	r := formField{
-		Name: f.Name, Label: web.RegistrationLabels[f.Name], Hint: f.Description, Kind: "text", Unit: f.Unit,
+		Name: f.Name, Label: web.RegistrationLabels[f.Name], Hint: cmp.Or(pageHints[f.Name], f.Description), Kind: "text", Unit: f.Unit,
 		Value: value, Optional: f.Need == provision.NeedNever,
 	}
 	r.Label = cmp.Or(r.Label, f.Name)
@@ -152,6 +165,15 @@ func chosenSecurityModes(formValue func(name string) string) (mode, bootstrapMod
 
 // fieldUnits holds the lengths of the units in provision.Field.
 var fieldUnits = map[string]time.Duration{"ms": time.Millisecond, "s": time.Second, "min": time.Minute}
+
+// describeAmount spells out a number of one of the fieldUnits, such as "3 minutes" for 180000 ms.
+func describeAmount(number, unit string) string {
+	n, err := strconv.ParseInt(number, 10, 64)
+	if err != nil || fieldUnits[unit] == 0 {
+		return number + " " + unit
+	}
+	return human.ExactDuration(time.Duration(n) * fieldUnits[unit])
+}
 
 // apiValue converts what the user has typed into a field to the text that the API expects.
 func apiValue(f *provision.Field, typed string) string {

@@ -58,12 +58,13 @@ func showRetention(v *web.Visit) (web.View, error) {
 			err = v.Get(rulePath(r.ID), nil, &chosen) // this gives the form the rule's entity tag
 			chosen.Source = web.GroupText(groups, chosen.Source)
 		}
-		r.Source = web.GroupText(groups, r.Source)
+		r.Source = sourceName(v, groups, r.Source)
 		p.Rules = append(p.Rules, retentionRow{
 			r.ID, web.OptionLabel(retainedData, r.DataType), retentionScope(&r), words.Count(r.MaximumAge, "day"),
 			r.Warning,
 		})
 	}
+	nameRules(p.Rules)
 	if v.Can(access.TenantAdmin) {
 		p.Save = retentionForm(v, &chosen)
 		if chosen.ID != "" {
@@ -71,6 +72,33 @@ func showRetention(v *web.Visit) (web.View, error) {
 		}
 	}
 	return web.View{Template: "retention", Title: "Retention", Section: "settings", Data: p}, err
+}
+
+// sourceName returns the path of a group or the name of a device. It returns the ID of an object that cannot be read.
+func sourceName(v *web.Visit, groups groupedit.Tree, id string) string {
+	name := web.GroupText(groups, id)
+	if name != id || id == "*" {
+		return name
+	}
+	var device platform.ManagedObjectJSON
+	_ = v.Get(platform.ObjectsPath+"/"+url.PathEscape(id), url.Values{"withChildren": {"false"}}, &device) // it may have been deleted
+	return cmp.Or(device.Name, id)
+}
+
+// nameRules rewords the warnings that refer to another rule by its ID, which the table does not show.
+func nameRules(rows []retentionRow) {
+	var pairs []string
+	for _, r := range rows {
+		name := "the rule for " + strings.ToLower(r.Data)
+		if r.Only != "" {
+			name += " (" + r.Only + ")"
+		}
+		pairs = append(pairs, "rule "+r.ID+" ", name+" ")
+	}
+	names := strings.NewReplacer(pairs...)
+	for i := range rows {
+		rows[i].Warning = names.Replace(rows[i].Warning)
+	}
 }
 
 func retentionForm(v *web.Visit, r *platform.RetentionRuleJSON) *web.ChangeForm {

@@ -3,6 +3,7 @@ package auditlog
 import (
 	"cmp"
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -44,12 +45,28 @@ func (r *Record) describeChanges() string {
 		case c.Attribute == "deviceGroups":
 			list = append(list, "access from "+describeScope(c.Before)+" to "+describeScope(c.After))
 		case strings.HasPrefix(before, "{") && strings.HasPrefix(after, "{"):
-			list = append(list, c.Attribute)
+			list = append(list, fieldWords(c.Attribute))
 		default:
-			list = append(list, c.Attribute+" from "+cmp.Or(before, "nothing")+" to "+cmp.Or(after, "nothing"))
+			list = append(list, fieldWords(c.Attribute)+" from "+cmp.Or(before, "nothing")+" to "+cmp.Or(after, "nothing"))
 		}
 	}
 	return strings.Join(list, "; ")
+}
+
+// wordInName matches the capitalized words in a field's name, with the character before them.
+var wordInName = regexp.MustCompile(`[a-z0-9](?:[A-Z][a-z]+)+`)
+
+var capital = regexp.MustCompile(`[A-Z]`)
+
+// fieldWords spells out the name of a stored field, such as "last name" for lastName. The full entry keeps the name.
+func fieldWords(name string) string {
+	switch {
+	case name == "maximumAge":
+		return "days to keep"
+	case strings.HasPrefix(name, "c8y_"), strings.HasPrefix(name, "dormouse_"):
+		return words.TypeName(name)
+	}
+	return wordInName.ReplaceAllStringFunc(name, func(part string) string { return strings.ToLower(capital.ReplaceAllString(part, " $0")) })
 }
 
 // describeScope puts a value of the field deviceGroups into words. A user without the field has no limit, whereas

@@ -56,7 +56,7 @@ func TestGuidesRankAboveReferences(t *testing.T) {
 }
 
 func TestDevelopmentIsSearchedOnlyOnRequest(t *testing.T) {
-	for query, prefix := range map[string]string{"golden bytes": "/formats/", "pebble": "/decisions/", "make bench": "/figures"} {
+	for query, prefix := range map[string]string{"golden bytes": "/formats/", "pebble": "/decisions/", "make compat": "/internals/"} {
 		for _, asked := range []bool{false, true} {
 			found := slices.ContainsFunc(Search(query, asked), func(h Hit) bool { return strings.HasPrefix(h.Address, Root+prefix) })
 			if found != asked {
