@@ -66,8 +66,8 @@ func TestImportingReadingsWithoutScripts(t *testing.T) {
 	p.expect(t, http.StatusOK, "301 readings of 1 device were imported.", "Chart of water.volume", "Chart of heat.energy")
 
 	// dormouse's own exports need no settings.
-	for _, format := range []string{"csv", "xlsx", "parquet"} {
-		export := string(w.expect(t, http.StatusOK, http.MethodGet, "/measurement/measurements/export?type=heat&dateFrom=2020-01-01&format="+format, "").Body)
+	for _, address := range []string{"/export?format=csv", "?format=xlsx", "/export?format=parquet"} {
+		export := string(w.expect(t, http.StatusOK, http.MethodGet, "/measurement/measurements"+address+"&type=heat&dateFrom=2020-01-01", "").Body)
 		p = open().press("?preview", export, nil)
 		p.expect(t, http.StatusOK, "The file is an export of dormouse", `<td class="r">8.5 </td>`)
 		p.press("", export, nil).expect(t, http.StatusOK, "1 reading was already stored.")

@@ -1,6 +1,7 @@
 package data
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"slices"
@@ -187,14 +188,8 @@ func (f *importForm) firstDevice(v *web.Visit) string {
 			name = f.outline.Rows[0].Cells[i]
 		}
 	}
-	var found struct {
-		ManagedObject struct{ ID string }
-	}
-	err := v.Get(platform.ExternalIDAddress(platform.Serial, name), nil, &found)
-	if err != nil {
-		return "0"
-	}
-	return found.ManagedObject.ID
+	id, _ := fleetview.IDByEndpoint(v, name) // the preview reports a device that cannot be found
+	return cmp.Or(id, "0")
 }
 
 // examplesOf returns the first different cells of a column.

@@ -82,6 +82,11 @@ func ParseSample(encoded string) (*Sample, error) {
 	if len(encoded) > maxSampleBytes || json.Unmarshal([]byte(encoded), &s) != nil || len(s.Text) > sampleTextBytes {
 		return nil, errDamagedSample
 	}
+	for _, sheet := range s.Sheets {
+		if slices.ContainsFunc(sheet.Rows, func(r sampleRow) bool { return r.Number < 0 || len(r.Cells) == 0 }) {
+			return nil, errDamagedSample
+		}
+	}
 	return &s, nil
 }
 
