@@ -24,6 +24,7 @@ func TestHelpAndVersion(t *testing.T) {
 		"version":           "dormouse " + release.Version,
 		"help":              "\n  devices ",
 		"--help":            "dormouse flags lists the flags",
+		"-h":                "listens at --http, --coap",
 		"flags":             "\n  --accept-unknown",
 		"help devices":      "dormouse devices list",
 		"help devices add":  "--psk IDENTITY",

@@ -17,6 +17,11 @@ import (
 	"dormouse/persistence/store"
 )
 
+// firstFlags ends the help with what somebody needs who starts a first node, or a second one on the same machine.
+const firstFlags = `A node stores its data in --data, and listens at --http, --coap, --coaps,
+--bootstrap-coap, --bootstrap-coaps, --firmware-http and --firmware-https.
+`
+
 // runNode reads the settings, and runs a node until it stops.
 func runNode(args []string, system cli.System) error {
 	level := new(slog.LevelVar)
@@ -25,7 +30,8 @@ func runNode(args []string, system cli.System) error {
 	switch {
 	case errors.Is(err, config.ErrHelp):
 		cli.Run("help", nil, system)
-		return nil
+		_, err = fmt.Fprint(system.Out, firstFlags)
+		return err
 	case err != nil:
 		return err
 	}
