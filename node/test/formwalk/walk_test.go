@@ -136,6 +136,11 @@ func TestEveryForm(t *testing.T) {
 					t.Run(strings.ReplaceAll(c.Page, "/", " ")+" "+c.Do, func(t *testing.T) { w.walk(t, &c) })
 				}
 			}
+			for _, c := range a.Cases {
+				if c.Covered == "" {
+					w.submitNonsense(t, &c)
+				}
+			}
 		})
 	}
 }
