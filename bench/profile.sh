@@ -20,7 +20,7 @@ messages send --only "Send from" --rounds 9
 messages others --only "Update from|notification from" --rounds 4
 messages cluster --only "3 nodes: Send from" --rounds 5 --sleepers 30000
 (cd node/test/widthtest && "$work/width" -test.run '^$' -test.bench Width -test.benchtime 1x -program "$work/dormouse" \
-	-sizes 20000 -nodes 1 -history 0 -only 'import|export|inventory|/measurement|/ui/devices$' -profiles "$work/jobs") >"$work/jobs.log" 2>&1 &
+	-sizes 20000 -nodes 1 -days 0 -only 'import|export|inventory|/measurement|/ui/devices$' -profiles "$work/jobs") >"$work/jobs.log" 2>&1 &
 
 # The benchmarks also fail if they miss a goal, which is to be expected on a busy machine.
 for process in $running $!; do

@@ -27,8 +27,6 @@ const (
 	batch = 1000
 	// readings is the number of values that each device has reported, one for each hour of yesterday.
 	readings = 24
-	// readingsPerSend is the number of old values that a device uploads in one Send.
-	readingsPerSend = 100
 )
 
 var sensor = lwm2m.NewPath(3303, 0, 5700)
@@ -45,8 +43,9 @@ type site struct {
 	size    int
 	devices *load.Generator
 	// report returns the values of a device's next Send.
-	report     func(device int) []lwm2m.Node
-	hasHistory bool
+	report func(device int) []lwm2m.Node
+	// latencyAlone is the 99th percentile of a Send without a job, or 0 before the first job beside Sends.
+	latencyAlone time.Duration
 }
 
 // startSite starts the nodes, and signs in to the web interface.
@@ -77,8 +76,9 @@ func (s *site) populate(p plan) {
 	today := time.Now().UTC().Truncate(24 * time.Hour)
 	yesterday := today.AddDate(0, 0, -1)
 	s.values = map[string]any{
-		"size": s.size, "batch": batch, "readings": readings, "history": *history, "dir": s.b.TempDir(),
+		"size": s.size, "batch": batch, "readings": readings, "days": *days, "dir": s.b.TempDir(),
 		"today": today.Format(time.DateOnly), "yesterday": yesterday.Format(time.DateOnly),
+		"firstDay": yesterday.AddDate(0, 0, -*days).Format(time.DateOnly),
 	}
 	check(s.b, s.runAll([]step{p.Import}))
 	check(s.b, api.MapTemperature(ctx, s.address))
@@ -109,20 +109,14 @@ func (s *site) populate(p plan) {
 	timing.Sleep(ctx, 11*time.Second)
 }
 
-// addHistory lets the devices upload the old measurements that are exported and deleted beside Sends.
+// addHistory lets each device upload one reading for each of the days before yesterday.
 func (s *site) addHistory() error {
-	at := time.Now().AddDate(0, 0, -3)
-	for left := *history / readingsPerSend; left > 0; left -= s.size {
-		at = at.Add(-readingsPerSend * time.Minute)
-		s.report = func(device int) []lwm2m.Node { return series(device, at, time.Minute, readingsPerSend) }
-		err := allSucceeded(s.devices.Once(s.b.Context(), load.Send, 0, min(left, s.size), 64))
-		if err != nil {
-			return err
-		}
-	}
+	first, err := time.Parse(time.DateOnly, s.expand("{{.firstDay}}"))
+	check(s.b, err)
+	s.report = func(device int) []lwm2m.Node { return series(device, first, 24*time.Hour, *days) }
+	err = allSucceeded(s.devices.Once(s.b.Context(), load.Send, 0, s.size, 64))
 	s.report = func(device int) []lwm2m.Node { return []lwm2m.Node{{Path: sensor, Value: valueOf(device)}} }
-	s.hasHistory = true
-	return nil
+	return err
 }
 
 func series(device int, first time.Time, interval time.Duration, count int) (values []lwm2m.Node) {

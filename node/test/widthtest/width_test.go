@@ -32,7 +32,7 @@ var (
 	sizes      = flag.String("sizes", "2000,20000,200000", "the `numbers` of devices, in ascending order; each is a multiple of 2000")
 	nodeCounts = flag.String("nodes", "1,3", "the `numbers` of nodes")
 	only       = flag.String("only", "", "a regular `expression` that selects jobs by name")
-	history    = flag.Int("history", 1_000_000, "the `number` of measurements that are exported and deleted beside Sends; 0 omits these jobs")
+	days       = flag.Int("days", 30, "the `number` of daily readings that each device has for the jobs beside Sends; 0 omits these jobs")
 	patience   = flag.Duration("patience", 10*time.Minute, "the longest `time` that one step may take")
 	profiles   = flag.String("profiles", "", "a `folder` that gets CPU profiles of the first node")
 	byCPU      = flag.Bool("by-cpu", false, "judge jobs by their CPU time instead of their wall time, for a machine that has other work")
@@ -56,7 +56,7 @@ func BenchmarkWidth(b *testing.B) {
 				document, err := s.request(b.Context(), "GET", admin.DocumentPath, "", "")
 				check(b, err)
 				for i, j := range p.allJobs(readRoutes(b, document), untimed) {
-					if selected.MatchString(j.name()) && (*history > 0 || !j.BesideSends) {
+					if selected.MatchString(j.name()) && (*days > 0 || !j.BesideSends) {
 						s.values["tag"] = "job" + strconv.Itoa(i)
 						r := s.measure(j)
 						results = append(results, r)
@@ -217,19 +217,21 @@ func (s *site) liveMemory() (total int64, err error) {
 	return total, nil
 }
 
-// timeBesideSends measures the latency of Sends, first alone and then while the job of r runs.
+// timeBesideSends measures the latency of Sends while the job of r runs. Before the first such job, it adds the history and
+// measures their latency alone.
 func (s *site) timeBesideSends(r result) result {
-	if !s.hasHistory {
-		r.err = s.addHistory()
-		if r.err != nil {
-			return r
-		}
+	if s.latencyAlone == 0 {
+		check(s.b, s.addHistory())
+		s.awaitCompactions()
+		var err error
+		s.latencyAlone, err = s.latencyDuring(func() { timing.Sleep(s.b.Context(), 10*time.Second) })
+		check(s.b, err)
 	}
-	s.awaitCompactions()
-	alone, errAlone := s.latencyDuring(func() { timing.Sleep(s.b.Context(), 10*time.Second) })
-	beside, errBeside := s.latencyDuring(func() { r = s.timeOnce(r) })
-	r.latencyAlone, r.latencyBeside = alone, beside
-	r.err = errors.Join(r.err, errAlone, errBeside)
+	s.awaitIdle()
+	beside, err := s.latencyDuring(func() { r = s.timeOnce(r) })
+	r.latencyAlone = s.latencyAlone
+	r.latencyBeside = beside
+	r.err = errors.Join(r.err, err)
 	return r
 }
 

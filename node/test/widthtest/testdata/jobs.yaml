@@ -13,17 +13,17 @@
 #   before, after  Steps that prepare the job, and steps that check its result and clean up.
 #   until          Steps that wait for background work, and are timed with the job.
 #   export         Its memory must not grow with its length.
-#   besideSends    It must not delay Sends. These jobs come last, because they add to the stored measurements.
+#   besideSends    It must not delay Sends. These jobs come last, because they need .days more readings of each device.
 #
-# Each job must work alone. It changes the first .batch devices, which are the group "Region 0" and have the IDs .ids.
-# It names what it creates after .tag, which no other job uses.
+# Each job must work alone. Unless it runs beside Sends, it changes the first .batch devices, which are the group
+# "Region 0" and have the IDs .ids. It names what it creates after .tag, which no other job uses.
 
 import:
   run: dormouse devices import -
   input: |
-    endpoint id,securityMode,awakeTimeRegistrationParameter,PATH,attr.half,attr.address,latitude,longitude
+    endpoint id,securityMode,awakeTimeRegistrationParameter,PATH,attr.half,attr.quarter,attr.address,latitude,longitude
     {{range $i := .size -}}
-    meter-{{$i}},NO_SEC,1,Region {{div $i $.batch}}/District {{div $i 100}},{{div (mul $i 2) $.size}},Mill Lane {{$i}},53.{{mod (mul $i 7919) 9973}},9.{{mod $i 997}}
+    meter-{{$i}},NO_SEC,1,Region {{div $i $.batch}}/District {{div $i 100}},{{div (mul $i 2) $.size}},{{div (mul $i 4) $.size}},Mill Lane {{$i}},53.{{mod (mul $i 7919) 9973}},9.{{mod $i 997}}
     {{end}}
 
 prepare:
@@ -378,9 +378,75 @@ jobs:
     <<: *changesKeys
   - {run: POST /~/keys/plain-bootstrap, input: '{"filter":"group:{{.tag}}","allow":"once"}', before: *plainBootstrap, <<: *changesKeys}
 
-  # The latency of Sends
-  - {run: 'dormouse measurements export --until {{.yesterday}}', besideSends: true, count: c8y_Temperature.T, want: "{{.history}}"}
+  # Jobs for the whole fleet. Its first half sends meanwhile, so those that would disturb a device change the second half.
+  - run: dormouse measurements export --every day --since {{.firstDay}} --until {{.yesterday}}
+    <<: &wholeFleet {name: (whole fleet), besideSends: true, items: "{{.size}}"}
+    count: c8y_Temperature.T
+    want: &history "{{mul .size .days}}"
+  - {run: 'dormouse measurements export --until {{.yesterday}}', count: c8y_Temperature.T, want: *history, <<: *wholeFleet}
+  - run: dormouse measurements export --until {{.yesterday}} --output {{.dir}}/{{.tag}}.parquet
+    <<: *wholeFleet
+    after: [{run: 'dormouse measurements import --dry-run {{.dir}}/{{.tag}}.parquet', count: "{{mul .size .days}} readings"}]
+  - run: dormouse consumption --csv --by group --series c8y_Temperature.T --unit C --kind total --period day --since {{.firstDay}} --until {{.yesterday}}
+    <<: *wholeFleet
+    count: Region 0
+  - run: dormouse consumption --csv --readings --series c8y_Temperature.T --unit C --kind total --since {{.firstDay}} --until {{.yesterday}}
+    <<: *wholeFleet
+    count: Mill Lane
+    want: "{{.size}}"
+  - run: dormouse archive {{.dir}}/{{.tag}}/
+    <<: *wholeFleet
+    after:
+      - run: dormouse measurements import --dry-run {{.dir}}/{{.tag}}/tenant=management/day={{.firstDay}}/readings.parquet
+        count: "{{.size}} readings"
+  - run: dormouse alarms list --last 0 --severity minor --with-attributes
+    <<: &halfOfFleet {items: &half "{{div .size 2}}", <<: *wholeFleet}
+    before:
+      - {run: POST /~/alarmRules, input: '{"name":"{{.tag}}","path":"/3303/0/5700","filter":"attr.half:1","levels":[{"severity":"MINOR","above":5}]}'}
+      - {count: *half, <<: *alarmsAreActive}
+    count: Mill Lane
+    want: *half
+    after: [*removeRule]
+  - run: dormouse devices import --update -
+    input: "endpoint id,attr.tariff\n{{range .size}}meter-{{.}},{{$.tag}}\n{{end}}"
+    <<: *wholeFleet
+    after: [{run: 'GET /~/devices/count?q=attr.tariff:{{.tag}}', count: '"total":{{.size}}', poll: true}]
+  - run: dormouse devices import --update -
+    input: "endpoint id,PATH\n{{range .size}}meter-{{.}},{{$.tag}}/District {{mod . 200}}\n{{end}}"
+    <<: *wholeFleet
+    name: to other groups (whole fleet)
+    after: [{run: 'GET /~/devices/count?q=group:{{.tag}}', count: '"total":{{.size}}', poll: true}]
+  - run: dormouse bulk run --filter attr.half:1 --every 1us "read /3/0/0"
+    <<: *halfOfFleet
+    save: {id: '(\d+)'}
+    until:
+      - {run: 'GET /devicecontrol/bulkoperations/{{.id}}', count: '"selecting":true', want: 0, poll: true}
+      - {run: 'GET /devicecontrol/bulkoperations/{{.id}}', count: '"planned":0', poll: true}
+    after: [{run: 'GET /devicecontrol/bulkoperations/{{.id}}', count: '"all":{{div .size 2}}'}]
+  - run: dormouse campaigns create --filter attr.half:1 --canary 0 --waves 100 --start --command "read /3/0/1"
+    <<: *halfOfFleet
+    save: {id: '(\d+)'}
+    until: [{run: 'GET /~/campaigns/{{.id}}', count: '"asleep":{{div .size 2}}', poll: true}]
+  - run: dormouse devices suspend --filter attr.half:1
+    <<: *halfOfFleet
+    after:
+      - {run: 'GET /~/devices/count?q=state:suspended', count: '"total":{{div .size 2}}', poll: true}
+      - {run: dormouse devices resume --filter attr.half:1}
+  - run: dormouse devices move --filter attr.quarter:2 {{.tag}} --confirm move-devices
+    <<: &quarterOfFleet {items: "{{div .size 4}}", <<: *wholeFleet}
+    before: [{run: 'dormouse tenants add {{.tag}}'}]
+    after: [{run: 'GET /~/devices/count?q=attr.quarter:2', count: '"total":0', poll: true}]
+  - run: dormouse devices remove --filter attr.quarter:3 --confirm delete-devices
+    <<: *quarterOfFleet
+    after: [{run: 'GET /~/devices/count?q=attr.quarter:3', count: '"total":0', poll: true}]
+  - run: dormouse devices import -
+    input: |
+      endpoint id,securityMode,lwm2m psk_id,lwm2m psk_key,PATH
+      {{range .size -}}
+      {{$.tag}}-{{.}},PSK,{{$.tag}}-{{.}},{{printf "a1b2c3d4e5f60718293a4b5c%08d" .}},{{$.tag}}/District {{mod . 200}}
+      {{end}}
+    <<: *wholeFleet
+    after: [{run: 'GET /~/devices/count?q=group:{{.tag}}', count: '"total":{{.size}}', poll: true}]
   - run: DELETE /measurement/measurements?dateFrom=2000-01-01&dateTo={{.yesterday}}
-    besideSends: true
-    items: "{{.history}}"
+    <<: *wholeFleet
     after: [{run: 'GET /measurement/measurements?dateFrom=2000-01-01&dateTo={{.yesterday}}', count: '"value"', want: 0}]

@@ -11,7 +11,7 @@ It handles many items, but the fleet of the benchmark lacks what it needs, such 
   dormouse certificates revoke, dormouse certificates revoked, dormouse decoders dead, dormouse decoders redecode, dormouse decoders retry,
   dormouse reports send, dormouse subscriptions dead-letters, dormouse subscriptions rewind, dormouse tenants remove,
   POST /~/deviceChanges/keep, POST /~/deviceChanges/stop-keeping, POST /~/deviceChanges/move, dormouse devices keep,
-  dormouse devices stop-keeping, dormouse devices move
+  dormouse devices stop-keeping
 
 It needs a confirmation header, which a job cannot send, and the job of its command times it: >-
   POST /~/deviceChanges/erase, POST /~/deviceChanges/remove
@@ -24,7 +24,7 @@ It lasts as long as the caller wants, or belongs to a stream that does: >-
 
 It manages the cluster or its files, and the long ones have benchmarks of their own: >-
   GET /cluster/archive, POST /cluster/archive/runs, GET /cluster/archive/retractions, GET /cluster/archive/periods,
-  GET /cluster/archive/days, GET /cluster/archive/readings, dormouse archive,
+  GET /cluster/archive/days, GET /cluster/archive/readings,
   POST /recovery/devices, POST /recovery/history, dormouse devices recover,
   GET /cluster/backup/destinations/{name}, POST /cluster/backup/destinations/{name}, POST /cluster/backup/saved, POST /cluster/clock/confirm,
   GET /cluster/erasures, POST /cluster/erasures, dormouse erasures list, dormouse erasures repeat,
