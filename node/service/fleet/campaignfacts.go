@@ -46,7 +46,9 @@ func (f *Fleet) CampaignFacts(ctx context.Context, at owner.Here, devices []ids.
 		return nil, err
 	}
 	r := factsReader{view: f.view, shard: at.Shard(), searches: searches, groups: groups, now: time.Now()}
-	r.state, r.device.Node, r.describer = f.env.State, f.nodeName(0), f.roster.NewReader(r.shard, all.Needs()|traitNeeds)
+	state, done := wire.Cursor(f.env.State, r.shard)
+	defer done()
+	r.state, r.device.Node, r.describer = state, f.nodeName(0), f.roster.NewReader(r.shard, all.Needs()|traitNeeds)
 	if r.resources, err = f.resourcesOfWords(&all); err != nil {
 		return nil, err
 	}
