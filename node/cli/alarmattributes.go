@@ -2,17 +2,24 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/attributes"
+	"dormouse/internal/domain/filter"
+	"dormouse/internal/util/parallel"
 )
+
+// attributeRequests is the number of concurrent requests for attributes. The node answers one while the command decodes another.
+const attributeRequests = 4
 
 // printWithAttributes prints a table of alarms with a further column for the attributes of their devices.
 func (a *alarmsCommand) printWithAttributes(table dataList[platform.AlarmJSON], query url.Values) error {
@@ -43,19 +50,26 @@ func (a *alarmsCommand) describeAttributes(alarms []withJSON[platform.AlarmJSON]
 	for i := range alarms {
 		cells[alarms[i].value.Source.ID] = orNone("") // the source may have been deleted
 	}
-	query := url.Values{"ids": {strings.Join(slices.Sorted(maps.Keys(cells)), ",")}, "withChildren": {"false"}}
+	var mu sync.Mutex // guards cells
 	describe := func(id ids.Object, source *listedObject) {
 		var pairs []string
 		for name, value := range attributes.Read(source.attributes).All() {
 			pairs = append(pairs, name+": "+value)
 		}
+		mu.Lock()
+		defer mu.Unlock()
 		cells[id.String()] = orNone(strings.Join(pairs, "; "))
 	}
-	err := a.eachListedObject(query, describe)
-	if statusOf(err) == http.StatusUnprocessableEntity { // the objects are too large for one page
-		query.Set("pageSize", "1")
-		err = a.eachListedObject(query, describe)
-	}
+	lists := slices.Collect(slices.Chunk(slices.Sorted(maps.Keys(cells)), filter.MaxIDs))
+	err := parallel.UntilError(context.Background(), attributeRequests, lists, func(_ context.Context, sources []string) error {
+		query := url.Values{"ids": {strings.Join(sources, ",")}, "withChildren": {"false"}}
+		err := a.eachListedObject(query, describe)
+		if statusOf(err) == http.StatusUnprocessableEntity { // the objects are too large for one page
+			query.Set("pageSize", "1")
+			err = a.eachListedObject(query, describe)
+		}
+		return err
+	})
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the attributes of the devices: %w", err)
 	}

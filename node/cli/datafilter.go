@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/domain/filter"
 	"dormouse/node/api"
 )
 
@@ -131,7 +130,7 @@ type dataList[T any] struct {
 	header       []string
 	rows         func(item *T) [][]string
 	empty        string // the message to print if the list is empty
-	// prepare fetches what rows needs for the next items, of which there are at most filter.MaxIDs. It may be nil.
+	// prepare fetches what rows needs for the next items, of which there are at most pageSize. It may be nil.
 	prepare func(items []withJSON[T])
 }
 
@@ -145,7 +144,7 @@ func (l dataList[T]) print(d *dataFilter, query url.Values) (err error) {
 	}
 	items, wasCut := newest[withJSON[T]](d.api, l.path, query, l.member, d.last)
 	if l.prepare != nil {
-		items = readAhead(items, filter.MaxIDs, l.prepare)
+		items = readAhead(items, pageSize, l.prepare)
 	}
 	for item, listErr := range items {
 		if err = errors.Join(err, listErr); err != nil {
