@@ -18,7 +18,25 @@ type TimelineEntry struct {
 	Cause string    `json:"cause,omitempty"` // the cause of a rejection, such as wrong_key
 	ID    string    `json:"id,omitempty"`    // of the operation, alarm or audit record
 	User  string    `json:"user,omitempty"`  // who sent the command or made the change
+
+	Topic  string   `json:"topic,omitempty"`  // one of TimelineTopics, for some suspensions and changes
+	Type   string   `json:"type,omitempty"`   // of the alarm
+	Fields []string `json:"fields,omitempty"` // that a change has affected
 }
+
+// The topics of entries in a device's timeline. A suspension and the change that has caused it have the same topic.
+const (
+	TopicSuspended = "suspended"
+	TopicResumed   = "resumed"
+	TopicKey       = "key"
+)
+
+// TimelineTopics lists all topics of entries in a device's timeline.
+var TimelineTopics = []string{TopicSuspended, TopicResumed, TopicKey}
+
+// KeyChangedMember marks the audit entry of a change that has given a device's configuration a new key. The entry cannot
+// show the key itself.
+const KeyChangedMember = "keyChanged"
 
 // The kinds of entries in a device's timeline.
 const (

@@ -28,6 +28,8 @@ type answer struct {
 
 	pending *pendingChange // instead of everything else; see planned
 
+	hasNewKey bool // the request has changed a device's key, which the body does not show
+
 	secretsVersion string // of an editable resource; see api.SecretsVersionHeader
 	reusable       []byte // memory that nothing needs after the answer has been sent; see recyclePage
 }

@@ -30,6 +30,15 @@ func changedMembers(before, after json.RawMessage) (was, is json.RawMessage) {
 	return old.Without(omitted...).Append(nil), fresh.Without(omitted...).Append(nil)
 }
 
+// auditedBody returns the body as the audit log compares it with the earlier state.
+func (a answer) auditedBody() json.RawMessage {
+	if !a.hasNewKey {
+		return a.body
+	}
+	members, _ := platform.ParseFragments(a.body) // a device's configuration is an object
+	return members.With(platform.KeyChangedMember, []byte("true")).Append(nil)
+}
+
 // identifyingMembers reduces a JSON object that is too large for an audit entry to the fields that
 // identify it, and returns a smaller object unchanged. This way, the audit log shows which device was
 // deleted, however large its fragments were.

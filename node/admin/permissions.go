@@ -121,6 +121,15 @@ func changesKeyPair(was provision.Device, wanted *provision.Device, change []byt
 		now.KeepFormerKey != was.KeepFormerKey || (now.UsesKeyPair() || was.UsesKeyPair()) && now.BootstrapSecurity() != was.BootstrapSecurity()
 }
 
+// setsKey reports whether a change of a device's configuration contains a secret key, or changes a public key that identifies
+// the device.
+func setsKey(was provision.Device, change []byte, rules provision.Rules) bool {
+	wanted, _, _ := provision.Draft(change, rules) // ChangeRegistration reports validation errors
+	now := was.Draft(change)
+	return !wanted.PSKKey.IsZero() || !wanted.BootstrapPSKKey.IsZero() || !wanted.PrivateKey.IsZero() ||
+		now.PinnedKey() != was.PinnedKey() || now.BootstrapKey() != was.BootstrapKey()
+}
+
 // differs reports whether a request changes a string setting: the requested value (wanted) is not empty, and
 // differs from the current value (was).
 func differs[T ~string](wanted, was T) bool { return wanted != "" && wanted != was }

@@ -146,6 +146,7 @@ func (s *site) changeRegistration(w http.ResponseWriter, r *http.Request, id ids
 	if err != nil {
 		return answer{}, api.RefuseFaults(err)
 	}
+	hasNewKey := setsKey(g.Device, body, b.Rules())
 	err = s.editAndWarn(w, r, id, func() (err error) {
 		g, err = b.ChangeRegistration(r.Context(), id, body, consentOf(r)...)
 		if err == nil && len(details) > 0 {
@@ -156,7 +157,9 @@ func (s *site) changeRegistration(w http.ResponseWriter, r *http.Request, id ids
 	if err != nil {
 		return answer{}, err
 	}
-	return registrationAnswer(http.StatusOK, &g), nil
+	a := registrationAnswer(http.StatusOK, &g)
+	a.hasNewKey = hasNewKey
+	return a, nil
 }
 
 func (s *site) removeRegistration(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {

@@ -206,7 +206,7 @@ func (s *site) do(m *route, w http.ResponseWriter, r *http.Request) (a answer, e
 		record.After = json.RawMessage(a.body)
 	}
 	if before, is := record.Before.(json.RawMessage); is && a.body != nil {
-		record.Before, record.After = changedMembers(before, a.body)
+		record.Before, record.After = changedMembers(before, a.auditedBody())
 	} else if is {
 		record.Before = identifyingMembers(before)
 	}

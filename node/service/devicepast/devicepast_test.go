@@ -202,7 +202,7 @@ func TestAChangeNamesTheParentOrChild(t *testing.T) {
 	} {
 		e.Actor = "ann"
 		e.What = platform.ObjectsPath + e.What
-		if got := describeChange(&e, 42, func(id ids.Object) string { return "object " + id.String() }); got != want {
+		if got := changeEntry(&e, 42, func(id ids.Object) string { return "object " + id.String() }).Text; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

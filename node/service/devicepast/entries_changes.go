@@ -2,6 +2,7 @@ package devicepast
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -21,21 +22,30 @@ var devicePaths = []string{platform.ObjectsPath, platform.GlobalIDsPath, platfor
 
 // changePhrases describe the activities of the audit log. Other activities are shown by their names.
 var changePhrases = map[string]string{
-	"device.created":       "added the device",
-	"device.changed":       "changed the device's configuration",
-	"device.erased":        "erased the device's older data",
-	"device.erasureFailed": "got an error while erasing the device's older data",
-	"device.invalidated":   "ended the device's registration",
-	"device.removed":       "removed the device",
-	"device.replaced":      "replaced the device",
-	"device.suspension":    "resumed the device",
-	"object.changed":       "changed the device's inventory entry",
-	"credentials.created":  "gave the device a key",
-	"credentials.changed":  "changed the device's key",
-	"credentials.rotated":  "began a rotation of the device's key",
-	"credentials.retired":  "retired the device's old key",
-	"credentials.removed":  "removed the device's key",
-	"child.added":          "changed the device's parents or children",
+	"device.created":           "added the device",
+	"device.changed":           "changed the device's configuration",
+	"device.erased":            "erased the device's older data",
+	"device.erasureFailed":     "got an error while erasing the device's older data",
+	"device.invalidated":       "ended the device's registration",
+	"device.moved":             "moved the device to another tenant",
+	"device.released":          "released the device's endpoint name",
+	"device.replacementUndone": "undid the replacement of the device",
+	"device.removed":           "removed the device",
+	"device.replaced":          "replaced the device",
+	"device.suspension":        "resumed the device",
+	"object.changed":           "changed the device's inventory entry",
+	"credentials.created":      "gave the device a key",
+	"credentials.changed":      "changed the device's key",
+	"credentials.rotated":      "began a rotation of the device's key",
+	"credentials.retired":      "retired the device's old key",
+	"credentials.removed":      "removed the device's key",
+	"desiredState.set":         "assigned a profile to the device",
+	"desiredState.ended":       "ended the device's desired state",
+	"firmware.cancelled":       "cancelled the device's firmware update",
+	"externalId.created":       "gave the device an external ID",
+	"messages.recording":       "switched the recording of the device's messages on or off",
+	"messages.exported":        "exported the device's messages",
+	"child.added":              "changed the device's parents or children",
 }
 
 // linkSentences describe the activities that concern a parent and a child. Their arguments are the user, the child and the parent.
@@ -56,7 +66,7 @@ func (b *builder) addChanges(v Viewer, name string, objectName func(ids.Object) 
 			b.addCutGap(span{b.From, at}, "changes")
 			return false
 		}
-		b.add(span{at, at}, platform.TimelineEntry{Kind: platform.TimelineChange, Text: describeChange(e, b.Device, objectName), ID: e.ID.String(), User: e.Actor})
+		b.add(span{at, at}, changeEntry(e, b.Device, objectName))
 		return true
 	})
 	if !trimmed.IsZero() {
@@ -80,8 +90,9 @@ func isAbout(e *access.Entry, id string, names []string) bool {
 	return false
 }
 
-// describeChange names a change and the fields that it has affected. It never shows their values, which may be secret.
-func describeChange(e *access.Entry, device ids.Object, objectName func(ids.Object) string) string {
+// changeEntry names a change and the fields that it has affected. It never shows their values, which may be secret.
+func changeEntry(e *access.Entry, device ids.Object, objectName func(ids.Object) string) platform.TimelineEntry {
+	entry := platform.TimelineEntry{Kind: platform.TimelineChange, ID: e.ID.String(), User: e.Actor}
 	parent, child, isLink := parseLink(e)
 	if isLink {
 		name := func(id ids.Object) string {
@@ -90,22 +101,37 @@ func describeChange(e *access.Entry, device ids.Object, objectName func(ids.Obje
 			}
 			return objectName(id)
 		}
-		return fmt.Sprintf(linkSentences[e.Activity], e.Actor, name(child), name(parent))
+		entry.Text = fmt.Sprintf(linkSentences[e.Activity], e.Actor, name(child), name(parent))
+		return entry
 	}
 	var after map[string]json.RawMessage
 	_ = json.Unmarshal(e.After, &after) // many entries have no object
-	phrase, isKnown := changePhrases[e.Activity]
-	detail := ""
+	phrase := cmp.Or(changePhrases[e.Activity], "made the change "+e.Activity)
 	switch {
-	case !isKnown:
-		phrase = "made the change " + e.Activity
+	case strings.HasPrefix(e.Activity, "credentials."):
+		entry.Topic = platform.TopicKey
 	case e.Activity == "device.suspension" && string(after["suspended"]) == "true":
 		phrase = "suspended the device"
+		entry.Topic = platform.TopicSuspended
+	case e.Activity == "device.suspension":
+		entry.Topic = platform.TopicResumed
+	case e.Activity == "device.changed" && after[platform.KeyChangedMember] != nil:
+		delete(after, platform.KeyChangedMember)
+		entry.Topic = platform.TopicKey
+		entry.Fields = changedFields(after)
+		phrase = changePhrases["credentials.changed"]
+		if len(entry.Fields) > 0 {
+			phrase += " and configuration"
+		}
 	case e.Activity == "device.changed", e.Activity == "object.changed":
-		fields := slices.DeleteFunc(slices.Sorted(maps.Keys(after)), func(f string) bool { return f == "id" || f == "lastUpdated" })
-		detail = strings.Join(fields, ", ")
+		entry.Fields = changedFields(after)
 	}
-	return withDetail(e.Actor+" "+phrase, detail)
+	entry.Text = withDetail(e.Actor+" "+phrase, strings.Join(entry.Fields, ", "))
+	return entry
+}
+
+func changedFields(after map[string]json.RawMessage) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(after)), func(f string) bool { return f == "id" || f == "lastUpdated" })
 }
 
 // parseLink returns the parent and the child that an audit entry has linked or separated, if it names both.

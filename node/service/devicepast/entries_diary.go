@@ -95,6 +95,8 @@ var tallyEntries = map[diary.Kind]struct {
 	diary.Resumption:        {platform.TimelineSuspension, "The device was resumed", 0},
 }
 
+var tallyTopics = map[diary.Kind]string{diary.Suspension: platform.TopicSuspended, diary.Resumption: platform.TopicResumed}
+
 // addTally adds the entry of a tally, unless it has few occurrences and events describe them all. It returns the events
 // that remain to be listed.
 func (b *builder) addTally(t diary.Tally, events []lifecycle.Event) []lifecycle.Event {
@@ -116,7 +118,7 @@ func (b *builder) addTally(t diary.Tally, events []lifecycle.Event) []lifecycle.
 	case t.Kind == diary.Register && t.Count >= loopRegisters && t.Last.Sub(t.First) < time.Duration(t.Count-1)*loopInterval:
 		text += " So many Registers in this time suggest a reboot loop, or a client that keeps losing its registration."
 	}
-	b.add(span{t.First, t.Last}, platform.TimelineEntry{Kind: shown.kind, Text: text, Count: t.Count, Cause: t.Cause})
+	b.add(span{t.First, t.Last}, platform.TimelineEntry{Kind: shown.kind, Text: text, Count: t.Count, Cause: t.Cause, Topic: tallyTopics[t.Kind]})
 	return others
 }
 

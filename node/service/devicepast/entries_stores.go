@@ -143,5 +143,5 @@ func (b *builder) addAlarm(a *platform.Alarm) {
 	}
 	statement := fmt.Sprintf("The %s alarm %s was raised, and %s", strings.ToLower(a.Severity.String()), a.Type, state)
 	text := withDetail(statement, strings.TrimSuffix(human.Clip(a.Text, maxDetail), "."))
-	b.add(s, platform.TimelineEntry{Kind: platform.TimelineAlarm, Text: text, Count: a.Count, ID: a.ID})
+	b.add(s, platform.TimelineEntry{Kind: platform.TimelineAlarm, Text: text, Count: a.Count, ID: a.ID, Type: a.Type})
 }

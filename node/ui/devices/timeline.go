@@ -19,20 +19,6 @@ type timelinePage struct {
 	Rows, Gaps  []timelineRow
 }
 
-type timelineRow struct {
-	Time, Until string
-	Label, Text string
-	Address     string // of the operation, or ""
-}
-
-var timelineLabels = map[string]string{
-	platform.TimelineHeard: "Heard", platform.TimelineSilence: "Silence", platform.TimelineRegister: "Register",
-	platform.TimelineRegistration: "Registration", platform.TimelineBootstrap: "Bootstrap", platform.TimelineHandshake: "Handshake",
-	platform.TimelineRejection: "Rejection", platform.TimelineUnanswered: "No response", platform.TimelineSuspension: "Suspension",
-	platform.TimelineCommand: "Command", platform.TimelineFirmware: "Firmware update", platform.TimelineAlarm: "Alarm",
-	platform.TimelineChange: "Change", platform.TimelineOutage: "Outage of the server",
-}
-
 func showTimeline(v *web.Visit, top *deviceview.Header) (web.View, error) {
 	p := &timelinePage{Top: top, From: v.URL.Query().Get("from"), Until: v.URL.Query().Get("until")}
 	view := web.View{Template: "device-timeline", Title: "Timeline, " + top.Device.Name, Section: "devices", Data: p}
@@ -47,14 +33,9 @@ func showTimeline(v *web.Visit, top *deviceview.Header) (web.View, error) {
 		return view, p.explain(err)
 	}
 	for _, e := range slices.Backward(timeline.Entries) {
-		row := timelineRow{Time: v.Clock.Stamp(e.Time.Time), Label: timelineLabels[e.Kind], Text: v.Clock.LocalTimes(e.Text)}
-		if !e.Until.IsZero() && v.Clock.Stamp(e.Until.Time) != row.Time {
-			row.Until = v.Clock.Stamp(e.Until.Time)
+		if !isShownAsChanges(&e, timeline.Entries) {
+			p.Rows = append(p.Rows, newTimelineRow(v, top.Device.ID, &e))
 		}
-		if e.Kind == platform.TimelineCommand || e.Kind == platform.TimelineFirmware {
-			row.Address = web.Root + "operations/" + e.ID
-		}
-		p.Rows = append(p.Rows, row)
 	}
 	for _, g := range timeline.Gaps {
 		p.Gaps = append(p.Gaps, timelineRow{Time: v.Clock.Stamp(g.From.Time), Until: v.Clock.Stamp(g.To.Time), Text: v.Clock.LocalTimes(g.Text)})
