@@ -47,21 +47,22 @@ func (s *site) alarmRoutes() []route {
 		return nil
 	}
 	statusAndSources := append(slices.Clone(alarmStatus), sourcesParameter)
+	withLoose := append(slices.Clone(statusAndSources), looseFilterParameter)
 	return inArea("alarm", []route{
 		{id: "listAlarms", method: "GET", path: platform.AlarmsPath, serve: need(access.DataRead, s.listAlarms), scope: filtered, selects: bySet,
 			summary: "List alarms, newest first; with the parameter format, export them as a table", query: pagingParams + alarmParams + "format timeZone",
-			parameters: statusAndSources, answer: pageSchema("alarms", shared("Alarm")), text: mediaCSV + " " + mediaExcel, wholeTables: true},
+			parameters: withLoose, answer: pageSchema("alarms", shared("Alarm")), text: mediaCSV + " " + mediaExcel, wholeTables: true},
 		{id: "createAlarm", method: "POST", path: platform.AlarmsPath, serve: need(access.DataWrite, withParsedBody(platform.ParseAlarm, s.createAlarm)), scope: denied,
 			summary: "Raise an alarm; if an uncleared alarm has the same source and type, its count is incremented instead", body: shared("NewAlarm"),
 			example: `{"source":{"id":"1099511627777"},"time":"2026-12-01T12:00:00.000Z","type":"c8y_SmokeAlarm","text":"Smoke","severity":"MAJOR"}`,
 			status:  http.StatusCreated, answer: shared("Alarm"), transient: true},
 		{id: "updateAlarms", method: "PUT", path: platform.AlarmsPath, serve: need(access.DataWrite, withBody(s.updateAlarms)), scope: filtered, selects: bySet,
-			summary: "Change the status of all alarms that match a filter; cleared alarms change only if status or resolved selects them", query: alarmParams, parameters: statusAndSources, body: shared("AlarmChange"), example: `{"status":"ACKNOWLEDGED"}`,
+			summary: "Change the status of all alarms that match a filter; cleared alarms change only if status or resolved selects them", query: alarmParams, parameters: withLoose, body: shared("AlarmChange"), example: `{"status":"ACKNOWLEDGED"}`,
 			answer: shared("Empty"), changesMany: true, audit: "alarms.changed", quotaFree: true},
 		{id: "deleteAlarms", method: "DELETE", path: platform.AlarmsPath, serve: need(access.DataWrite, s.deleteAlarms), scope: denied,
 			summary: "Delete the alarms of a source or in a time range", query: alarmParams, parameters: statusAndSources, changesMany: true, audit: "alarms.removed"},
 		{id: "countAlarms", method: "GET", path: platform.AlarmsPath + "/count", serve: need(access.DataRead, s.countAlarms), scope: filtered, selects: bySet,
-			summary: "Count alarms", query: alarmParams, parameters: statusAndSources, answer: shared("Count"), anyAccept: true},
+			summary: "Count alarms", query: alarmParams, parameters: withLoose, answer: shared("Count"), anyAccept: true},
 		{id: "getAlarm", method: "GET", path: platform.AlarmsPath + "/{id}", serve: need(access.DataRead, s.getAlarm), scope: filtered,
 			summary: "Show an alarm", answer: shared("Alarm")},
 		{id: "updateAlarm", method: "PUT", path: platform.AlarmsPath + "/{id}", serve: need(access.DataWrite, withBody(s.updateAlarm)), scope: filtered,
@@ -111,6 +112,9 @@ func (s *site) addDescendants(r *http.Request, q *parameters, f *api.ReportFilte
 	}
 }
 
+var looseFilterParameter = parameter{name: "loose", schema: tree{"type": "boolean"},
+	description: "Looks for the filter's terms without a key anywhere in the names, serial number and attributes of a device."}
+
 var sourcesParameter = parameter{name: "sources", schema: tree{"type": "string"},
 	description: fmt.Sprintf("Up to %d comma-separated IDs of managed objects whose alarms are selected. It cannot be combined with source.", filter.MaxIDs)}
 
@@ -137,6 +141,7 @@ func (p *parameters) addSources(f *api.ReportFilter) {
 // members that are not LwM2M devices, and may have any size.
 func (s *site) addSelectedDevices(r *http.Request, q *parameters, f *api.ReportFilter) {
 	selection := s.readSet(r, q)
+	selection.isLoose = q.bool("loose")
 	if selection.isOnlyGroup() {
 		f.Groups = s.withSubgroups(r, q, selection.group)
 	} else {

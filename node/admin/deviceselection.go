@@ -13,6 +13,7 @@ import (
 	"dormouse/node/api"
 	"dormouse/node/api/access"
 	"dormouse/node/service/groups"
+	"dormouse/node/service/searchindex"
 )
 
 // selecting says how a route applies the query parameters device, group and filter. Zero means that it lacks them.
@@ -94,6 +95,7 @@ type deviceSelection struct {
 	filter    string
 
 	includeUnknown *bool // nil if the request leaves it to the default
+	isLoose        bool  // see search.Search.Loose
 }
 
 func (d deviceSelection) isSet() bool { return d.devices != nil || d.group != 0 || d.filter != "" }
@@ -249,10 +251,16 @@ func (s *site) devicesOf(r *http.Request, q *parameters, d deviceSelection, isAc
 	} else if isAction {
 		parsed = parsed.ForAction(false)
 	}
+	parsed.Loose = d.isLoose
+	reviewed := d.text()
+	if d.isLoose { // the review would look for the plain terms only in the names
+		_, others := searchindex.SplitLoose(parsed)
+		reviewed = others.String()
+	}
 	if !isAction {
 		parsed.Mode = search.Watch
-	} else if d.filter != "" && q.err == nil {
-		_, q.err = s.confirmSelection(r, d.text(), d.includesUnknown())
+	} else if d.filter != "" && reviewed != "" && q.err == nil {
+		_, q.err = s.confirmSelection(r, reviewed, d.includesUnknown())
 	}
 	var source groups.TableSource
 	if q.err == nil {

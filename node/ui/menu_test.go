@@ -19,6 +19,9 @@ func TestMenuItems(t *testing.T) {
 			if _, found := c.Pages[strings.TrimSuffix(path, "/")]; !found && path != "" {
 				t.Errorf("%q leads to %s, which is no page", item.Name, path)
 			}
+			if m.prefix != "" && item.Section == "" {
+				t.Errorf("the page %q of a device has no section, and so no tab", item.Name)
+			}
 			if i > 0 && m.items[i-1].Order >= item.Order {
 				t.Errorf("%q has the order %d, and follows %q with %d",
 					item.Name, item.Order, m.items[i-1].Name, m.items[i-1].Order)

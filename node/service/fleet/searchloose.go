@@ -49,6 +49,7 @@ func (l *searcher) scanInParallel() {
 	running.Wait()
 	for _, part := range parts {
 		l.result.Total += part.result.Total
+		l.result.IDs = append(l.result.IDs, part.result.IDs...)
 		l.addCandidates(part.candidates, part.more)
 	}
 }

@@ -89,6 +89,7 @@ func (f *Fleet) requestForIDs() searchRequest {
 
 // selectIDs returns the matching devices and their number, or only the number if that exceeds the limit.
 func (f *Fleet) selectIDs(ctx context.Context, s search.Search, request searchRequest, limit int64) (selected []ids.Object, total int64, err error) {
+	request.Loose = s.Loose
 	s = s.Unsorted()
 	if !request.WithIDs {
 		s.Order = search.New

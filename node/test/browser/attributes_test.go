@@ -26,7 +26,7 @@ func TestAttributesOnAPhone(t *testing.T) {
 		w.until("the header with "+value, `document.querySelector(".attributes")?.innerText.includes(`+quoted(value)+`)`)
 	}
 	w.visit("/ui/e/meter-1")
-	w.press("Attributes")
+	w.press("Details")
 	w.see("Name of a new attribute")
 	add("Address", "Große <b>Hafenstraße</b> 12")
 	add("customer no", "004711")

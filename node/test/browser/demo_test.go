@@ -147,7 +147,8 @@ func TestDemo(t *testing.T) {
 	for _, problem := range []string{"Show 1 device", "Possible leak", "Weak battery", "Show 6 alarms"} {
 		w.within("problems", problem)
 	}
-	w.until("a row for the lost meter and for each type of alarm", `document.querySelectorAll("#problems li").length === 5`)
+	w.until("one row each for the lost meter, the leak and the batteries", `document.querySelectorAll("#problems li").length === 3`)
+	w.until("one mention of the campaign", `document.querySelectorAll("#news a, #figures .runs a").length === 1`)
 	w.visit("/ui/alarms")
 	w.see("Possible leak")
 	w.lacks("c8y_")

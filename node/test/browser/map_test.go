@@ -197,6 +197,7 @@ func TestTrack(t *testing.T) {
 	w := open(t, n, desktop)
 	w.signIn("admin", apptest.AdminPassword)
 	w.visit(page)
+	w.press("Details")
 	w.press("Location")
 	w.see("Track: the latest 500 positions")
 	const inOrder = `[...document.querySelectorAll("#track time")].every((t, i, all) => i === 0 || t.dateTime < all[i - 1].dateTime)`

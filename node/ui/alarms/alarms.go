@@ -25,9 +25,9 @@ import (
 type alarmsPage struct {
 	Top       *deviceview.Header
 	Sentence  string
-	Open      []alarmRow
+	Open      alarmRows
 	NextOpen  string // link to older open alarms
-	Past      []alarmRow
+	Past      alarmRows
 	Next      string // link to older cleared alarms
 	New       int    // number of alarms raised since the page was loaded
 	CanChange bool
@@ -53,7 +53,32 @@ type alarmRow struct {
 	LatestAt       words.Moment
 	ShelvedUntil   words.Moment // zero unless its rule is shelved for the device
 	IsKept         bool         // the alarm has left the list; see keptRows
+	IsWatched      bool         // the page warns if the alarm leaves the list
+	Place          string       // the row's position and ID, as keptRows writes them
 	KeptRows       string       // the value of web.Outcome.Rows after a change of this alarm
+
+	// Only the list of all devices has these fields.
+	Device     web.Link
+	Attributes []deviceview.Attribute
+}
+
+// alarmRows is a table of alarms.
+type alarmRows []alarmRow
+
+// HasOpen reports whether any of the alarms is not cleared.
+func (rows alarmRows) HasOpen() bool {
+	return slices.ContainsFunc(rows, func(r alarmRow) bool { return r.Status != "CLEARED" })
+}
+
+// KeptPlaces returns the places of the rows that are kept.
+func (rows alarmRows) KeptPlaces() string {
+	var places []string
+	for _, r := range rows {
+		if r.IsKept {
+			places = append(places, r.Place)
+		}
+	}
+	return strings.Join(places, " ")
 }
 
 // showAlarms lists a device's alarms. While the page is open, new alarms are only counted and

@@ -32,16 +32,10 @@ func Area() web.Area {
 				Show: showShelveForm, Actions: map[string]web.FormAction{"shelve": web.ChangeAction(shelveRule)},
 			},
 			"alarms/rules/{rule}/remove": web.ConfirmationPage(confirmRemoveRule, removeRule),
-			"devices/{id}/alarms": {InScope: true, Show: deviceview.WithHeader("alarms", showAlarms),
-				Actions: map[string]web.FormAction{
-					"ack": setAlarmStatus("ACKNOWLEDGED"), "reopen": setAlarmStatus("ACTIVE"),
-					"clear": setAlarmStatus("CLEARED"), "ackall": acknowledgeAlarmsOfDevice,
-				}},
-			"alarms": {InScope: true, Show: showFleetAlarms, Actions: map[string]web.FormAction{
-				"ack": setAlarmStatus("ACKNOWLEDGED"), "reopen": setAlarmStatus("ACTIVE"),
-				"clear":  setAlarmStatus("CLEARED"),
-				"ackall": setStatusOfMatchingAlarms("ACKNOWLEDGED"),
-			}},
+			"devices/{id}/alarms": {
+				InScope: true, Show: deviceview.WithHeader("alarms", showAlarms), Actions: listActions(acknowledgeAlarmsOfDevice),
+			},
+			"alarms":      {InScope: true, Show: showFleetAlarms, Actions: listActions(setStatusOfMatchingAlarms("ACKNOWLEDGED"))},
 			"alarms.csv":  {Send: sendAlarmFile("csv"), InScope: true},
 			"alarms.xlsx": {Send: sendAlarmFile("xlsx"), InScope: true},
 			"alarms/clear": {InScope: true, Show: confirmClearAlarms, Actions: map[string]web.FormAction{
@@ -61,7 +55,16 @@ func Area() web.Area {
 			},
 		},
 		DeviceTabs: web.Menu{
-			{Order: 30, Name: "Alarms", Address: "alarms", Needs: access.DataRead},
+			{Order: 30, Section: "Alarms", Name: "Alarms", Address: "alarms", Needs: access.DataRead},
 		},
+	}
+}
+
+// listActions returns the actions of a list of alarms.
+func listActions(acknowledgeAll web.FormAction) map[string]web.FormAction {
+	return map[string]web.FormAction{
+		"ack": setAlarmStatus("ACKNOWLEDGED"), "reopen": setAlarmStatus("ACTIVE"), "clear": setAlarmStatus("CLEARED"),
+		"ackticked": setStatusOfTickedAlarms("ACKNOWLEDGED"), "clearticked": setStatusOfTickedAlarms("CLEARED"),
+		"ackall": acknowledgeAll,
 	}
 }

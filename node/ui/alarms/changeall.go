@@ -53,7 +53,7 @@ func setStatusOfUnchangedAlarms(v *web.Visit, selection url.Values, to string) e
 	if err != nil {
 		return describeInterruption(err, limited.Context().Err() != nil)
 	}
-	v.Outcome.Message = words.Count(chosen, "alarm") + human.OneOrMany(chosen, " has", " have") + " been " + statusVerbs[to] + "."
+	v.Outcome.Message = describeChanges(chosen, to)
 	if remaining > 0 {
 		v.Warnings = append(v.Warnings, words.Count(remaining, "alarm")+human.OneOrMany(remaining, " was", " were")+
 			" not "+strings.ToLower(to)+", because "+human.OneOrMany(remaining, "it was", "they were")+
@@ -112,6 +112,9 @@ func describeSelection(v *web.Visit, choice fleetview.AlarmFilter) string {
 	if choice.Group != "" {
 		tree, _ := web.LoadGroups(v, "") // a group that cannot be read is shown by its ID
 		text += " in the group “" + web.GroupText(tree, choice.Group) + "”"
+	}
+	if choice.Search != "" {
+		text += " whose devices match “" + choice.Search + "”"
 	}
 	return text
 }

@@ -22,7 +22,7 @@ import (
 func parseAlarmFilter(q url.Values) (fleetview.AlarmFilter, error) {
 	c := fleetview.AlarmFilter{
 		Status: strings.ToUpper(q.Get("status")), Severity: strings.ToUpper(q.Get("severity")),
-		Type: strings.TrimSpace(q.Get("type")), Group: strings.TrimSpace(q.Get("group")),
+		Type: strings.TrimSpace(q.Get("type")), Group: strings.TrimSpace(q.Get("group")), Search: strings.TrimSpace(q.Get("q")),
 	}
 	switch {
 	case !slices.Contains([]string{"", "ACTIVE", "ACKNOWLEDGED", "CLEARED"}, c.Status):
@@ -48,11 +48,13 @@ type fleetAlarmsPage struct {
 	DeviceGroup      web.Link // the selected device group, if there is one
 	Groups           alarmGroups
 	Tabs             []web.Tab
-	Rows             []fleetAlarmRow
+	Rows             alarmRows
 	New              int // number of alarms raised since the page was loaded
 	Next             string
 	CanChange        bool
 	CanSeeRules      bool
+	CanSearch        bool
+	SearchProblem    string // why the API has rejected the search
 
 	AsOf        string // see formatAsOf
 	FoundCount  int64  // the number of matching alarms
@@ -64,12 +66,6 @@ type fleetAlarmsPage struct {
 type alarmGroups struct {
 	Rows    []fleetview.ProblemRow
 	HasMore bool
-}
-
-type fleetAlarmRow struct {
-	alarmRow
-	Device     web.Link
-	Attributes []deviceview.Attribute
 }
 
 // maxRowAttributes limits the attributes of a device in a row of the list.
@@ -85,22 +81,32 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 	if err := v.Get(api.AlarmGroupsPath, web.NonEmptyQuery("group", choice.Group), &all); err != nil {
 		return web.View{}, err
 	}
-	v.SetRefreshPause(2*time.Second + time.Duration(all.Total)*time.Millisecond) // each refresh reads all open alarms
+	began := time.Now()
 	chosen, err := choice.CompleteCounts(v, &all)
-	if err != nil {
+	// Each refresh reads all open alarms, and a search may read all devices.
+	v.SetRefreshPause(2*time.Second + time.Duration(all.Total)*time.Millisecond + 10*time.Since(began))
+	searchProblem := ""
+	switch {
+	case err != nil && choice.Search != "" && web.AsError(err).Status < http.StatusInternalServerError:
+		searchProblem = web.AsError(err).Message
+		chosen = &api.AlarmGroups{}
+	case err != nil:
 		return web.View{}, err
 	}
 	p := newFleetAlarmsPage(choice, &all, chosen, v.Clock)
+	p.SearchProblem = searchProblem
+	p.CanSearch = v.CanInScope(access.InventoryRead)
 	p.addDeviceGroups(v)
 	p.CanChange = v.CanInScope(access.DataWrite)
 	p.CanSeeRules = v.Can(web.DataPermissions)
 	p.AckRequest = web.CurlCommand(v, http.MethodPut, choice.ChangePath("ACKNOWLEDGED"),
 		platform.AlarmChangeJSON{Status: "ACKNOWLEDGED"})
 	// Cleared alarms are stored among the events, so that list is too costly to refresh.
-	if choice.Status != "CLEARED" || web.StreamOf(v.Request) == nil {
-		err = p.addRows(v)
+	view := web.View{Template: "fleet-alarms", Title: p.Sentence, Section: "alarms", Data: p}
+	if searchProblem != "" || choice.Status == "CLEARED" && web.StreamOf(v.Request) != nil {
+		return view, nil
 	}
-	return web.View{Template: "fleet-alarms", Title: p.Sentence, Section: "alarms", Data: p}, err
+	return view, p.addRows(v)
 }
 
 // newFleetAlarmsPage builds the heading, the tabs and the groups from the counts of open alarms.
@@ -118,7 +124,8 @@ func newFleetAlarmsPage(choice fleetview.AlarmFilter, all, chosen *api.AlarmGrou
 	statuses := web.NewChoices([]string{choice.Status},
 		"", "Open", "ACTIVE", "New", "ACKNOWLEDGED", "Acknowledged", "CLEARED", "Cleared")
 	for _, o := range statuses {
-		other := fleetview.AlarmFilter{Status: o.Value, Severity: choice.Severity, Type: choice.Type, Group: choice.Group}
+		other := choice
+		other.Status = o.Value
 		t := web.Tab{ID: o.Name, Name: o.Name, Address: other.Address(""), Here: o.Chosen}
 		if n, _ := other.Count(chosen); o.Value != "CLEARED" {
 			t.Count = words.Number(n)
@@ -126,7 +133,7 @@ func newFleetAlarmsPage(choice fleetview.AlarmFilter, all, chosen *api.AlarmGrou
 		p.Tabs = append(p.Tabs, t)
 	}
 	p.addTypes(all)
-	if all.Total >= fleetview.FewDevices && choice.Type == "" && choice.Status != "CLEARED" {
+	if all.Total >= fleetview.FewDevices && choice.Type == "" && choice.Search == "" && choice.Status != "CLEARED" {
 		p.addGroups(all, c)
 	}
 	return p
@@ -198,9 +205,12 @@ func (p *fleetAlarmsPage) addTypes(all *api.AlarmGroups) {
 	p.HasAllTypes = p.Choice.Status != "CLEARED" && len(all.Groups) < web.RowsPerList
 }
 
-// DescribeFilter names the chosen severity, device group and type. It returns "" if none is chosen.
+// DescribeFilter names the search, and the chosen severity, device group and type. It returns "" if none is chosen.
 func (p *fleetAlarmsPage) DescribeFilter() string {
 	var names []string
+	if p.Choice.Search != "" {
+		names = append(names, "“"+p.Choice.Search+"”")
+	}
 	for _, c := range slices.Concat(p.Severities, p.DeviceGroups, p.Types) {
 		if c.Chosen && c.Value != "" {
 			names = append(names, c.Name)
@@ -241,9 +251,8 @@ func (p *fleetAlarmsPage) addRows(v *web.Visit) error {
 			p.New++
 			continue
 		}
-		row := fleetAlarmRow{
-			alarmRow: newAlarmRow(v, &a, &shelves), Device: deviceview.SourceLink(devices, a.Source.ID, a.Source.Name, "alarms"),
-		}
+		row := newAlarmRow(v, &a, &shelves)
+		row.Device = deviceview.SourceLink(devices, a.Source.ID, a.Source.Name, "alarms")
 		if d := devices[a.Source.ID]; d != nil {
 			row.Attributes = d.MainAttributes(maxRowAttributes)
 		}
@@ -251,7 +260,8 @@ func (p *fleetAlarmsPage) addRows(v *web.Visit) error {
 		if path, is := mappingAlarmPath(a.Type); is && showsMappings && devices[a.Source.ID] != nil {
 			row.MappingAddress, row.MappingLabel = mappingLink(v, path, devices[a.Source.ID])
 		}
-		kept.place(&row.alarmRow, len(p.Rows))
+		kept.place(&row, len(p.Rows))
+		row.IsWatched = row.IsWatched && p.Choice.Status != "CLEARED"
 		p.Rows = append(p.Rows, row)
 	}
 	return err

@@ -48,7 +48,9 @@ func (k keptRows) has(id string) bool { return slices.Contains(slices.Collect(ma
 // place tells the row at a position whether it is kept, and which rows are to be kept once its alarm has been changed.
 func (k keptRows) place(row *alarmRow, position int) {
 	row.IsKept = k.has(row.ID)
-	row.KeptRows = strconv.Itoa(position) + ":" + row.ID
+	row.IsWatched = !row.IsKept
+	row.Place = strconv.Itoa(position) + ":" + row.ID
+	row.KeptRows = row.Place
 	for _, other := range slices.Sorted(maps.Keys(k)) {
 		if other != position && len(k) < web.RowsPerList {
 			row.KeptRows += " " + strconv.Itoa(other) + ":" + k[other]

@@ -36,7 +36,7 @@ func Area() web.Area {
 			{Order: 127, Name: "Import readings", Address: "data/import", Needs: importPermissions, Keywords: "history measurements csv excel parquet"},
 		},
 		DeviceTabs: web.Menu{
-			{Order: 20, Name: "Measurements", Address: "measurements", Needs: access.DataRead},
+			{Order: 20, Section: "Measurements", Name: "Measurements", Address: "measurements", Needs: access.DataRead},
 		},
 	}
 }

@@ -63,13 +63,13 @@ func Area() web.Area {
 			},
 		},
 		DeviceTabs: web.Menu{
-			{Order: 15, Name: "End devices", Address: "end-devices", Needs: access.InventoryRead},
-			{Order: 40, Name: "Events", Address: "events", Needs: access.DataRead},
-			{Order: 45, Name: "Timeline", Address: "timeline", Needs: access.InventoryRead},
-			{Order: 80, Name: "Messages", Address: "messages", Needs: access.DataRead},
-			{Order: 85, Name: "Traffic", Address: "traffic", Needs: access.InventoryRead},
-			{Order: 90, Name: "Location", Address: "location", Needs: access.InventoryRead},
-			{Order: 95, Name: "Attributes", Address: "attributes", Needs: access.InventoryRead},
+			{Order: 15, Section: "Objects", Name: "End devices", Address: "end-devices", Needs: access.InventoryRead},
+			{Order: 40, Section: "History", Name: "Events", Address: "events", Needs: access.DataRead},
+			{Order: 35, Section: "History", Name: "Timeline", Address: "timeline", Needs: access.InventoryRead},
+			{Order: 42, Section: "History", Name: "Messages", Address: "messages", Needs: access.DataRead},
+			{Order: 44, Section: "History", Name: "Traffic", Address: "traffic", Needs: access.InventoryRead},
+			{Order: 97, Section: "Details", Name: "Location", Address: "location", Needs: access.InventoryRead},
+			{Order: 95, Section: "Details", Name: "Attributes", Address: "attributes", Needs: access.InventoryRead},
 		},
 	}
 }

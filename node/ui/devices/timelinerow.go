@@ -61,13 +61,15 @@ func newTimelineRow(v *web.Visit, device string, e *platform.TimelineEntry) time
 // securityLabels names the objects into which the API nests the fields of web.RegistrationLabels.
 var securityLabels = map[string]string{"serverSecurity": "Security", "bootstrapSecurity": "Security of the bootstrap"}
 
-// withReadableNames returns the text of an entry with the pages' names for its alarm type and its fields.
+// withReadableNames returns the text of an entry with the pages' words for its advice, its alarm type and its fields.
 func withReadableNames(e *platform.TimelineEntry) string {
-	if name := fleetview.AlarmTypeName(e.Type); name != e.Type {
-		rule, _ := fleetview.RuleOfAlarm(e.Type)
-		if rule != "" {
-			return strings.Replace(e.Text, e.Type, "of the rule “"+rule+"”", 1)
-		}
+	rule, _ := fleetview.RuleOfAlarm(e.Type)
+	switch name := fleetview.AlarmTypeName(e.Type); {
+	case e.Kind == platform.TimelineRejection:
+		return fleetview.AdviseForPages(e.Text)
+	case rule != "":
+		return strings.Replace(e.Text, e.Type, "of the rule “"+rule+"”", 1)
+	case name != e.Type:
 		return strings.Replace(e.Text, e.Type, "“"+name+"”", 1)
 	}
 	var labels []string

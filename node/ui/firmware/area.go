@@ -49,7 +49,7 @@ func Area() web.Area {
 			},
 		},
 		DeviceTabs: web.Menu{
-			{Order: 70, Name: "Firmware", Address: "firmware", Needs: access.InventoryRead | access.OperationRead},
+			{Order: 70, Section: "Operations", Name: "Firmware", Address: "firmware", Needs: access.InventoryRead | access.OperationRead},
 		},
 	}
 }

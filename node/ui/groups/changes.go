@@ -30,7 +30,7 @@ func loadGroup(v *web.Visit) (all groupedit.Tree, group groups.Location, err err
 // plan translates a posted form into the requests that change a group.
 type plan func(v *web.Visit, all groupedit.Tree, group groups.Location) ([]groupedit.Request, error)
 
-// changeGroup returns the action that sends the requests of a plan, or shows them as curl commands.
+// changeGroup returns the action that sends the requests of a plan.
 func changeGroup(build plan) web.FormAction {
 	return func(v *web.Visit) (string, error) {
 		all, group, err := loadGroup(v)
@@ -41,13 +41,18 @@ func changeGroup(build plan) web.FormAction {
 		if err != nil {
 			return "", err
 		}
-		if web.WantsCommand(v) {
-			v.Command = curlCommands(v, requests)
-			return "", web.ErrShowFormAgain
-		}
-		v.Warnings = groupedit.Preview(v.Context(), v.API(), requests...)
-		return web.GroupURL(group.ID), groupedit.Send(v.Context(), v.API(), requests...)
+		return web.GroupURL(group.ID), send(v, requests...)
 	}
+}
+
+// send sends requests, or shows them as curl commands if the user has asked for that.
+func send(v *web.Visit, requests ...groupedit.Request) error {
+	if web.WantsCommand(v) {
+		v.Command = curlCommands(v, requests)
+		return web.ErrShowFormAgain
+	}
+	v.Warnings = groupedit.Preview(v.Context(), v.API(), requests...)
+	return groupedit.Send(v.Context(), v.API(), requests...)
 }
 
 func curlCommands(v *web.Visit, requests []groupedit.Request) string {

@@ -11,12 +11,14 @@ import (
 	"dormouse/node/ui/web/words"
 )
 
-// groupPage shows the state of one group and of its subgroups, and the forms that change the group.
+// groupPage shows the state of one group and of its subgroups, its devices, and the forms that change the group.
 type groupPage struct {
 	Group            groupRow
 	Sentence, Detail string
 	Above            []web.Link // beginning at the top
 	Tree             tree
+	Devices          deviceList
+	Actions          []deviceAction
 
 	Map, Alarms, Consumption string // links; "" if the user may not open the page
 	Forms                    []foldedForm
@@ -53,6 +55,7 @@ func showGroup(v *web.Visit) (web.View, error) {
 	p := groupPage{
 		Group: newRow(g, v.CanInScope(access.DataRead)), Sentence: g.Name, Detail: describeGroup(g),
 		Tree: newTree(v, &table), Map: web.MapURL("q", inGroup),
+		Devices: loadDeviceList(v, inGroup), Actions: deviceActions(v, inGroup),
 	}
 	for _, above := range table.Ancestors {
 		p.Above = append(p.Above, web.Link{Name: above.Name, Address: web.GroupURL(above.ID)})

@@ -33,8 +33,8 @@ func Area() web.Area {
 			"devices/{id}/shell/complete": {InScope: true, Send: sendCompletions},
 		},
 		DeviceTabs: web.Menu{
-			{Order: 10, Name: "Objects", Needs: access.InventoryRead},
-			{Order: 60, Name: "Shell", Address: "shell", Needs: access.OperationCreate},
+			{Order: 10, Section: "Objects", Name: "Objects", Needs: access.InventoryRead},
+			{Order: 60, Section: "Operations", Name: "Shell", Address: "shell", Needs: access.OperationCreate},
 		},
 	}
 }

@@ -78,7 +78,7 @@ func Area() web.Area {
 			},
 		},
 		DeviceTabs: web.Menu{
-			{Order: 50, Name: "Operations", Address: "operations", Needs: access.OperationRead},
+			{Order: 50, Section: "Operations", Name: "Operations", Address: "operations", Needs: access.OperationRead},
 		},
 		SettingsTabs: web.Menu{
 			{Order: 30, Name: "Connector device", Address: "connector", Needs: access.OperationRead},

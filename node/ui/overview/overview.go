@@ -47,6 +47,7 @@ type overviewPage struct {
 	CanOperateCluster          bool
 	WaitingRoom                *clusterview.WaitingRoomView // nil if the user may not see it
 
+	lostDevices       int64
 	severeAlarms      string // see describeSevereAlarms
 	failingDeliveries string // see addFailing
 }
@@ -218,14 +219,21 @@ func (p *overviewPage) readCampaigns(v *web.Visit) (err error) {
 	return err
 }
 
-// readAlarms adds the groups of open alarms, and their number for each severity.
+// readAlarms adds the groups of open alarms, and their number for each severity. It must follow readCampaigns.
 func (p *overviewPage) readAlarms(v *web.Visit) error {
 	var all api.AlarmGroups
 	if err := v.Get(api.AlarmGroupsPath, nil, &all); err != nil {
 		return err
 	}
-	p.severeAlarms = describeSevereAlarms(&all)
-	p.OpenAlarms = fleetview.SummarizeAlarms(&all, v.Clock)
+	var waiting []int64
+	for _, c := range p.Campaigns.Waiting() {
+		waiting = append(waiting, c.ID)
+	}
+	others := fleetview.WithoutNamedProblems(&all, p.lostDevices, waiting...)
+	if describeSevereAlarms(others) != "" {
+		p.severeAlarms = describeSevereAlarms(&all)
+	}
+	p.OpenAlarms = fleetview.SummarizeAlarms(others, v.Clock)
 	p.Problems = append(p.Problems, p.OpenAlarms.Rows...)
 	for _, severity := range web.SeverityOrder {
 		one := fleetview.AlarmFilter{Severity: severity}

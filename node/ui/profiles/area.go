@@ -54,8 +54,8 @@ func Area() web.Area {
 			},
 		},
 		DeviceTabs: web.Menu{
-			{Order: 110, Name: "Compare", Address: "compare", Needs: access.DataRead},
-			{Order: 120, Name: "Desired state", Address: "desired", Needs: access.InventoryRead | access.DataRead},
+			{Order: 110, Section: "Settings", Name: "Compare", Address: "compare", Needs: access.DataRead},
+			{Order: 120, Section: "Settings", Name: "Desired state", Address: "desired", Needs: access.InventoryRead | access.DataRead},
 		},
 	}
 }

@@ -72,7 +72,7 @@ func Area() web.Area {
 			{Order: 140, Name: "Device defaults", Address: "settings", Needs: access.TenantRead},
 		},
 		DeviceTabs: web.Menu{
-			{Order: 100, Name: "Settings", Address: "settings", Needs: access.InventoryRead},
+			{Order: 100, Section: "Settings", Name: "Settings", Address: "settings", Needs: access.InventoryRead},
 		},
 		SettingsTabs: web.Menu{
 			{Order: 10, Name: "Device defaults", Address: "settings", Needs: access.TenantRead},

@@ -13,9 +13,12 @@ type MenuItem struct {
 	Address string             // below Root; for a tab of a device, below the device's page
 	Needs   access.Permissions // the item is hidden from users who lack these
 
+	// Section is the part of the interface that the item belongs to. An item of the main menu is highlighted on the
+	// views of its section. The pages of a device that have the same section share a tab of that name.
+	Section string
+
 	// The following fields apply only to the main menu.
 	Icon    string              // the name of a symbol in icons.svg
-	Section string              // the item is highlighted on views of this section
 	OnPhone bool                // the item is also in the bar at the bottom of a phone's screen
 	Gap     bool                // the item begins a new group
 	Count   func(*Visit) string // returns the count beside the name; may be nil

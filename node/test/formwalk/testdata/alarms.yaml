@@ -12,6 +12,12 @@ cases:
   - {page: alarms, do: ack}
   - {page: alarms, before: ["DELETE /alarm/alarms?source={id}"], do: ackall, unshown: No alarm is left., fields: {asOf: "{now}"}}
   - {page: alarms, before: *alarms, do: clear}
+  - page: alarms
+    also: ["devices/{id}/alarms"]
+    before: ['alarm = POST /alarm/alarms {"source":{"id":"{id}"},"time":"{now}","type":"hot","text":"Hot","severity":"MINOR"}']
+    do: ackticked
+    fields: {ticked: "0:{alarm}"}
+  - {page: alarms, also: ["devices/{id}/alarms"], do: clearticked, fields: {ticked: "0:{alarm}"}}
   - {page: alarms/clear, do: confirm}
 
   - page: alarms/rules/_new

@@ -110,6 +110,11 @@ func (a Active) Waiting() []Row {
 	return slices.DeleteFunc(slices.Clone(a), func(r Row) bool { return !r.NeedsPerson })
 }
 
+// Proceeding returns the campaigns that do not wait for a user.
+func (a Active) Proceeding() []Row {
+	return slices.DeleteFunc(slices.Clone(a), func(r Row) bool { return r.NeedsPerson })
+}
+
 // DescribeWaiting returns a text such as "2 campaigns are waiting for you", or "" if no campaign is
 // waiting.
 func (a Active) DescribeWaiting() string {

@@ -27,13 +27,15 @@ type Device struct {
 // Header is the heading and the tabs that all pages of a device begin with. A template
 // renders it with {{template "device-top" ($.With .Top)}}.
 type Header struct {
-	Device  *Device
-	Address string // URL of the device's first page
-	Groups  []web.Link
-	Gateway *web.Link // nil unless the device is an end device behind a gateway
-	About   string    // type, hardware and firmware
-	Status  deviceStatus
-	Tabs    []deviceTab
+	Device       *Device
+	Address      string // URL of the device's first page
+	Groups       []web.Link
+	Gateway      *web.Link // nil unless the device is an end device behind a gateway
+	About        string    // type, hardware and firmware
+	Status       deviceStatus
+	Tabs         []deviceTab
+	Pages        []web.Tab // the pages that share the current tab, if there are several
+	ChangeGroups string    // link to the page that changes the groups, or ""
 
 	Replacements []replacementNote
 	Erasure      *ErasureNote // only on the first tab
@@ -44,13 +46,6 @@ type Header struct {
 	Next                          time.Time // estimated time of the next check-in
 	Suspended                     bool
 	CanName, CanAdmin, CanOperate bool
-}
-
-// deviceTab is a link to one of a device's pages.
-type deviceTab struct {
-	Name, Address, Part string
-	Here                bool
-	Count, Means        string // a badge: the number of new items, and its label
 }
 
 // WithHeader returns the Show function for a tab of a device's page. That function loads the header of the
@@ -111,38 +106,11 @@ func LoadHeader(v *web.Visit, tab string) (*Header, error) {
 		link := fleetview.LinkToGroup(p.Object.ID, p.Object.Name)
 		top.Groups = append(top.Groups, web.Link{Name: link.Name, Address: link.Address})
 	}
-	for _, t := range v.Site.Catalog.DeviceTabs {
-		if !v.OffersDeviceTab(t) || t.Address != tab && !top.hasTab(t.Address) {
-			continue
-		}
-		shown := deviceTab{
-			Name: t.Name, Part: t.Address, Address: web.DeviceURL(d.ID, t.Address), Here: t.Address == tab,
-		}
-		if t.Address == "alarms" {
-			shown.Count, shown.Means = openAlarms(d)
-		}
-		// The operations and shell tabs show the results themselves, so they need no count of unread results.
-		if t.Address == "operations" && tab != "operations" && tab != "shell" {
-			shown.Count, shown.Means = unreadResults(v, d.ID)
-		}
-		top.Tabs = append(top.Tabs, shown)
+	if top.CanName {
+		top.ChangeGroups = web.DeviceURL(d.ID, "groups")
 	}
+	top.addTabs(v, tab)
 	return top, nil
-}
-
-// hasTab reports whether a tab is relevant for the device.
-func (top *Header) hasTab(tab string) bool {
-	switch tab {
-	case "location":
-		return top.Device.HasObject("6") || top.Device.Position.Known()
-	case "end-devices":
-		return top.Gateway == nil && top.Device.HasObject("25")
-	case "firmware", "messages":
-		return top.Gateway == nil
-	case "desired":
-		return top.Desired != nil
-	}
-	return true
 }
 
 // LoadDevice reads a device by its ID. It also returns a 404 error if the managed object exists but is not an
@@ -193,16 +161,4 @@ func describeDevice(d *Device) string {
 		parts = append(parts, "firmware "+firmware)
 	}
 	return strings.Join(parts, ", ")
-}
-
-// openAlarms returns the count and the label for the tab Alarms. Both are "" if no alarm is open.
-func openAlarms(d *Device) (count, means string) {
-	open := int64(0)
-	for _, n := range d.Alarms {
-		open += n
-	}
-	if open == 0 {
-		return "", ""
-	}
-	return words.Number(open), "open"
 }

@@ -1,9 +1,11 @@
 package fleetview
 
 import (
+	"strings"
 	"testing"
 
 	"dormouse/internal/domain/search"
+	"dormouse/node/transport/refusals"
 	"dormouse/node/view"
 )
 
@@ -26,6 +28,15 @@ func TestEveryCauseHasWords(t *testing.T) {
 	for _, cause := range search.AllCauses {
 		if view.RejectionCauses[cause].Text == "" {
 			t.Errorf("the overview has no words for the refusal %s", cause)
+		}
+	}
+}
+
+func TestPagesAdviseNoCommandAfterARejection(t *testing.T) {
+	for cause := range refusals.EndedKey + 1 {
+		advice := AdviseForPages(refusals.Explain(cause.String()))
+		if advice == "" || strings.Contains(advice, "dormouse ") {
+			t.Errorf("the advice for %s is %q", cause, advice)
 		}
 	}
 }

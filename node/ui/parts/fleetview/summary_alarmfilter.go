@@ -10,12 +10,13 @@ import (
 )
 
 // AlarmFilter is the filter of the alarm list. An empty Status selects all alarms that are not
-// cleared. Group is the ID of a device group, or "" for all devices.
-type AlarmFilter struct{ Status, Severity, Type, Group string }
+// cleared. Group is the ID of a device group, or "" for all devices. Search is a search filter for the
+// devices, whose plain words also match attributes.
+type AlarmFilter struct{ Status, Severity, Type, Group, Search string }
 
 // Values returns the filter as parameters for the pages.
 func (c AlarmFilter) Values() url.Values {
-	return web.NonEmptyQuery("status", c.Status, "severity", c.Severity, "type", c.Type, "group", c.Group)
+	return web.NonEmptyQuery("status", c.Status, "severity", c.Severity, "type", c.Type, "group", c.Group, "q", c.Search)
 }
 
 // Address returns the URL of the alarm list, or of a page below it, with this filter.
@@ -28,6 +29,10 @@ func (c AlarmFilter) APIQuery() url.Values {
 	q := c.Values()
 	if c.Status == "" {
 		q.Set("resolved", "false")
+	}
+	if c.Search != "" {
+		q.Set("loose", "true")
+		q.Set(IncludeUnknown, "true") // a change selects the same devices as the list
 	}
 	return q
 }
@@ -66,37 +71,21 @@ func (c AlarmFilter) Count(all *api.AlarmGroups) (found, active int64) {
 }
 
 // CompleteCounts returns a summary for which Count is exact with this filter and any status. That is all itself,
-// unless alarms of the filter's type may be among the unlisted ones.
+// unless the filter has a search, or alarms of its type may be among the unlisted ones.
 func (c AlarmFilter) CompleteCounts(v *web.Visit, all *api.AlarmGroups) (*api.AlarmGroups, error) {
-	if c.Type == "" || len(all.Unlisted) == 0 {
+	if c.Search == "" && (c.Type == "" || len(all.Unlisted) == 0) {
 		return all, nil
 	}
-	complete := &api.AlarmGroups{}
-	for _, part := range c.BySeverity() {
-		g := api.AlarmGroup{Type: part.Type, Severity: part.Severity}
-		for status, count := range map[string]*int64{"ACKNOWLEDGED": &g.Count, "ACTIVE": &g.Active} {
-			part.Status = status
-			if err := v.Get(platform.AlarmsPath+"/count", part.APIQuery(), count); err != nil {
-				return nil, err
-			}
-		}
-		g.Count += g.Active
-		complete.Total += g.Count
-		complete.Groups = append(complete.Groups, g)
-	}
-	return complete, nil
-}
-
-// BySeverity splits the filter into one filter for each severity that it selects, beginning with the most severe.
-func (c AlarmFilter) BySeverity() (parts []AlarmFilter) {
-	for _, severity := range web.SeverityOrder {
-		if c.Severity == "" || c.Severity == severity {
-			part := c
-			part.Severity = severity
-			parts = append(parts, part)
+	g := api.AlarmGroup{Type: c.Type, Severity: c.Severity}
+	for status, count := range map[string]*int64{"ACKNOWLEDGED": &g.Count, "ACTIVE": &g.Active} {
+		c.Status = status
+		err := v.Get(platform.AlarmsPath+"/count", c.APIQuery(), count)
+		if err != nil {
+			return nil, err
 		}
 	}
-	return parts
+	g.Count += g.Active
+	return &api.AlarmGroups{Total: g.Count, Groups: []api.AlarmGroup{g}}, nil
 }
 
 // CanSelectType reports whether a filter can name a type of alarm. The API treats a comma as a separator, and

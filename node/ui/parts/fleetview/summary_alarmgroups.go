@@ -2,6 +2,8 @@ package fleetview
 
 import (
 	"cmp"
+	"slices"
+	"strconv"
 	"strings"
 
 	"dormouse/actors/alarmrule"
@@ -20,6 +22,22 @@ const MaxAlarmGroups = 6
 type AlarmSummary struct {
 	Rows []ProblemRow // the most severe groups
 	More string       // the number of alarms in other groups, such as "3 more alarms", or ""
+}
+
+// WithoutNamedProblems returns the open alarms without the groups that only repeat what a page names elsewhere. Those are
+// the alarms of the campaigns with the given IDs, and the alarms about silence unless they outnumber the lost devices.
+func WithoutNamedProblems(all *api.AlarmGroups, lostDevices int64, campaigns ...int64) *api.AlarmGroups {
+	rest := &api.AlarmGroups{Total: all.Total, Unlisted: all.Unlisted}
+	for _, g := range all.Groups {
+		isOfCampaign := func(id int64) bool { return g.Type == rollout.AlarmType+strconv.FormatInt(id, 10) }
+		isSilence := g.Type == alarmrule.UnavailabilityAlarm && g.Count <= lostDevices
+		if isSilence || slices.ContainsFunc(campaigns, isOfCampaign) {
+			rest.Total -= g.Count
+		} else {
+			rest.Groups = append(rest.Groups, g)
+		}
+	}
+	return rest
 }
 
 // SummarizeAlarms returns a row for each of the most severe groups, and counts the alarms of all other groups.

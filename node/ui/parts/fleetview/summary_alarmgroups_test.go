@@ -1,6 +1,7 @@
 package fleetview
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -67,5 +68,20 @@ func TestRowCountsTheAcknowledgedAlarms(t *testing.T) {
 		if !strings.HasSuffix(row.Text, want) {
 			t.Errorf("%d active: %q, want %q", active, row.Text, want)
 		}
+	}
+}
+
+func TestAlarmsThatRepeatAProblemAreLeftOut(t *testing.T) {
+	all := api.AlarmGroups{Total: 5, Groups: []api.AlarmGroup{
+		{Type: "c8y_UnavailabilityAlarm", Count: 2}, {Type: "dormouse_CampaignPaused_7", Count: 1},
+		{Type: "dormouse_CampaignPaused_70", Count: 1}, {Type: "leak", Count: 1},
+	}}
+	rest := WithoutNamedProblems(&all, 2, 7)
+	if rest.Total != 2 || !slices.Equal(rest.Groups, all.Groups[2:]) {
+		t.Errorf("with two lost devices and campaign 7, %+v remains", rest)
+	}
+	rest = WithoutNamedProblems(&all, 1)
+	if rest.Total != 5 || !slices.Equal(rest.Groups, all.Groups) {
+		t.Errorf("with one lost device and no campaign, %+v remains", rest)
 	}
 }

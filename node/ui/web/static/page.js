@@ -371,7 +371,7 @@
    */
   function noteAlarmFocus({ submitter }) {
     const cell = submitter?.closest(".alarms tr")?.querySelector("td[id^=alarm-]");
-    focusedAlarm = cell ? "#" + cell.id : submitter?.matches("[value=ackall]") ? "#open, #main h1" : "";
+    focusedAlarm = cell ? "#" + cell.id : submitter?.matches("[value=ackall], .ticked-alarms *") ? "#open, #main h1" : "";
   }
 
   /**

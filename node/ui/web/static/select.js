@@ -1,8 +1,8 @@
-// Handles the checkboxes in the list of devices: their count, "select all", and the shortcut x.
+// Handles the checkboxes in the lists of devices and alarms: their count, "select all", and the shortcut x.
 (() => {
   "use strict";
 
-  const boxes = () => /** @type {HTMLInputElement[]} */ ([...document.querySelectorAll("input[name=device]")]);
+  const boxes = () => /** @type {HTMLInputElement[]} */ ([...document.querySelectorAll("tbody input[form=selection]")]);
 
   function updateCount() {
     const page = document.getElementById("tick-page");
@@ -21,7 +21,7 @@
   document.addEventListener("keydown", (e) => {
     if (e.key !== "x" || e.ctrlKey || e.metaKey || e.altKey || !document.body.hasAttribute("data-keys")) return;
     const row = e.target instanceof Element ? e.target.closest("tbody tr") : null;
-    const box = row && row.querySelector("input");
+    const box = row && row.querySelector("input[type=checkbox]");
     if (box) box.click();
   });
   document.addEventListener("reset", () => setTimeout(updateCount)); // the event comes before the boxes are cleared
