@@ -13,7 +13,7 @@ import (
 	"dormouse/node/core/readingfile"
 )
 
-var errAbandoned = errors.New("archivefeed: the remaining days are not wanted")
+var errAbandoned = errors.New("the remaining days are not wanted")
 
 // WriteDays implements api.ArchiveFeed. All days come from one export, because finding a device's chunk costs more than
 // reading a day from it.
