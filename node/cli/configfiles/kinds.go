@@ -117,7 +117,7 @@ var firstKinds = []*kind{
 	{
 		name: "waking", noun: "webhook for waking", single: true, path: wakeup.Path,
 		fields: "url method headers contentType body success sender tokenUrl clientId scope audience secrets ca allowUnencrypted perDevice perDay paused",
-		status: "state pauseReason secretNames callsToday failedToday lastFailure warnings", texts: "body success sender clientId scope audience",
+		status: "state pauseReason secretNames callsToday failedToday lastFailure failures warnings", texts: "body success sender clientId scope audience",
 		load: loadWaking, fromAPI: wakingFromAPI, prepare: prepareWaking, save: saveWaking, remove: removeWaking,
 	},
 	{ // before the rules, so that the alarms of new rules are forwarded
