@@ -111,10 +111,10 @@ func TestGroupPages(t *testing.T) {
 
 	f.post(north, "do=assign&devices=s1%0D%0Anobody", "no device has the endpoint name or ID “nobody”")
 	f.post(north, "do=unassign&devices=n2", "n2 is assigned to the subgroup North/Harbour")
-	f.post(north, "do=assign&devices=+s1+%0D%0A%0D%0A"+d.awaitDevice("g/e0"), "Saved.", "5 devices")
-	f.post(north, "do=unassign&devices=g%0An1", "Saved.", "3 devices")
+	f.post(north, "do=assign&devices=+s1+%0D%0A%0D%0A"+d.awaitDevice("g/e0"), "have been added to the group", "5 devices")
+	f.post(north, "do=unassign&devices=g%0An1", "have been taken out of the group", "3 devices")
 	f.post(north+"/move", "do=move&parent="+d.harbour, "cannot be moved into itself")
-	f.post(harbour, "do=rename&name=Docks", "Saved.", ">Docks</h1>")
+	f.post(harbour, "do=rename&name=Docks", "has been renamed", ">Docks</h1>")
 	f.post(harbour+"/move", "do=move&parent="+d.south, "<title>South/Docks")
 	d.post("/user/management/users", `{"userName":"op","password":%q,"accessRoles":["operator"]}`, tenantPassword)
 	operator := newFormFiller(t, d.node, "op", tenantPassword)

@@ -51,6 +51,28 @@ func TestKeyStatusOmitsNoKey(t *testing.T) {
 	}
 }
 
+func TestKeyStatusListsReplacedDevicesApart(t *testing.T) {
+	t.Parallel()
+	n := start(t, settings(t.TempDir()), app.Options{})
+	for _, name := range []string{"worn", "spare"} {
+		caller{t, n.api}.do("POST", registrations, `{"endpointId":"`+name+`","securityMode":"PSK_GENERATED","lwm2mServerUri":"coaps://h"}`)
+	}
+	run := typed(t, n)
+	run(cli.Done, "", "credentials", "rotate", "--filter", "*", "--confirm", "plain-bootstrap")
+	run(cli.Done, "", "devices", "replace", "worn", "spare")
+	text, _ := run(cli.Done, "", "credentials", "status")
+	mentions(t, text, "still valid for 1 of 1 device", "key:waiting -state:replaced", "The device has been replaced")
+	text, _ = run(cli.Done, "", "credentials", "status", "worn", "spare", "--json")
+	var status struct {
+		Old      int64
+		Replaced credentials.RotationStatus
+	}
+	check(t, json.Unmarshal([]byte(text), &status))
+	if status.Old != 2 || status.Replaced.Old != 1 {
+		t.Errorf("the status is %s", text)
+	}
+}
+
 func TestLeakedListCannotBringBackABootstrapKeyThatWasReplacedByHand(t *testing.T) {
 	t.Parallel()
 	n := start(t, settings(t.TempDir()), app.Options{})

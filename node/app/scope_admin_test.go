@@ -77,7 +77,7 @@ func TestPagesLimitUsers(t *testing.T) {
 		{"people/users/bob", save + "devices=groups&deviceGroups=", "Limited to no group", `[]`},
 		{"people/users/bob", save + "devices=groups&deviceGroups=&firstName=Bob", "Limited to no group", `[]`},
 		{"people/users/bob", save + "devices=groups&deviceGroups=South", "Limited to Southland/South", `["` + d.id["South"] + `"]`},
-		{"people/users/bob", save + "devices=all&deviceGroups=Southland/South", "Saved.", `null`},
+		{"people/users/bob", save + "devices=all&deviceGroups=Southland/South", "The user bob has been changed.", `null`},
 	} {
 		address, form := d.admin.Base+"/ui/"+c.page, must[url.Values](t)(url.ParseQuery(c.form))
 		for _, m := range hiddenInput.FindAllStringSubmatch(read(browser.Get(address)), -1) {

@@ -146,20 +146,40 @@ func (k *keysCommand) countForChange() (c credentials.RotationClient, status cre
 	return c, status, err
 }
 
+// status prints the replaced devices apart from the others, as the page Keys does. The JSON counts all devices together, and
+// repeats the share of the replaced ones in a field of its own.
 func (k *keysCommand) status() error {
-	_, status, err := k.count()
+	c, total, err := k.count()
 	if err != nil {
 		return err
 	}
-	if k.json {
-		return json.NewEncoder(k.Out).Encode(status)
+	var replaced credentials.RotationStatus
+	if total.Devices > 0 {
+		replaced, err = c.StatusOfReplaced(context.Background())
 	}
+	if err != nil {
+		return k.api.explain(err)
+	}
+	if k.json {
+		return json.NewEncoder(k.Out).Encode(struct {
+			credentials.RotationStatus
+			Replaced credentials.RotationStatus `json:"replaced"`
+		}{total, replaced})
+	}
+	status := total.Without(replaced)
 	fmt.Fprintln(k.Out, status.Headline()+".")
 	for _, remark := range status.Remarks() {
 		fmt.Fprintln(k.Out, remark)
 	}
+	states := status.Rows()
+	if replaced.Devices > 0 {
+		for i := range states {
+			states[i].Filter += " -" + credentials.ReplacedTerm
+		}
+		states = append(states, credentials.ReplacedRow(replaced))
+	}
 	rows := [][]string{{"DEVICES", "FILTER", "MEANING"}}
-	for _, row := range status.Rows() {
+	for _, row := range states {
 		rows = append(rows, []string{strconv.FormatInt(row.Count, 10), row.Filter, row.Text})
 	}
 	if status.States[search.KeyStates[keyring.StateWaiting]] > 0 {

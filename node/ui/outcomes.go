@@ -16,13 +16,13 @@ var (
 	}
 	userListOutcomes = map[string]string{"add": "The user $name has been added."}
 	userOutcomes     = map[string]string{
-		"save": "Saved. The user $user has been changed.", "enable": "Saved. The access of $user has been changed.",
-		"password": "Saved. The user $user has a new password.", "unlock": "The user $user is not locked out any more.",
-		"reset": "The second factor of $user has been reset.", "revoke": "The token of $user has been revoked.",
+		"save": "The user $user has been changed.", "enable": "The access of $user has been changed.",
+		"password": "The user $user has a new password.", "unlock": "The user $user is not locked out any more.",
+		"reset": "The second factor of $user has been reset.", "revoke": "The token “$purpose” of $user has been revoked.",
 		"delete": "The user $user has been deleted.",
 	}
-	shelfOutcomes   = map[string]string{"unshelve": "The shelving period has been ended."}
-	packageOutcomes = map[string]string{"change": "Saved. The package has been changed."}
+	shelfOutcomes   = map[string]string{"unshelve": "The shelving of the alarm rule $rule has been ended."}
+	packageOutcomes = map[string]string{"change": "The package $subject has been changed."}
 )
 
 const recordingBegun = "The values of object $object are recorded from now on."
@@ -38,34 +38,35 @@ var outcomes = web.Outcomes{
 	"alarms/rules":               shelfOutcomes,
 	"alarms/rules/{rule}":        shelfOutcomes,
 	"alarms/rules/_new":          {"save": "The alarm rule $name has been created.", "record": "The resource is recorded from now on."},
-	"alarms/rules/{rule}/edit":   {"save": "Saved. The alarm rule $rule has been changed.", "record": "The resource is recorded from now on."},
+	"alarms/rules/{rule}/edit":   {"save": "The alarm rule $rule has been changed.", "record": "The resource is recorded from now on."},
 	"alarms/rules/{rule}/shelve": {"shelve": "The alarm rule $rule has been shelved."},
 	"alarms/rules/{rule}/remove": {"confirm": "The alarm rule $rule has been removed."},
 
-	"firmware/campaigns/new":             {"save": "The campaign has been saved as a draft.", "start": "The campaign has been started."},
-	"firmware/campaigns/{campaign}/edit": {"save": "Saved. The campaign has been changed."},
+	"firmware/campaigns/new":             {"save": "The campaign “$subject” has been saved as a draft.", "start": "The campaign “$subject” has been started."},
+	"firmware/campaigns/{campaign}/edit": {"save": "The campaign “$subject” has been changed."},
 	"firmware/campaigns/{campaign}": {
-		"resume": "The campaign has been resumed.",
-		"next":   "The next wave has been opened.", "retry": "The failed devices will be tried again.",
+		"resume": "The campaign “$subject” has been resumed.",
+		"next":   "The next wave of the campaign “$subject” has been opened.",
+		"retry":  "The draft “$subject” has been created for the failed devices.",
 	},
-	"firmware/campaigns/{campaign}/start":   {"start": "The campaign has been started."},
-	"firmware/campaigns/{campaign}/exclude": {"exclude": "The devices have been taken out of the campaign."},
-	"firmware/campaigns/{campaign}/next":    {"confirm": "The next wave has been opened."},
-	"firmware/campaigns/{campaign}/stop":    {"confirm": "The campaign has been stopped."},
-	"firmware/campaigns/{campaign}/remove":  {"confirm": "The campaign has been deleted."},
+	"firmware/campaigns/{campaign}/start":   {"start": "The campaign “$subject” has been started."},
+	"firmware/campaigns/{campaign}/exclude": {"exclude": "The devices have been taken out of the campaign “$subject”."},
+	"firmware/campaigns/{campaign}/next":    {"confirm": "The next wave of the campaign “$subject” has been opened."},
+	"firmware/campaigns/{campaign}/stop":    {"confirm": "The campaign “$subject” has been stopped."},
+	"firmware/campaigns/{campaign}/remove":  {"confirm": "The campaign “$subject” has been deleted."},
 
 	"certificates": {
-		"add": "Saved. The CA certificates have been added.", "create": "Your own CA has been created.",
+		"add": "The CA certificates have been added.", "create": "Your own CA has been created.",
 		"renew": "Your own CA has been renewed.",
 	},
 	"certificates/trusted/{fingerprint}": {
-		"save": "Saved. The trusted CA has been changed.", "code": "A new verification code has been created.",
-		"prove": "Saved. The possession of the CA's key is proven.", "approve": "Saved. The CA has been approved.",
+		"save": "The trusted CA has been changed.", "code": "A new verification code has been created.",
+		"prove": "The possession of the CA's key is proven.", "approve": "The CA has been approved.",
 	},
 	"certificates/trusted/{fingerprint}/remove": {"confirm": "The CA has been removed from the trusted CAs."},
-	"certificates/revocations":                  {"revoke": "Saved. The revocations have been added."},
-	"certificates/servers":                      {"add": "Saved. The server certificate $name has been added."},
-	"certificates/servers/{name}/default":       {"confirm": "Saved. The server certificate $name is the default."},
+	"certificates/revocations":                  {"revoke": "The revocations have been added."},
+	"certificates/servers":                      {"add": "The server certificate $name has been added."},
+	"certificates/servers/{name}/default":       {"confirm": "The server certificate $name is the default."},
 	"certificates/servers/{name}/remove":        {"confirm": "The server certificate $name has been removed."},
 
 	"cluster/{node}":        {"keep": "The draining of the node $node has been cancelled."},
@@ -74,7 +75,7 @@ var outcomes = web.Outcomes{
 	"cluster/{node}/remove": {"confirm": "The removal of the node $node has been accepted."},
 
 	"out/_new":        {"save": "The subscription $name has been created."},
-	"out/{name}/edit": {"save": "Saved. The subscription $name has been changed."},
+	"out/{name}/edit": {"save": "The subscription $name has been changed."},
 	"out/{name}": {
 		"pause": "The subscription $name has been paused.", "resume": "The subscription $name has been resumed.", "rewind": shownByPage,
 	},
@@ -91,7 +92,7 @@ var outcomes = web.Outcomes{
 	"devices/{id}/shell":                 {"enter": shownByPage, "run": shownByPage, "back": operationCancelled},
 	"devices/{id}/operations":            {"run": "The command has been queued again.", "back": operationCancelled},
 	"devices/{id}/measurements":          {"record": recordingBegun},
-	"devices/{id}/attributes":            {"attributes": "Saved. The attributes have been changed.", "position": "Saved. The position has been changed."},
+	"devices/{id}/attributes":            {"attributes": "The attributes have been changed.", "position": "The position has been changed."},
 	"devices/{id}/messages":              {"record": "The recording of the device's messages has been changed."},
 	"devices/{id}/settings":              {"save": shownByPage, "bootstrap": "The request to bootstrap has been queued."},
 	"devices/{id}/erase":                 {"erase": shownByPage},
@@ -103,13 +104,13 @@ var outcomes = web.Outcomes{
 		"keep": shownByPage, "forget": "The profile $profile has been deleted.",
 	},
 	"devices/{id}/firmware": {
-		"start": "The firmware update has been queued.", "cancel": "The cancellation of the update has been accepted.",
-		"software": "The software update has been queued.", "uninstall": "The removal of the software has been queued.",
+		"start": "The firmware update to $subject has been queued.", "cancel": "The cancellation of this device's update has been accepted.",
+		"software": "The installation of $subject has been queued.", "uninstall": "The removal of $subject has been queued.",
 	},
 
 	"types": {"create": "The device types have been stored.", "record": recordingBegun},
 	"types/{object}/{version}": {
-		"save": "Saved. The mapping has been changed.", "alone": "Saved. The resource is observed by itself.",
+		"save": "The mapping of object $object has been changed.", "alone": "The resource is observed by itself.",
 		"remove": "The device type of object $object has been deleted.",
 	},
 	"types/{object}/{version}/unmap": {"confirm": "The mapping has been removed."},
@@ -117,28 +118,28 @@ var outcomes = web.Outcomes{
 	"types/script":                   {"save": shownByPage},
 	"types/decoders":                 {"add": "The decoder $name has been added."},
 	"types/decoders/{name}": {
-		"change": "Saved. The decoder $name has been changed.", "save": shownByPage, "try": shownByPage,
+		"change": "The decoder $name has been changed.", "save": shownByPage, "try": shownByPage,
 		"again": "The failed values are sent to the decoder again.", "redecode": "The stored payloads are being decoded again.",
 	},
 	"types/decoders/{name}/remove": {"confirm": "The decoder $name has been removed."},
 
 	"firmware/packages/{package}":        packageOutcomes,
 	"software/packages/{package}":        packageOutcomes,
-	"firmware/packages/{package}/delete": {"delete": "The firmware has been deleted."},
-	"software/packages/{package}/delete": {"delete": "The software has been deleted."},
+	"firmware/packages/{package}/delete": {"delete": "The firmware $subject has been deleted."},
+	"software/packages/{package}/delete": {"delete": "The software $subject has been deleted."},
 
 	"groups": {"add": "The group $path has been added."},
 	"groups/{group}": {
-		"add": "The subgroup $name has been added.", "rename": "Saved. The group has been renamed to “$name”.",
-		"assign": "Saved. The devices have been added to the group.", "unassign": "Saved. The devices have been taken out of the group.",
+		"add": "The subgroup $name has been added.", "rename": "The group has been renamed to “$name”.",
+		"assign": "The devices have been added to the group.", "unassign": "The devices have been taken out of the group.",
 	},
-	"groups/{group}/move": {"move": "Saved. The group has been moved."},
+	"groups/{group}/move": {"move": "The group has been moved."},
 
 	"operations":             {"back": operationCancelled, "sweep": "The daily check for stuck operations has been switched."},
 	"operations/{operation}": {"back": operationCancelled, "run": "The command has been queued again."},
 	"operations/takeback":    {"confirm": "The waiting operations have been cancelled."},
 	"bulk/new":               {"start": "The bulk operation has been started."},
-	"bulk/{bulk}":            {"cancel": "The bulk operation has been cancelled.", "retry": "The failed devices will be tried again."},
+	"bulk/{bulk}":            {"cancel": "The bulk operation $bulk has been cancelled.", "retry": "The failed devices of the bulk operation $bulk will be tried again."},
 	"bulk/change":            {"change": ""},
 	"connector":              {"run": shownByPage, "cancel": operationCancelled},
 
@@ -151,21 +152,21 @@ var outcomes = web.Outcomes{
 
 	"reports/_new": {"save": "The report $name has been created."},
 	"reports/{report}": {
-		"save": "Saved. The report $report has been changed.", "send": shownByPage, "remove": "The report $report has been removed.",
+		"save": "The report $report has been changed.", "send": shownByPage, "remove": "The report $report has been removed.",
 		"pause": "The report $report has been paused.", "resume": "The report $report has been resumed.",
 	},
 	"schedules/_new": {"save": "The schedule $name has been created.", "preview": shownByPage},
 	"schedules/{schedule}": {
 		"preview": shownByPage,
-		"save": "Saved. The schedule $schedule has been changed.", "run": "A run of the schedule $schedule has been requested.",
+		"save":    "The schedule $schedule has been changed.", "run": "A run of the schedule $schedule has been requested.",
 		"pause": "The schedule $schedule has been paused.", "resume": "The schedule $schedule has been resumed.",
 		"remove": "The schedule $schedule has been removed.",
 	},
 
-	"settings/defaults/{setting}": {"save": "Saved. The tenant's default has been changed."},
-	"settings/retention":          {"save": "Saved. The retention rule has been stored.", "remove": "The retention rule has been removed."},
+	"settings/defaults/{setting}": {"save": "The tenant's default has been changed."},
+	"settings/retention":          {"save": "The retention rule has been stored.", "remove": "The retention rule has been removed."},
 	"settings/waking": {
-		"save": "Saved. The webhook has been stored.", "remove": "The webhook has been removed.",
+		"save": "The webhook has been stored.", "remove": "The webhook has been removed.",
 		"pause": "Waking has been paused.", "resume": "Waking has been resumed.", "test": shownByPage,
 	},
 
@@ -177,9 +178,9 @@ var outcomes = web.Outcomes{
 	"tenants/{tenant}/users":        userListOutcomes,
 	"people/users/{user}":           userOutcomes,
 	"tenants/{tenant}/users/{user}": userOutcomes,
-	"people/tokens":                 {"revoke": "The token has been revoked."},
-	"people/policy":                 {"save": "Saved. The login policy has been changed."},
-	"tenants/{tenant}/policy":       {"save": "Saved. The login policy of the tenant $tenant has been changed."},
+	"people/tokens":                 {"revoke": "The token “$purpose” has been revoked."},
+	"people/policy":                 {"save": "The login policy has been changed."},
+	"tenants/{tenant}/policy":       {"save": "The login policy of the tenant $tenant has been changed."},
 	"tenants":                       {"add": "The tenant $id has been added."},
-	"tenants/{tenant}":              {"save": "Saved. The tenant $tenant has been changed.", "delete": "The tenant $tenant has been deleted."},
+	"tenants/{tenant}":              {"save": "The tenant $tenant has been changed.", "delete": "The tenant $tenant has been deleted."},
 }

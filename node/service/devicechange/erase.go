@@ -100,6 +100,7 @@ func (e *erasing) describe(devices int64) api.Plan {
 		"can never be stored again, and the next run of each archive removes it there.",
 		human.Count(devices, "device"), e.Arguments.text(untilParameter), e.counts)
 	plan := alwaysAsk(api.EffectEraseData, devices, message)
+	maps.Copy(plan.Effects[0].Counts, erasure.EffectOf(message, e.counts).Counts)
 	plan.Notices = limitNotices(slices.Compact(slices.Sorted(slices.Values(e.notices))))
 	if len(e.replaced) > 0 {
 		plan.Effects = append(plan.Effects, platform.Effect{

@@ -2,6 +2,7 @@ package devicepast
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"dormouse/codec/ids"
@@ -25,8 +26,8 @@ func (s *Service) originNames(user *access.Principal) func(int64) string {
 // maxObjectNames limits the names that one timeline looks up, because each lookup can take calls to other nodes.
 const maxObjectNames = 12
 
-// objectNames returns a function that describes a managed object by its current name. It gives only the ID if no name can
-// be read, or once it has looked up maxObjectNames objects.
+// objectNames returns a function that describes a managed object by its current name. It gives only the ID if the object has
+// no name, if the lookup fails, or once it has looked up maxObjectNames objects.
 func objectNames(ctx context.Context, inventory api.Inventory) func(ids.Object) string {
 	lookups := 0
 	return remember(func(id ids.Object) string {
@@ -37,6 +38,8 @@ func objectNames(ctx context.Context, inventory api.Inventory) func(ids.Object) 
 		}
 		m, err := inventory.Object(ctx, id)
 		switch {
+		case errors.Is(err, api.ErrNotFound):
+			return "a group or device that is deleted or not visible to you"
 		case err != nil || m.Name == "":
 			return byID
 		case m.Has("c8y_IsDeviceGroup"):

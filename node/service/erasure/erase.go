@@ -145,7 +145,7 @@ func (p *Plan) add(one *step) {
 		}
 	}
 	if len(messages) > 0 {
-		p.Effects = []platform.Effect{effectOf(strings.Join(messages, " "), p.Result.Erased)}
+		p.Effects = []platform.Effect{EffectOf(strings.Join(messages, " "), p.Result.Erased)}
 	}
 }
 
@@ -288,8 +288,8 @@ func describeWithoutDevice(name, until string, n api.ErasureCounts) string {
 		"Any devices that it has replaced keep their data.", until, name, stored)
 }
 
-// effectOf returns the effect that the user must confirm.
-func effectOf(message string, n api.ErasureCounts) platform.Effect {
+// EffectOf returns the effect that the user must confirm.
+func EffectOf(message string, n api.ErasureCounts) platform.Effect {
 	return platform.Effect{
 		Code: api.EffectEraseData, Message: message,
 		Counts: map[string]int64{

@@ -37,7 +37,7 @@ func (s *Service) ReviewMove(ctx context.Context, from, to string, devices []ids
 	}
 	message := fmt.Sprintf("The tenant %q has erased the endpoint name %q until %s%s. The move therefore erases the older data for good: %s.",
 		to, losers[0].Endpoint, showTime(losers[0].Until, time.UTC), others, total)
-	return []platform.Effect{effectOf(message, total)}, losers, nil
+	return []platform.Effect{EffectOf(message, total)}, losers, nil
 }
 
 // countLossByMove counts the data of a device that lies before another tenant's cut-off, and would move with the device.

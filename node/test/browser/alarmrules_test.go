@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"path"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -158,7 +159,11 @@ func TestRuleFloodAlarm(t *testing.T) {
 	form := r.openForm(t, page)
 	r.submit(t, page, form, 422, "the number 8 needs a unit", "do", "shelve", "for", "8")
 	r.submit(t, page, form, 422, `value="31d"`, "for", "31d")
-	r.submit(t, page, form, 200, "Shelved for all devices", "for", "1h")
+	first := r.submit(t, page, form, 200, "Shelved for all devices", "for", "1h")
+	second := r.submit(t, page, r.openForm(t, page), 200, "The alarm rule quiet has been shelved.", "do", "shelve", "for", "2h")
+	if !strings.Contains(first, ">Undo<") || strings.Contains(second, ">Undo<") {
+		t.Errorf("only the first shelving can be undone, but the pages are:\n%s\n%s", first, second)
+	}
 }
 
 // The alarm of a mapping shows its newest value, and becomes a rule.

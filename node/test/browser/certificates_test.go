@@ -92,7 +92,7 @@ func TestCertificates(t *testing.T) {
 	w.visit("/ui/certificates/trusted/" + pki.Fingerprint(future.Certificate))
 	n.expect(t, http.StatusOK, http.MethodPut, pki.Path("management")+"/"+pki.Fingerprint(future.Certificate), `{"status":"DISABLED"}`)
 	w.press("Save")
-	w.see("Saved.")
+	w.see("The trusted CA has been changed.")
 	w.until("it is still disabled", `document.querySelector("[name=status]:checked").value == "DISABLED"`)
 
 	w.visit("/ui/certificates/revocations")
@@ -110,7 +110,7 @@ func TestCertificates(t *testing.T) {
 	r.await(t, page+"/certificate.pem", root.PEM())
 	w.visit("/ui/certificates/servers/plant/default")
 	w.press("Make it the default")
-	w.see("Saved.")
+	w.see("The server certificate plant is the default.")
 	w.visit("/ui/certificates/servers/lwm2m/remove")
 	w.press("Remove")
 	w.see("The server certificate lwm2m has been removed.")

@@ -86,7 +86,7 @@ func TestDecoderScript(t *testing.T) {
 	w.see("Save the decoder first")
 	w.expected("409")
 	w.press("Save")
-	w.see("Saved.")
+	w.see("The script has been saved.")
 	w.press("Decode again")
 	w.within("progress", "Done: 1 payload decoded again")
 	w.inspect("decoder-script-stored")

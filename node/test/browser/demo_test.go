@@ -144,7 +144,7 @@ func TestDemo(t *testing.T) {
 	follow("Silent meter", "Market Street 4", "Lost since")
 	follow("Campaign", "paused automatically", "Resume without hardware SIM-C", "whose battery level is not below 20 %")
 	follow("Open", "1 of 200 devices needs attention", "3 major alarms are open", "Asleep")
-	for _, problem := range []string{"Show 1 device", "Possible leak", "Weak battery", "Show 6 alarms"} {
+	for _, problem := range []string{"Show 1 device", "1 major alarm about silence", "Possible leak", "Weak battery", "Show 6 alarms"} {
 		w.within("problems", problem)
 	}
 	w.until("one row each for the lost meter, the leak and the batteries", `document.querySelectorAll("#problems li").length === 3`)

@@ -46,7 +46,7 @@ func TestUsersAndWhoDeletedADevice(t *testing.T) {
 	w.see("Role and name")
 	w.choose("Device admin")
 	w.press("Save")
-	w.see("Saved.")
+	w.see("The user fitter has been changed.")
 	answers(t, fitter, http.StatusNoContent, http.MethodDelete, gone)
 	if err := apptest.Eventually(func() error { // entries of devices are written a moment later
 		var log struct{ AuditRecords []fields }
@@ -76,7 +76,7 @@ func TestUsersAndWhoDeletedADevice(t *testing.T) {
 	w.see(sentence)
 	w.fill("New password", goodPassword+"!")
 	w.press("Set the password")
-	w.see("Saved.")
+	w.see("The user fitter has a new password.")
 	fitter = n.As("management/fitter", goodPassword+"!")
 	answers(t, fitter, http.StatusOK, http.MethodGet, kept)
 	w.visit("/ui/people/users/fitter")

@@ -37,7 +37,7 @@ func TestReportForms(t *testing.T) {
 		"series", "W.use", "unit", "%", "kind", "total", "more", "period=day", "to", "a@example.org")
 	r.submit(t, add, form, 422, `value="group:Nroth"`, "to", "a@example.com; b@example.com")
 	r.submit(t, add, form, 200, "Monthly consumption", "q", "group:North")
-	r.submit(t, page, form, 200, "Saved.", "every", "day")
+	r.submit(t, page, form, 200, "The report north has been changed.", "every", "day")
 	r.submit(t, page, form, 200, "admin has paused it", "do", "pause")
 	var stored mail.Report
 	n.readJSON(t, mail.ReportsPath+"/north", &stored)

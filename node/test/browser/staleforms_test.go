@@ -49,7 +49,7 @@ func TestSavingAReportKeepsAChangeMadeMeanwhile(t *testing.T) {
 	r := reader(t, n)
 	form := r.openTrackedForm(t, page, "save")
 	n.store(t, http.MethodPut, mail.ReportsPath+"/monthly", fields{"query": "q=meter&" + query, "to": []string{"new@example.com"}})
-	r.submit(t, page, form, http.StatusOK, "Saved.", "format", "csv")
+	r.submit(t, page, form, http.StatusOK, "The report monthly has been changed.", "format", "csv")
 	var stored mail.Report
 	n.readJSON(t, mail.ReportsPath+"/monthly", &stored)
 	if stored.Query != "q=meter&series=W.use&unit=l&kind=total" || stored.Format != "csv" ||
@@ -59,7 +59,7 @@ func TestSavingAReportKeepsAChangeMadeMeanwhile(t *testing.T) {
 
 	form = r.openTrackedForm(t, page, "save")
 	n.store(t, http.MethodPut, mail.ReportsPath+"/monthly", fields{"query": query + "&rollover=1000"})
-	r.submit(t, page, form, http.StatusOK, "Saved.", "unit", "m3")
+	r.submit(t, page, form, http.StatusOK, "The report monthly has been changed.", "unit", "m3")
 	n.readJSON(t, mail.ReportsPath+"/monthly", &stored)
 	if strings.Contains(stored.Query, "q=") || !strings.Contains(stored.Query, "unit=m3") || !strings.Contains(stored.Query, "rollover=1000") {
 		t.Errorf("changes of different fields were merged into %q", stored.Query)
@@ -91,8 +91,8 @@ func TestSavingAttributesKeepsAChangeMadeMeanwhile(t *testing.T) {
 		"c8y_Position":        fields{"lat": 53.5, "lng": 9.9},
 	})
 	r.submit(t, page, form, http.StatusUnprocessableEntity, `name="attr-floor" value="third"`, "newName", "#")
-	r.submit(t, page, form, http.StatusOK, "Saved", "newName", "", "attr-address", "Road 1a")
-	r.submit(t, page, position, http.StatusOK, "Saved")
+	r.submit(t, page, form, http.StatusOK, "The attributes have been changed.", "newName", "", "attr-address", "Road 1a")
+	r.submit(t, page, position, http.StatusOK, "The position has been changed.")
 	stored := n.expect(t, http.StatusOK, http.MethodGet, object, "")
 	if !strings.Contains(stored, `"Road 1a","customer":"009999","floor":"third"`) || !strings.Contains(stored, "53.5") {
 		t.Errorf("the form has stored %s", stored)
@@ -105,5 +105,5 @@ func TestSavingAttributesKeepsAChangeMadeMeanwhile(t *testing.T) {
 	if !strings.Contains(again, `value="53.6"`) {
 		t.Errorf("after a conflict, the form has lost the input: %s", again)
 	}
-	r.submit(t, page, position, http.StatusOK, "Saved", "longitude", "10.1")
+	r.submit(t, page, position, http.StatusOK, "The position has been changed.", "longitude", "10.1")
 }

@@ -248,7 +248,7 @@ func TestChangeSubscription(t *testing.T) {
 	r.submit(t, page, form, 422, "Must be entered again because the server has changed", "filter", "", "url", hook.url+"/other")
 	n.store(t, http.MethodPut, subscriptionsPath+"/new", fields{"rateLimit": 6})
 	r.submit(t, page, form, 409, "someone else has changed", "url", hook.url, "rateLimit", "4")
-	r.submit(t, page, form, 200, "Saved.", "edit-version", r.openForm(t, page).Get("edit-version"))
+	r.submit(t, page, form, 200, "has been changed.", "edit-version", r.openForm(t, page).Get("edit-version"))
 	var stored struct {
 		Kinds, Secrets []string
 		Target         struct {
@@ -265,7 +265,7 @@ func TestChangeSubscription(t *testing.T) {
 	if r.submit(t, page, form, 200, "The target accepted", "do", "try"); hook.lastHeader("X-Key") != "sesame" {
 		t.Error("the test lacks the stored header")
 	}
-	r.submit(t, page, form, 200, "Saved.", "do", "save", "edit-version", r.openForm(t, page).Get("edit-version"), "remove-headers", "yes")
+	r.submit(t, page, form, 200, "has been changed.", "do", "save", "edit-version", r.openForm(t, page).Get("edit-version"), "remove-headers", "yes")
 	if r.submit(t, "/ui/out/new", form, 200, "The target accepted", "do", "test"); hook.lastHeader("X-Key") != "" {
 		t.Error("the header was not removed")
 	}

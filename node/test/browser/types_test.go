@@ -62,7 +62,7 @@ func TestDeviceTypes(t *testing.T) {
 	w.see("c8y_Temperature.T = 21.5 Cel") // of the value that the device said before
 	w.press("Observe it")
 	w.press("Save")
-	w.see("Saved.")
+	w.see("The mapping of object 3303 has been changed.")
 	w.see("1 of 4 are mapped")
 	w.until("what it becomes", `document.querySelector("tr[aria-selected]").innerText.includes("Observed")`)
 

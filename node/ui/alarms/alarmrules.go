@@ -225,8 +225,11 @@ func shelveRule(v *web.Visit) (web.APIChange, error) {
 	}
 	name := v.PathValue("rule")
 	body := alarmrules.Shelving{For: length, Device: v.FormText("deviceId")}
-	v.Outcome.Undo = v.UndoBy("unshelve", "rule", name, "deviceId", body.Device)
-	v.Outcome.Undo.Address = alarmRuleAddress(name)
+	before, err := alarmRule(v)
+	if err == nil && !hasShelf(before, body.Device) { // the new period replaces an earlier one, which ending it would not restore
+		v.Outcome.Undo = v.UndoBy("unshelve", "rule", name, "deviceId", body.Device)
+		v.Outcome.Undo.Address = alarmRuleAddress(name)
+	}
 	return web.APIChange{
 		Method: http.MethodPost, Path: alarmrules.PathOf(name) + "/shelve", Body: body, Next: alarmRuleAddress(name),
 	}, nil

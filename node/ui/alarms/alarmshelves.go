@@ -1,10 +1,12 @@
 package alarms
 
 import (
+	"slices"
 	"strings"
 	"time"
 
 	"dormouse/actors/alarmrule"
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/util/timing"
 	"dormouse/node/service/alarmrules"
@@ -40,4 +42,10 @@ func (f *shelfFinder) shelvedUntil(v *web.Visit, a *platform.AlarmJSON) (end tim
 		}
 	}
 	return end
+}
+
+// hasShelf reports whether a rule has a shelving period for just the given device. The ID "" stands for all devices.
+func hasShelf(r *alarmrules.Rule, deviceID string) bool {
+	device, _ := ids.ParseObject(deviceID) // 0 for all devices; the API rejects any other text that is not an ID
+	return slices.ContainsFunc(r.Status.Shelves, func(s alarmrule.Shelf) bool { return s.Device == device })
 }

@@ -19,19 +19,19 @@ func Area() web.Area {
 		Pages: map[string]web.Page{
 			"firmware/campaigns/{campaign}": {Show: showCampaign, Actions: map[string]web.FormAction{
 				"pause":  pauseCampaign,
-				"resume": resumeCampaign,
-				"next":   openNextWave,
+				"resume": namingCampaign(resumeCampaign),
+				"next":   namingCampaign(openNextWave),
 				"retry":  retryCampaign,
 			}},
 			"firmware/campaigns/{campaign}/start": {
-				Show: confirmCampaignStart, Actions: map[string]web.FormAction{"start": startDraft},
+				Show: confirmCampaignStart, Actions: map[string]web.FormAction{"start": namingCampaign(startDraft)},
 			},
-			"firmware/campaigns/{campaign}/next":   web.ConfirmationPage(confirmNextWave, openNextWave),
-			"firmware/campaigns/{campaign}/stop":   web.ConfirmationPage(confirmCampaignStop, campaignAction("stop")),
-			"firmware/campaigns/{campaign}/remove": web.ConfirmationPage(confirmCampaignRemoval, removeCampaign),
+			"firmware/campaigns/{campaign}/next":   web.ConfirmationPage(confirmNextWave, namingCampaign(openNextWave)),
+			"firmware/campaigns/{campaign}/stop":   web.ConfirmationPage(confirmCampaignStop, namingCampaign(campaignAction("stop"))),
+			"firmware/campaigns/{campaign}/remove": web.ConfirmationPage(confirmCampaignRemoval, namingCampaign(removeCampaign)),
 			"firmware/campaigns/{campaign}/exclude": {
 				Show:    showExclusionForm,
-				Actions: map[string]web.FormAction{"exclude": web.ChangeAction(excludeFromCampaign)},
+				Actions: map[string]web.FormAction{"exclude": namingCampaign(web.ChangeAction(excludeFromCampaign))},
 			},
 			"firmware/campaigns/{campaign}/devices": {Show: showCampaignDevices},
 			"firmware/campaigns/new": {Show: showCampaignForm, Actions: map[string]web.FormAction{

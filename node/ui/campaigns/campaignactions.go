@@ -1,6 +1,7 @@
 package campaigns
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -98,6 +99,15 @@ func campaignAction(verb string) web.FormAction {
 	}
 }
 
+// namingCampaign returns an action whose message names the campaign of the page's address.
+func namingCampaign(action web.FormAction) web.FormAction {
+	return func(v *web.Visit) (string, error) {
+		c, _ := loadCampaign(v) // the action decides whether a missing campaign is an error
+		v.Subject = cmp.Or(c.Name, v.PathValue("campaign"))
+		return action(v)
+	}
+}
+
 // pauseCampaign pauses a campaign. It offers to undo that only if nothing else has paused the campaign before.
 func pauseCampaign(v *web.Visit) (string, error) {
 	before, err := loadCampaign(v)
@@ -161,14 +171,19 @@ func openNextWave(v *web.Visit) (string, error) {
 // retryCampaign creates a draft campaign for the devices that have failed, and redirects to the draft.
 var retryCampaign = web.ChangeAction(func(v *web.Visit) (web.APIChange, error) {
 	return web.APIChange{
-		Method: http.MethodPost, Path: campaignPath(v) + "/retry", OnAnswer: createdCampaignAddress,
+		Method: http.MethodPost, Path: campaignPath(v) + "/retry", OnAnswer: showStoredCampaign(v),
 	}, nil
 })
 
-func createdCampaignAddress(answer []byte) (string, error) {
-	var made rollout.Campaign
-	err := json.Unmarshal(answer, &made)
-	return campaignview.Address(made.ID), err
+// showStoredCampaign returns the OnAnswer of a change that responds with a campaign. The next page and its message are about
+// that campaign.
+func showStoredCampaign(v *web.Visit) func(answer []byte) (string, error) {
+	return func(answer []byte) (string, error) {
+		var stored rollout.Campaign
+		err := json.Unmarshal(answer, &stored)
+		v.Subject = stored.Name
+		return campaignview.Address(stored.ID), err
+	}
 }
 
 func removeCampaign(v *web.Visit) (string, error) {

@@ -77,8 +77,8 @@ var campaignFields = map[string]web.Input{
 	},
 	"watchAlarms": {Label: "Alarms that fail a monitored device",
 		Hint: "Only new major and critical alarms count. Leave empty for all alarm types. " +
-			"Enter -c8y_TemperatureAlarm to ignore a type, " +
-			"c8y_Boot* to count only types with that prefix, or none to ignore all alarms."},
+			"Choose from the list, or enter several types with spaces between them. " +
+			"A leading - ignores a type, and a final * stands for any ending."},
 	"soak": {
 		Label: "Soak time of a wave",
 		Hint:  "The minimum time for which a wave stays open before the next wave can open.",

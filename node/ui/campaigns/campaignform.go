@@ -49,7 +49,7 @@ func saveCampaign(v *web.Visit) (string, error) {
 		return "", err
 	}
 	change := web.APIChange{
-		Method: http.MethodPut, Path: campaignPath(v), Body: body, OnAnswer: createdCampaignAddress,
+		Method: http.MethodPut, Path: campaignPath(v), Body: body, OnAnswer: showStoredCampaign(v),
 	}
 	if d.stored == nil {
 		change.Method = http.MethodPost
@@ -272,9 +272,13 @@ func (p *campaignFormPage) addFields(v *web.Visit, d *campaignDraft, choices []w
 				f.Hint = "A search filter as in the device list. If empty, the campaign still targets " +
 					describeTargets(v, &d.stored.Targets).Name + "."
 			}
-			if slices.Contains(d.names, name) {
-				list = append(list, f)
+			if !slices.Contains(d.names, name) {
+				continue
 			}
+			if name == "watchAlarms" {
+				f.Suggestions = alarmSuggestions(v)
+			}
+			list = append(list, f)
 		}
 		return list
 	}

@@ -64,9 +64,14 @@ var securityLabels = map[string]string{"serverSecurity": "Security", "bootstrapS
 // withReadableNames returns the text of an entry with the pages' words for its advice, its alarm type and its fields.
 func withReadableNames(e *platform.TimelineEntry) string {
 	rule, _ := fleetview.RuleOfAlarm(e.Type)
+	advice := fleetview.RejectionAdvice[e.Cause]
 	switch name := fleetview.AlarmTypeName(e.Type); {
-	case e.Kind == platform.TimelineRejection:
-		return fleetview.AdviseForPages(e.Text)
+	case advice != "" && e.Count > 1:
+		return "The server rejected the device " + words.Number(int64(e.Count)) + " times. " + advice
+	case advice != "":
+		return "The server rejected the device. " + advice
+	case e.Kind == platform.TimelineBootstrap:
+		return web.NameWakeNumber(e.Text)
 	case rule != "":
 		return strings.Replace(e.Text, e.Type, "of the rule “"+rule+"”", 1)
 	case name != e.Type:

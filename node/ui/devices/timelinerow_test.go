@@ -51,6 +51,10 @@ func TestTimelineTextsHaveReadableNames(t *testing.T) {
 	for want, e := range map[string]platform.TimelineEntry{
 		"The alarm of the rule “leak” was raised.": {Text: "The alarm dormouse_Rule_leak was raised.", Type: "dormouse_Rule_leak"},
 		"The alarm “Send rejected” was raised.":    {Text: "The alarm c8y_LWM2MSendRejected was raised.", Type: "c8y_LWM2MSendRejected"},
+		"The server rejected the device 3 times. No device has this PSK identity. Check it for typos, or add the device.": {
+			Kind: platform.TimelineRejection, Cause: "unknown_identity", Count: 3,
+		},
+		"Remove its number for waking.": {Kind: platform.TimelineBootstrap, Text: "Remove its wakeNumber."},
 		"ann changed it (Position, Number for waking).": {
 			Text: "ann changed it (c8y_Position, wakeNumber).", Fields: []string{"c8y_Position", "wakeNumber"},
 		},

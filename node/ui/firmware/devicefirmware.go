@@ -107,6 +107,7 @@ func startUpdate(v *web.Visit) (string, error) {
 			update := platform.FirmwareUpdate{
 				Name: p.Name, Version: version.Version, URL: version.URL, Force: v.PostForm.Has("force"),
 			}
+			v.Subject = p.Name + " " + version.Version
 			_, err := v.API().CreateOperation(v.Context(), d.ID, client.Request{Firmware: &update})
 			return "", err
 		}

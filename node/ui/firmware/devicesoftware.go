@@ -76,6 +76,11 @@ func uninstallSoftware(v *web.Visit) (string, error) {
 }
 
 func orderSoftware(v *web.Visit, items ...platform.SoftwareItem) error {
+	var names []string
+	for _, item := range items {
+		names = append(names, strings.TrimSpace(item.Name+" "+item.Version))
+	}
+	v.Subject = strings.Join(names, ", ")
 	_, err := v.API().CreateOperation(v.Context(), v.PathValue("id"), client.Request{
 		Fragments: map[string]any{platform.SoftwareUpdateFragment: items},
 	})

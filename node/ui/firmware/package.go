@@ -102,6 +102,7 @@ func changePackage(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	v.Subject = p.Name
 	return "", v.Do(http.MethodPut, platform.ObjectsPath+"/"+p.ID, platform.ObjectChangeJSON{Members: packageFields(v.PostForm)}, nil)
 }
 
@@ -164,5 +165,6 @@ func deletePackage(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	v.Subject = d.Name
 	return d.next, v.Do(http.MethodDelete, d.path(), nil, nil)
 }

@@ -46,7 +46,7 @@ func serveVersionForm(v *web.Visit, w http.ResponseWriter) error {
 			return err
 		})
 		if err == nil {
-			v.Outcome.Message = "The version has been added. No device was changed."
+			v.Outcome.Message = "Version " + v.FormText("version") + " of " + v.FormText("name") + " has been added. No device was changed."
 			v.Redirect(w, r.PackageAddress(id))
 			return nil
 		}

@@ -12,8 +12,6 @@ type problemList struct {
 	Rows    []fleetview.ProblemRow
 	More    string   // see fleetview.AlarmSummary
 	Missing []string // notes on what the rows leave out
-
-	lostDevices int64
 }
 
 // loadProblems lists the devices in the user's scope that need attention, and groups their open alarms. A failure
@@ -35,7 +33,6 @@ func (p *problemList) addDevices(v *web.Visit) {
 	case !census.Gaps.None():
 		p.Missing = append(p.Missing, "The state of some devices is currently unavailable.")
 	}
-	p.lostDevices = census.By[search.State.String()]["lost"]
 	p.Rows = append(p.Rows, fleetview.DeviceProblemRows(&census)...)
 }
 
@@ -47,7 +44,7 @@ func (p *problemList) addAlarms(v *web.Visit) {
 		p.Missing = append(p.Missing, "The alarms cannot be loaded at the moment. "+web.AsError(err).Message)
 		return
 	}
-	summary := fleetview.SummarizeAlarms(fleetview.WithoutNamedProblems(&all, p.lostDevices), v.Clock)
+	summary := fleetview.SummarizeAlarms(fleetview.MergeAlarms(&all, p.Rows), v.Clock)
 	p.Rows = append(p.Rows, summary.Rows...)
 	p.More = summary.More
 }

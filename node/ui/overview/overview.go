@@ -47,7 +47,6 @@ type overviewPage struct {
 	CanOperateCluster          bool
 	WaitingRoom                *clusterview.WaitingRoomView // nil if the user may not see it
 
-	lostDevices       int64
 	severeAlarms      string // see describeSevereAlarms
 	failingDeliveries string // see addFailing
 }
@@ -229,7 +228,7 @@ func (p *overviewPage) readAlarms(v *web.Visit) error {
 	for _, c := range p.Campaigns.Waiting() {
 		waiting = append(waiting, c.ID)
 	}
-	others := fleetview.WithoutNamedProblems(&all, p.lostDevices, waiting...)
+	others := fleetview.MergeAlarms(&all, p.Problems, waiting...)
 	if describeSevereAlarms(others) != "" {
 		p.severeAlarms = describeSevereAlarms(&all)
 	}

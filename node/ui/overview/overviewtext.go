@@ -40,13 +40,12 @@ func countDismissedDevices(o *api.Overview) (n int64) {
 func newOverviewPage(o *api.Overview, c words.Clock) *overviewPage {
 	hasGaps := !o.Gaps.None()
 	p := &overviewPage{
-		HasGaps:     hasGaps,
-		lostDevices: o.States["lost"],
-		Detail:      strings.TrimSpace(overviewDetail(o, c) + describeFailedOperations(o.Operations, hasGaps)),
-		Missing:     fleetview.DescribeGaps(o.Gaps),
-		CheckIns:    newCheckInChart(o.CheckIns, c),
-		Operations:  fleetview.OperationCountRows(o.Operations, hasGaps),
-		Cluster:     "The cluster is serving all devices.",
+		HasGaps:    hasGaps,
+		Detail:     strings.TrimSpace(overviewDetail(o, c) + describeFailedOperations(o.Operations, hasGaps)),
+		Missing:    fleetview.DescribeGaps(o.Gaps),
+		CheckIns:   newCheckInChart(o.CheckIns, c),
+		Operations: fleetview.OperationCountRows(o.Operations, hasGaps),
+		Cluster:    "The cluster is serving all devices.",
 	}
 	p.FullHandshakes = newFullHandshakeList(o.FullHandshakes)
 	if o.Total > 10_000 { // for smaller fleets the figures are only seconds old

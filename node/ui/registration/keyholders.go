@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"dormouse/actors/keyring"
-	"dormouse/codec/platform"
 	"dormouse/internal/domain/search"
 	"dormouse/internal/util/human"
 	"dormouse/node/service/credentials"
@@ -14,12 +13,8 @@ import (
 	"dormouse/node/ui/web/words"
 )
 
-const (
-	// maxKeyHolders limits the devices that are named for each state of the keys.
-	maxKeyHolders = 10
-	// replacedTerm selects the devices that are out of service for good, and therefore never fetch a new key.
-	replacedTerm = "state:replaced"
-)
+// maxKeyHolders limits the devices that are named for each state of the keys.
+const maxKeyHolders = 10
 
 // keyRow is one state of the keys, with the first of its devices.
 type keyRow struct {
@@ -38,23 +33,10 @@ var switchedStates = []string{
 	keyFilter(keyring.StateOldBootstrap),
 }
 
-// withTerms returns a filter for those of a filter's devices that also match further terms.
-func withTerms(filter, terms string) string {
-	if filter == platform.AllDevices {
-		return terms
-	}
-	return strings.TrimSpace(filter + " " + terms)
-}
-
 // separateReplaced splits the status into that of the replaced devices and that of the others.
 func (p *keysPage) separateReplaced(v *web.Visit) (err error) {
 	if p.ticked == nil && p.Status.Devices > 0 {
-		s := p.selections[0]
-		if s.Endpoint != "" {
-			s.Filter, s.Endpoint = "endpoint:"+search.Quote(s.Endpoint), ""
-		}
-		s.Filter = withTerms(s.Filter, replacedTerm)
-		p.replaced, err = credentials.RotationClient{API: v.API(), Selections: []credentials.RotationSelection{s}}.Status(v.Context())
+		p.replaced, err = p.client(v).StatusOfReplaced(v.Context())
 	}
 	p.InService = p.Status.Without(p.replaced)
 	return err
@@ -68,10 +50,7 @@ func (p *keysPage) addRows(v *web.Visit) {
 		p.Rows = append(p.Rows, row)
 	}
 	if p.replaced.Devices > 0 {
-		p.Rows = append(p.Rows, p.newRow(v, credentials.RotationRow{
-			Count: p.replaced.Devices, Filter: replacedTerm, IsOld: p.replaced.Old > 0,
-			Text: "The device has been replaced, so a rotation does not wait for it. It needs its keys only if you undo the replacement.",
-		}))
+		p.Rows = append(p.Rows, p.newRow(v, credentials.ReplacedRow(p.replaced)))
 	}
 	switched := p.InService.UsingNewKey
 	if switched+p.InService.Old > 0 {
@@ -91,10 +70,10 @@ func (p *keysPage) newRow(v *web.Visit, state credentials.RotationRow) keyRow {
 	case p.Names != nil:
 		row.Devices = []web.Link{{Name: p.Names[0]}}
 	default:
-		if p.replaced.Devices > 0 && state.Filter != replacedTerm {
-			row.Filter += " -" + replacedTerm
+		if p.replaced.Devices > 0 && state.Filter != credentials.ReplacedTerm {
+			row.Filter += " -" + credentials.ReplacedTerm
 		}
-		found, _ := fleetview.FindDevices(v, withTerms(p.terms, row.Filter), "", maxKeyHolders) // after an error, the devices are only counted
+		found, _ := fleetview.FindDevices(v, credentials.WithTerms(p.terms, row.Filter), "", maxKeyHolders) // after an error, the devices are only counted
 		for _, d := range found.Devices {
 			row.Devices = append(row.Devices, web.Link{Name: d.Name, Address: web.DeviceURL(d.ID, "")})
 		}

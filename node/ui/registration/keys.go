@@ -106,7 +106,7 @@ func (p *keysPage) addTicked(v *web.Visit, ticked []string) error {
 		p.Status.Add(status)
 		state := status.Rows()[0].Filter
 		if devices[id].IsReplaced() {
-			state = replacedTerm
+			state = credentials.ReplacedTerm
 			p.replaced.Add(status)
 		}
 		p.ticked[state] = append(p.ticked[state], web.Link{Name: devices[id].Name, Address: web.DeviceURL(id, "")})

@@ -49,8 +49,8 @@ func showRetention(v *web.Visit) (web.View, error) {
 		Tabs: v.SectionTabs(v.Site.Catalog.SettingsTabs),
 	}
 	var groups groupedit.Tree
-	if err == nil && slices.ContainsFunc(list, func(r platform.RetentionRuleJSON) bool { return r.Source != "*" }) {
-		groups, err = web.LoadGroups(v, "")
+	if err == nil {
+		groups, err = groupsOfRules(v, list)
 	}
 	var chosen platform.RetentionRuleJSON
 	for _, r := range list {
@@ -58,13 +58,12 @@ func showRetention(v *web.Visit) (web.View, error) {
 			err = v.Get(rulePath(r.ID), nil, &chosen) // this gives the form the rule's entity tag
 			chosen.Source = web.GroupText(groups, chosen.Source)
 		}
-		r.Source = sourceName(v, groups, r.Source)
-		p.Rules = append(p.Rules, retentionRow{
-			r.ID, web.OptionLabel(retainedData, r.DataType), retentionScope(&r), words.Count(r.MaximumAge, "day"),
-			r.Warning,
-		})
 	}
-	nameRules(p.Rules)
+	p.Rules = retentionRows(v, groups, list)
+	names := ruleNames(p.Rules)
+	for i := range p.Rules {
+		p.Rules[i].Warning = names.Replace(p.Rules[i].Warning)
+	}
 	if v.Can(access.TenantAdmin) {
 		p.Save = retentionForm(v, &chosen)
 		if chosen.ID != "" {
@@ -85,20 +84,43 @@ func sourceName(v *web.Visit, groups groupedit.Tree, id string) string {
 	return cmp.Or(device.Name, id)
 }
 
-// nameRules rewords the warnings that refer to another rule by its ID, which the table does not show.
-func nameRules(rows []retentionRow) {
+// groupsOfRules reads the groups, unless no rule has a source.
+func groupsOfRules(v *web.Visit, rules []platform.RetentionRuleJSON) (none groupedit.Tree, err error) {
+	if !slices.ContainsFunc(rules, func(r platform.RetentionRuleJSON) bool { return r.Source != "*" }) {
+		return none, nil
+	}
+	return web.LoadGroups(v, "")
+}
+
+func retentionRows(v *web.Visit, groups groupedit.Tree, rules []platform.RetentionRuleJSON) (rows []retentionRow) {
+	for _, r := range rules {
+		r.Source = sourceName(v, groups, r.Source)
+		rows = append(rows, retentionRow{
+			r.ID, web.OptionLabel(retainedData, r.DataType), retentionScope(&r), words.Count(r.MaximumAge, "day"), r.Warning,
+		})
+	}
+	return rows
+}
+
+// ruleNames rewords the warnings that refer to a rule by its ID, which the table does not show.
+func ruleNames(rows []retentionRow) *strings.Replacer {
 	var pairs []string
 	for _, r := range rows {
-		name := "the rule for " + strings.ToLower(r.Data)
+		name := "rule for " + strings.ToLower(r.Data)
 		if r.Only != "" {
 			name += " (" + r.Only + ")"
 		}
-		pairs = append(pairs, "rule "+r.ID+" ", name+" ")
+		pairs = append(pairs, "retention rule "+r.ID+" ", name+" ", "rule "+r.ID+" ", "the "+name+" ")
 	}
-	names := strings.NewReplacer(pairs...)
-	for i := range rows {
-		rows[i].Warning = names.Replace(rows[i].Warning)
-	}
+	return strings.NewReplacer(pairs...)
+}
+
+// withRuleNames applies ruleNames to the warning about a rule that has just been stored. If the rules or the groups cannot be
+// read, the warning keeps their IDs.
+func withRuleNames(v *web.Visit, warning string) string {
+	rules, _ := web.GetShortList[platform.RetentionRuleJSON](v, platform.RetentionPath)
+	groups, _ := groupsOfRules(v, rules)
+	return ruleNames(retentionRows(v, groups, rules)).Replace(warning)
 }
 
 func retentionForm(v *web.Visit, r *platform.RetentionRuleJSON) *web.ChangeForm {
@@ -207,7 +229,7 @@ func saveRetention(v *web.Visit) (c web.APIChange, err error) {
 		var stored platform.RetentionRuleJSON
 		err := json.Unmarshal(answer, &stored)
 		if stored.Warning != "" { // this rule, or another one, has no effect
-			v.Warnings = append(v.Warnings, stored.Warning)
+			v.Warnings = append(v.Warnings, withRuleNames(v, stored.Warning))
 		}
 		return v.URL.EscapedPath(), err
 	}

@@ -43,13 +43,14 @@ func tokenRows(v *web.Visit, user string) (rows []tokenRow, err error) {
 	err = v.Get(tokensPath, url.Values{"userName": {user}, "pageSize": {"2000"}}, &list)
 	for _, t := range list.Items {
 		if !t.Session {
+			label := cmp.Or(t.Label, "No purpose specified")
 			rows = append(rows, tokenRow{
-				ID: t.ID, Label: cmp.Or(t.Label, "No purpose specified"),
+				ID: t.ID, Label: label,
 				Permissions: describePermissions(t.Permissions),
 				Ends:        v.Clock.Moment(t.Expires), Made: v.Clock.Moment(t.Created),
 				Expired: t.Expires.Before(v.Clock.Now),
 				Revoke: web.NewChangeForm(v, "revoke", "Revoke permanently", "mini red",
-					web.HiddenInput("token", t.ID)),
+					web.HiddenInput("token", t.ID), web.HiddenInput("purpose", label)),
 			})
 		}
 	}

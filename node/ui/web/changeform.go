@@ -43,6 +43,7 @@ type Input struct {
 	// Only long forms use the following fields. They also have the types list and headers, which are text areas, and
 	// show a checkbox that has Options as a select list.
 	Placeholder string
+	Suggestions []InputOption   // the values that a text field offers
 	Secret      bool            // the API never returns the field's value
 	Chosen      map[string]bool // the checked options of a group of checkboxes
 	Removable   bool            // the field offers to remove the stored headers

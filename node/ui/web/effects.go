@@ -90,7 +90,7 @@ func ShowPlan(v *Visit, plan *platform.Plan) *ShownPlan {
 	shown.Effects = slices.Clone(plan.Effects)
 	for i, effect := range shown.Effects {
 		if effect.Code == api.EffectEraseData {
-			shown.Effects[i].Message = withoutZeros(effect.Message)
+			shown.Effects[i].Message = describeErasure(effect)
 		}
 	}
 	return &ShownPlan{v.localTimes(shown.Paragraphs()), plan.Confirmation()}

@@ -2,8 +2,8 @@ package web
 
 import (
 	"cmp"
+	"encoding/json"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -95,13 +95,22 @@ func confirmingLabel(plan *platform.Plan, pressed string) string {
 	return pressed
 }
 
-// erasureCounts matches the result of api.ErasureCounts.String. Programs read that text, so the API keeps its zeros.
-var erasureCounts = regexp.MustCompile(`\d[^a-z":]* measurements?(?:, \d[^a-z]* [a-z ]+?){5}, \d[^a-z]* last values?`)
-
-// withoutZeros removes the kinds of data of which an erasure has found nothing from its description.
-func withoutZeros(message string) string {
-	return erasureCounts.ReplaceAllStringFunc(message, func(list string) string {
-		found := slices.DeleteFunc(strings.Split(list, ", "), func(count string) bool { return strings.HasPrefix(count, "0 ") })
-		return cmp.Or(strings.Join(found, ", "), "no stored data")
-	})
+// describeErasure returns the message of an erasure's effect with a list of its counts that has no zeros. Programs read the
+// API's own list, which therefore keeps them. A message that lists other counts than the effect's stays as it is.
+func describeErasure(effect platform.Effect) string {
+	var n api.ErasureCounts
+	_ = json.Unmarshal(platform.Encode(effect.Counts), &n) // the counts have the names of the fields
+	var found []string
+	for _, kind := range []struct {
+		count int64
+		noun  string
+	}{
+		{n.Measurements, "measurement"}, {n.Events, "event"}, {n.ClearedAlarms, "cleared alarm"}, {n.Operations, "finished operation"},
+		{n.Payloads, "payload"}, {n.DeadLetters, "dead letter"}, {n.LastValues, "last value"},
+	} {
+		if kind.count > 0 {
+			found = append(found, words.Count(kind.count, kind.noun))
+		}
+	}
+	return strings.Replace(effect.Message, ": "+n.String(), ": "+cmp.Or(strings.Join(found, ", "), "no stored data"), 1)
 }

@@ -9,6 +9,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/api"
+	"dormouse/node/service/erasure"
 	"dormouse/node/ui/web/words"
 )
 
@@ -21,7 +22,7 @@ func TestAPlanHasNeitherZerosNorISOTimes(t *testing.T) {
 		{}:                                 "no stored data",
 	} {
 		message := before + "2026-10-14T10:30:00+02:00 (Europe/Berlin): " + counts.String() + ", and its timeline."
-		shown := ShowPlan(v, &platform.Plan{Effects: []platform.Effect{{Code: api.EffectEraseData, Message: message}}})
+		shown := ShowPlan(v, &platform.Plan{Effects: []platform.Effect{erasure.EffectOf(message, counts)}})
 		if shown.Paragraphs[0] != before+"14 Oct 2026, 08:30: "+want+", and its timeline." {
 			t.Errorf("got %s, want %s", shown.Paragraphs[0], want)
 		}

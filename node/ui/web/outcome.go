@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"dormouse/internal/util/human"
+	"dormouse/node/ui/web/words"
 )
 
 // A form that has succeeded redirects the browser. A cookie carries the outcome to the next page, which shows it once.
@@ -60,8 +61,8 @@ func Undoable(action FormAction, do string, fields ...string) FormAction {
 }
 
 // Outcomes holds the messages of actions, by the pattern of their page and by their name. In a message, $name stands for
-// a part of the page's address, or else for a field of the form. An empty message means that the next page shows the
-// outcome itself.
+// a part of the page's address, or else for a field of the form, and $subject stands for Visit.Subject. An empty message
+// means that the next page shows the outcome itself.
 type Outcomes map[string]map[string]string
 
 // messageFor returns the message for the form that a visit has posted.
@@ -70,7 +71,12 @@ func (all Outcomes) messageFor(v *Visit) string {
 	if !isListed {
 		return generalOutcome
 	}
-	return os.Expand(message, func(name string) string { return cmp.Or(v.PathValue(name), v.FormText(name)) })
+	return os.Expand(message, func(name string) string {
+		if name == "subject" {
+			return words.ClipForSentence(v.Subject)
+		}
+		return cmp.Or(v.PathValue(name), v.FormText(name))
+	})
 }
 
 // Redirect ends a form that has succeeded, and passes v.Outcome to the page at the given address.

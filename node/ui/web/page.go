@@ -80,6 +80,8 @@ type Visit struct {
 	// Outcome is set by an action whose message depends on what it has found. While the next page is loaded, it is
 	// the outcome of the form that has led there.
 	Outcome Outcome
+	// Subject names what an action has changed, if neither the address nor the form does. See Outcomes.
+	Subject string
 
 	edited  map[string]bool // see IsEdited
 	secrets *secretVersions

@@ -1,5 +1,7 @@
 package web
 
+import "strings"
+
 // PrivateKeyField names the only field of the kind provision.KindKey whose value is not written in hex digits.
 const PrivateKeyField = "x509ClientPrivateKey"
 
@@ -42,4 +44,9 @@ var RegistrationLabels = map[string]string{
 	"keepFormerKey":               "Keep the former key until the new one is used",
 	"disableFirmwareStateMachine": "Turn off managed firmware updates",
 	"wakeNumber":                  "Number for waking",
+}
+
+// NameWakeNumber rewords the stored reason why a device was not woken or not bootstrapped, which names the API's field.
+func NameWakeNumber(reason string) string {
+	return strings.ReplaceAll(reason, "wakeNumber", "number for waking")
 }

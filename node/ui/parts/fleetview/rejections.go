@@ -52,7 +52,7 @@ func LoadRejections(v *web.Visit, limit int) (list Rejections, err error) {
 // form that adds it otherwise.
 func NewRejectionRow(v *web.Visit, r *api.Refusal) RejectionRow {
 	row := RejectionRow{
-		When: v.Clock.Moment(r.Time), Who: r.Endpoint, From: r.Address, Why: v.Clock.LocalTimes(AdviseForPages(r.Reason)), What: ListenerNames[r.Listener],
+		When: v.Clock.Moment(r.Time), Who: r.Endpoint, From: r.Address, Why: v.Clock.LocalTimes(explainRejection(r)), What: ListenerNames[r.Listener],
 	}
 	if row.Who == "" && r.Identity != "" {
 		row.Who = "Key “" + r.Identity + "”"

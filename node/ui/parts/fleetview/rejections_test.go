@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"dormouse/internal/domain/search"
+	"dormouse/node/api"
 	"dormouse/node/transport/refusals"
 	"dormouse/node/view"
 )
@@ -34,8 +35,8 @@ func TestEveryCauseHasWords(t *testing.T) {
 
 func TestPagesAdviseNoCommandAfterARejection(t *testing.T) {
 	for cause := range refusals.EndedKey + 1 {
-		advice := AdviseForPages(refusals.Explain(cause.String()))
-		if advice == "" || strings.Contains(advice, "dormouse ") {
+		advice := explainRejection(&api.Refusal{Cause: cause.String(), Reason: refusals.Explain(cause.String()) + " Details."})
+		if !strings.HasSuffix(advice, " Details.") || strings.Contains(advice, "dormouse ") {
 			t.Errorf("the advice for %s is %q", cause, advice)
 		}
 	}

@@ -37,5 +37,8 @@ type ProblemRow struct {
 	State              web.Look
 	Count, Title, Text string
 	Address, Button    string
-	Aside              string // who dismissed the problem, and until when
+	Aside              string     // who dismissed the problem, and until when
+	Alarms             []web.Link // see MergeAlarms
+
+	isAboutLost bool
 }

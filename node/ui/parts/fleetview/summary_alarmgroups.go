@@ -24,20 +24,30 @@ type AlarmSummary struct {
 	More string       // the number of alarms in other groups, such as "3 more alarms", or ""
 }
 
-// WithoutNamedProblems returns the open alarms without the groups that only repeat what a page names elsewhere. Those are
-// the alarms of the campaigns with the given IDs, and the alarms about silence unless they outnumber the lost devices.
-func WithoutNamedProblems(all *api.AlarmGroups, lostDevices int64, campaigns ...int64) *api.AlarmGroups {
+// MergeAlarms returns the open alarms that need rows of their own, beside the given rows and the notes about the campaigns
+// with the given IDs. It adds the alarms about silence to the first row of lost devices, if there is one. That row names
+// them, because a device can have such an alarm without being lost.
+func MergeAlarms(all *api.AlarmGroups, rows []ProblemRow, campaigns ...int64) *api.AlarmGroups {
+	lost := slices.IndexFunc(rows, func(r ProblemRow) bool { return r.isAboutLost })
 	rest := &api.AlarmGroups{Total: all.Total, Unlisted: all.Unlisted}
 	for _, g := range all.Groups {
 		isOfCampaign := func(id int64) bool { return g.Type == rollout.AlarmType+strconv.FormatInt(id, 10) }
-		isSilence := g.Type == alarmrule.UnavailabilityAlarm && g.Count <= lostDevices
-		if isSilence || slices.ContainsFunc(campaigns, isOfCampaign) {
+		switch {
+		case g.Type == alarmrule.UnavailabilityAlarm && lost >= 0:
+			rows[lost].Alarms = append(rows[lost].Alarms, silenceLink(&g))
 			rest.Total -= g.Count
-		} else {
+		case slices.ContainsFunc(campaigns, isOfCampaign):
+			rest.Total -= g.Count
+		default:
 			rest.Groups = append(rest.Groups, g)
 		}
 	}
 	return rest
+}
+
+func silenceLink(g *api.AlarmGroup) web.Link {
+	list := AlarmFilter{Severity: g.Severity, Type: g.Type}
+	return web.Link{Name: words.Count(g.Count, strings.ToLower(g.Severity)+" alarm") + " about silence", Address: list.Address("")}
 }
 
 // SummarizeAlarms returns a row for each of the most severe groups, and counts the alarms of all other groups.

@@ -71,17 +71,26 @@ func TestRowCountsTheAcknowledgedAlarms(t *testing.T) {
 	}
 }
 
-func TestAlarmsThatRepeatAProblemAreLeftOut(t *testing.T) {
+func TestNoAlarmAboutSilenceDisappears(t *testing.T) {
 	all := api.AlarmGroups{Total: 5, Groups: []api.AlarmGroup{
-		{Type: "c8y_UnavailabilityAlarm", Count: 2}, {Type: "dormouse_CampaignPaused_7", Count: 1},
+		{Type: "c8y_UnavailabilityAlarm", Severity: "MAJOR", Count: 2}, {Type: "dormouse_CampaignPaused_7", Count: 1},
 		{Type: "dormouse_CampaignPaused_70", Count: 1}, {Type: "leak", Count: 1},
 	}}
-	rest := WithoutNamedProblems(&all, 2, 7)
-	if rest.Total != 2 || !slices.Equal(rest.Groups, all.Groups[2:]) {
-		t.Errorf("with two lost devices and campaign 7, %+v remains", rest)
+	rowsOf := func(states map[string]int64) []ProblemRow {
+		return DeviceProblemRows(&api.Census{By: map[string]map[string]int64{"state": states}})
 	}
-	rest = WithoutNamedProblems(&all, 1)
+	rows := rowsOf(map[string]int64{"lost": 3, "late": 1})
+	rest := MergeAlarms(&all, rows, 7)
+	if rest.Total != 2 || !slices.Equal(rest.Groups, all.Groups[2:]) {
+		t.Errorf("with lost devices and campaign 7, %+v remains", rest)
+	}
+	own := AlarmGroupRow(&all.Groups[0], "", words.Clock{})
+	links := rows[0].Alarms
+	if len(links) != 1 || links[0].Name != "2 major alarms about silence" || links[0].Address != own.Address || rows[1].Alarms != nil {
+		t.Errorf("the rows are %+v", rows)
+	}
+	rest = MergeAlarms(&all, rowsOf(map[string]int64{"late": 1}))
 	if rest.Total != 5 || !slices.Equal(rest.Groups, all.Groups) {
-		t.Errorf("with one lost device and no campaign, %+v remains", rest)
+		t.Errorf("without lost devices and campaigns, %+v remains", rest)
 	}
 }

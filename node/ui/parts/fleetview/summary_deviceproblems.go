@@ -28,6 +28,7 @@ func DeviceProblemRow(p *api.Problem) ProblemRow {
 		r.Text = says.Text
 	case p.Kind == triage.Lost:
 		r.Title = "lost: silent for longer than allowed"
+		r.isAboutLost = true
 	case p.Kind == triage.NotResponding:
 		r.Title = "not responding: a request went unanswered"
 	default:

@@ -77,7 +77,7 @@ func New(o *Operation, c words.Clock) View {
 		case o.Waiting.Wake.State == platform.WakeAccepted:
 			view.Says = web.Phrase{Before: o.Waiting.Wake.Describe(c.Stamp)}
 		default:
-			view.More += " " + o.Waiting.Wake.Describe(c.Stamp)
+			view.More += " " + web.NameWakeNumber(o.Waiting.Wake.Describe(c.Stamp))
 		}
 	case "EXECUTING":
 		view.Cancellable = true
