@@ -55,7 +55,7 @@ func TestAbsence(t *testing.T) {
 		if err := json.Unmarshal([]byte(text), &d); err != nil {
 			t.Fatal(err)
 		}
-		if got := describeAbsence(&d, now); got != want {
+		if got := new(invocation).describeAbsence(&d, now); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

@@ -124,7 +124,7 @@ func (a *askCommand) fetchAbsence(t target) string {
 
 // explainAbsence is describeAbsence, except that it asks the server whether a silent device is really asleep.
 func (inv *invocation) explainAbsence(id ids.Object, d *client.Device) string {
-	absence := describeAbsence(d, time.Now())
+	absence := inv.describeAbsence(d, time.Now())
 	if absence == "" || !d.Registration.Registered {
 		return absence
 	}
@@ -143,12 +143,12 @@ func (inv *invocation) explainAbsence(id ids.Object, d *client.Device) string {
 
 // describeAbsence returns why the device cannot be reached now, such as "is asleep", or "" if it is
 // connected.
-func describeAbsence(d *client.Device, now time.Time) string {
+func (inv *invocation) describeAbsence(d *client.Device, now time.Time) string {
 	next := d.Registration.NextContact
 	last := d.Availability.LastMessage
 	switch {
 	case d.Registration.Suspended:
-		return "is suspended, and cannot connect until you run dormouse devices resume"
+		return inv.sprintf("is suspended, and cannot connect until you run dormouse devices resume")
 	case d.EndDevice != nil && d.EndDevice.Prefix == "":
 		return "is no longer listed by its gateway; its last message arrived at " + formatLocalTime(last, now)
 	case d.Connection.Status != "DISCONNECTED":

@@ -94,7 +94,7 @@ func (inv *invocation) backup(path string, keep int, list, verify bool, choices 
 	}
 	ctx, stop := untilSignal()
 	defer stop()
-	run := backupRun{inv.System, choices, inv.api, progress}
+	run := backupRun{inv, choices, inv.api, progress}
 	if isRepository {
 		return run.toRepository(ctx, location, path, keep)
 	}
@@ -114,7 +114,7 @@ type backupChoices struct {
 
 // backupRun saves one backup from a node.
 type backupRun struct {
-	System
+	*invocation
 	backupChoices
 	node     *nodeAPI
 	progress *byteProgress

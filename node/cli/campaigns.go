@@ -37,7 +37,7 @@ func declareCampaigns(inv *invocation) command {
 		return func() (err error) {
 			c.id, err = strconv.ParseInt(c.arguments[0], 10, 64)
 			if err != nil || c.id < 0 {
-				return wrong("%q is not a valid campaign ID; to see the IDs, run: dormouse campaigns list", c.arguments[0])
+				return c.wrong("%q is not a valid campaign ID; to see the IDs, run: dormouse campaigns list", c.arguments[0])
 			}
 			return do()
 		}

@@ -170,8 +170,14 @@ func localTime(t time.Time) string {
 }
 
 // describePlan returns the settings of a campaign plan as label-value pairs for printFacts.
-func describePlan(p *rollout.Plan) [][]string {
+func (c *campaignsCommand) describePlan(p *rollout.Plan) [][]string {
 	targets := view.DescribeTargets(&p.Targets)
+	if p.Targets.Group != 0 {
+		found, _ := c.locateGroups(p.Targets.Group.String()) // a group that is deleted or hidden keeps its ID
+		if len(found) > 0 {
+			targets = "the group " + shown(found[0].Path)
+		}
+	}
 	if p.Targets.Dynamic {
 		targets += ", looked up every " + p.Targets.Every.String()
 	}
@@ -194,7 +200,7 @@ func describeForecast(f *rollout.Forecast) []string {
 
 func (c *campaignsCommand) printCampaign(got *rollout.Campaign) error {
 	fmt.Fprintf(c.Out, "%s: %s\n\n", got.State, got.Text)
-	facts := append(describePlan(&got.Plan), []string{"excluded", strings.Join(got.Exclusions, "; ")})
+	facts := append(c.describePlan(&got.Plan), []string{"excluded", strings.Join(got.Exclusions, "; ")})
 	if got.State != rollout.Draft {
 		facts = append(facts, []string{"devices", describeCounts(&got.Counts)})
 	}
@@ -234,7 +240,7 @@ func (c *campaignsCommand) preview(plan platform.Members) error {
 	if p.Estimated {
 		devices += " (estimated from a sample)"
 	}
-	facts := describePlan(&p.Plan)
+	facts := c.describePlan(&p.Plan)
 	for _, s := range p.Settings {
 		facts = append(facts, []string{"setting", strings.TrimSpace(fmt.Sprintf("%s = %s  %s", s.Path, s.Value, s.Name))})
 	}

@@ -72,8 +72,8 @@ See docs/certificates.md for details.
 					f.StringVar(&c.file, "file", "", "a `FILE` that contains a certificate, an X.509 revocation list, or one serial "+
 						"number per line")
 				}},
-			{Use: "revoked", Short: "list the revoked certificates", Run: c.listRevoked},
-			{Use: "ending", Short: "list the devices whose certificates expire soon", Run: c.listEnding},
+			{Use: "revoked", Short: "list the revoked certificates", Run: c.listRevoked, Flags: c.jsonFlag},
+			{Use: "ending", Short: "list the devices whose certificates expire soon", Run: c.listEnding, Flags: c.jsonFlag},
 			{Use: "create-ca", Short: "create the tenant's own CA, which issues device certificates through EST (Enrollment over " +
 				"Secure Transport)", Run: c.changeOwnCA(pki.OwnCAPath)},
 			{Use: "renew-ca", Short: "extend the validity of the tenant's own CA without " +
@@ -116,7 +116,7 @@ func (c *certificatesCommand) onCA(act func(path string, ca *pki.Certificate) er
 			}
 		}
 		if len(found) != 1 {
-			return fmt.Errorf("%d trusted certificates match the name or fingerprint %q, but exactly one must match; to see all of "+
+			return c.errorf("%d trusted certificates match the name or fingerprint %q, but exactly one must match; to see all of "+
 				"them, run: dormouse certificates list", len(found), wanted)
 		}
 		return act(path, found[0])

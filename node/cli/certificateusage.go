@@ -33,7 +33,7 @@ func (c *certificatesCommand) listEnding() error {
 	for _, d := range usage.EndingDevices {
 		rows = append(rows, []string{shown(d.Endpoint), d.NotAfter.Format(time.RFC3339), d.Fingerprint})
 	}
-	err = c.printRows(rows)
+	err = printList(c.invocation, usage.EndingDevices, rows)
 	if err == nil && usage.Ending > int64(len(usage.EndingDevices)) {
 		fmt.Fprintf(c.Err, "The list is truncated: the certificates of %d devices expire soon.\n", usage.Ending)
 	}

@@ -42,17 +42,17 @@ func requestClock(p *people, method, path string, body any) error {
 	})
 	if !s.Trusted {
 		expected := time.Unix(s.Time.Unix()-s.DifferenceSeconds, 0).UTC()
-		fmt.Fprintf(p.Err, "The node expected its clock to show %s. If the clock is wrong, correct it. If it is right, run: dormouse clock confirm DATE\n",
+		_ = p.say("The node expected its clock to show %s. If the clock is wrong, correct it. If it is right, run: dormouse clock confirm DATE",
 			expected.Format(time.RFC3339))
 	}
 	return err
 }
 
 // warnOfClockAhead reports whether the backup that the node has just made may contain data that is dated in the future, and warns if so.
-func (s System) warnOfClockAhead(node *nodeAPI, saved *archive.Manifest) bool {
+func (inv *invocation) warnOfClockAhead(node *nodeAPI, saved *archive.Manifest) bool {
 	if time.Until(saved.Time) > clock.Gross {
-		fmt.Fprintf(s.Err, "Warning: this machine's clock shows %s, so the backup is dated in the future. Until its date, restore it with "+
-			"--drop-sessions. --keep removes none of the older backups for now. Correct the clock, or run: dormouse clock confirm DATE\n", time.Now().Format(time.DateOnly))
+		_ = inv.say("Warning: this machine's clock shows %s, so the backup is dated in the future. Until its date, restore it with "+
+			"--drop-sessions. --keep removes none of the older backups for now. Correct the clock, or run: dormouse clock confirm DATE", time.Now().Format(time.DateOnly))
 		return true
 	}
 	var shown clock.Status
@@ -60,8 +60,8 @@ func (s System) warnOfClockAhead(node *nodeAPI, saved *archive.Manifest) bool {
 	if err != nil || json.Unmarshal(body, &shown) != nil || shown.DifferenceSeconds <= int64(clock.Gross/time.Second) {
 		return false
 	}
-	fmt.Fprintf(s.Err, "Warning: the node's clock shows %s, but the node expected %s. If the clock is wrong, this backup contains wrongly "+
-		"dated data, so --keep removes none of the older backups for now. Correct the clock, or run: dormouse clock confirm DATE\n",
+	_ = inv.say("Warning: the node's clock shows %s, but the node expected %s. If the clock is wrong, this backup contains wrongly "+
+		"dated data, so --keep removes none of the older backups for now. Correct the clock, or run: dormouse clock confirm DATE",
 		shown.Time.Format(time.DateOnly), shown.MaintenanceTime.Format(time.DateOnly))
 	return true
 }

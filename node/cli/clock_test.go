@@ -19,7 +19,7 @@ func TestBackupWarnsOfAClockThatIsAhead(t *testing.T) {
 			fmt.Fprint(w, response)
 		}))
 		var printed strings.Builder
-		if got := (System{Err: &printed}).warnOfClockAhead(&nodeAPI{base: node.URL, token: "token"}, new(archive.Manifest)); got != want || (printed.Len() > 0) != want {
+		if got := (&invocation{System: System{Err: &printed}}).warnOfClockAhead(&nodeAPI{base: node.URL, token: "token"}, new(archive.Manifest)); got != want || (printed.Len() > 0) != want {
 			t.Errorf("%s: got %t and %q", response, got, &printed)
 		}
 		node.Close()

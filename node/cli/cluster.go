@@ -175,9 +175,9 @@ func (c *clusterCommand) tellUpgrade() {
 	case f.Next == 0:
 		fmt.Fprintf(c.Err, "\nThe upgrade is not finalized yet, so its new features are not available: %s.\n", strings.TrimSuffix(f.Waits, "."))
 	case f.RisesAt != "":
-		fmt.Fprintf(c.Err, "\nThe upgrade is not finalized yet, so its new features are not available. The cluster will finalize it "+
+		_ = c.say("\nThe upgrade is not finalized yet, so its new features are not available. The cluster will finalize it "+
 			"automatically at %s. To finalize it now, run: dormouse members finalize\nAfterwards, you cannot downgrade to the "+
-			"previous release.\n", f.RisesAt)
+			"previous release.", f.RisesAt)
 	default:
 		fmt.Fprintf(c.Err, "\nThe upgrade is not finalized yet, so its new features are not available. To finalize it, run: dormouse "+
 			"members finalize\nAfterwards, you cannot downgrade to the previous release.\n")

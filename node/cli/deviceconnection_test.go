@@ -38,7 +38,7 @@ func TestDisconnectedDeviceIsNotCalledAsleep(t *testing.T) {
 	var d client.Device
 	err := json.Unmarshal([]byte(`{"c8y_Connection":{"status":"DISCONNECTED"},"c8y_Availability":{"lastMessage":"2026-01-31T12:00:00Z"},
 		"c8y_LwM2MRegistration":{"registered":true,"disconnected":"addressTaken"}}`), &d)
-	if got := describeAbsence(&d, time.Now()); err != nil || got != "is disconnected: another device has taken its address" {
+	if got := new(invocation).describeAbsence(&d, time.Now()); err != nil || got != "is disconnected: another device has taken its address" {
 		t.Errorf("%q, %v", got, err)
 	}
 }

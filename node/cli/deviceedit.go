@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -24,7 +25,10 @@ func changeVerb(inv *invocation) command {
 	return command{
 		Use: "change DEVICE [FIELD=VALUE...]", Short: "change the name, attributes, groups or settings of a device", Run: e.run,
 		Long: `The fields are those of dormouse devices add. An empty value removes an attribute, or resets a setting to its default.
-Everything that you do not name stays as it is. To change a pre-shared key, use dormouse credentials.
+The field securityMode has no default. If you change it or bootstrapSecurityMode, the identity and the keys of the old mode are
+removed. Everything else that you do not name stays as it is. To change a pre-shared key, use dormouse credentials.
+
+The fields are changed first, and then the groups. If a later step fails, the error lists the changes that were made.
 
   dormouse devices change meter-1 name="Mill Lane 9" attr.floor= awakeTimeRegistrationParameter=30000
   dormouse devices change meter-1 --add-group North/Harbour --remove-group South`,
@@ -35,7 +39,13 @@ Everything that you do not name stays as it is. To change a pre-shared key, use 
 	}
 }
 
-// run checks the groups before it changes the fields, so that a mistake in either changes nothing.
+// editStep is one request of `dormouse devices change`.
+type editStep struct {
+	send func() error
+	done string // says what the step has changed
+}
+
+// run looks up the groups before it changes the fields, so that a misspelling in either changes nothing.
 func (e *deviceEdit) run() error {
 	fields := e.arguments[1:]
 	if len(fields)+len(e.join)+len(e.leave) == 0 {
@@ -49,15 +59,27 @@ func (e *deviceEdit) run() error {
 	if err != nil {
 		return err
 	}
-	memberships, err := e.planGroups(device)
-	if err == nil && len(fields) > 0 {
-		err = e.changeFields(device, body)
-	}
-	if err == nil && len(memberships) > 0 {
-		err = e.changeGroups(memberships, nil)
-	}
+	steps, err := e.planGroups(device)
 	if err != nil {
 		return err
+	}
+	if len(fields) > 0 {
+		var names []string
+		for _, field := range fields {
+			name, _, _ := strings.Cut(field, "=")
+			names = append(names, shown(name))
+		}
+		steps = slices.Insert(steps, 0, editStep{func() error { return e.changeFields(device, body) }, "changed " + strings.Join(names, ", ")})
+	}
+	var done []string
+	for _, step := range steps {
+		err = step.send()
+		if err != nil && len(done) > 0 {
+			return fmt.Errorf("%s was changed only in part (%s), and the next step failed: %w", shown(device.endpoint), strings.Join(done, "; "), err)
+		} else if err != nil {
+			return err
+		}
+		done = append(done, step.done)
 	}
 	return e.say("%s was changed.", shown(device.endpoint))
 }
@@ -68,7 +90,10 @@ func (e *deviceEdit) encodeFields(arguments []string) ([]byte, error) {
 	for _, text := range settings {
 		name, _, _ := strings.Cut(text, "=")
 		if strings.HasSuffix(name, "PskKey") {
-			return nil, wrong("%s cannot be passed as an argument: use dormouse credentials to change a key", name)
+			return nil, e.wrong("%s cannot be passed as an argument: use dormouse credentials to change a key", name)
+		}
+		if text == "securityMode=" {
+			return nil, wrong("securityMode has no default: specify a mode, such as securityMode=NO_SEC")
 		}
 		name, value, err := e.parseSetting(text)
 		if err != nil {
@@ -79,7 +104,12 @@ func (e *deviceEdit) encodeFields(arguments []string) ([]byte, error) {
 	return append(body, '}'), nil
 }
 
-func (e *deviceEdit) planGroups(device target) (requests []groupedit.Request, err error) {
+func (e *deviceEdit) planGroups(device target) (steps []editStep, err error) {
+	add := func(done string, requests ...groupedit.Request) {
+		if len(requests) > 0 {
+			steps = append(steps, editStep{func() error { return e.changeGroups(requests, nil) }, done})
+		}
+	}
 	var joined []string
 	for _, name := range e.join {
 		_, group, err := e.loadGroup(name)
@@ -87,7 +117,7 @@ func (e *deviceEdit) planGroups(device target) (requests []groupedit.Request, er
 			return nil, err
 		}
 		joined = append(joined, group.ID)
-		requests = append(requests, groupedit.Assign(group.ID, device.id.String()))
+		add("added to "+shown(group.Path), groupedit.Assign(group.ID, device.id.String()))
 	}
 	for _, name := range e.leave {
 		tree, group, err := e.loadGroup(name)
@@ -101,23 +131,24 @@ func (e *deviceEdit) planGroups(device target) (requests []groupedit.Request, er
 		if err != nil {
 			return nil, err
 		}
-		requests = append(requests, leaving...)
+		add("removed from "+shown(group.Path), leaving...)
 	}
-	return requests, nil
+	return steps, nil
 }
 
 // changeFields changes the device's configuration. It changes the managed object instead if the device has no
-// configuration, or if only attributes and the position change, which needs fewer permissions.
+// configuration, if the user may not change that, or if only attributes and the position change.
 func (e *deviceEdit) changeFields(device target, body []byte) error {
 	fields, err := platform.ParseFragments(body)
 	if err != nil {
 		return wrong("each field may be given only once")
 	}
 	settings := slices.DeleteFunc(fields, func(f platform.Fragment) bool { return provision.IsDetailField(f.Name) })
+	var refusal error
 	if len(settings) > 0 {
-		_, err = e.api.do(http.MethodPut, platform.RegistrationAddress(device.id.String()), body)
-		if statusOf(err) != http.StatusNotFound {
-			return err
+		refusal = e.changeConfiguration(device, body)
+		if !isAbsentOrForbidden(refusal) {
+			return refusal
 		}
 	}
 	path := platform.ObjectsPath + "/" + device.id.String()
@@ -130,14 +161,41 @@ func (e *deviceEdit) changeFields(device target, body []byte) error {
 		return faults.AsError()
 	}
 	ofSettings, err := settingsAsFragments(device, settings)
-	if err != nil {
+	if errors.Is(err, errNoConfiguration) && statusOf(refusal) == http.StatusForbidden {
+		return refusal
+	} else if err != nil {
 		return err
 	}
 	_, err = e.api.do(http.MethodPut, path, append(change, ofSettings...).Append(nil))
 	return err
 }
 
-// settingsAsFragments returns the change of the managed object for the settings of a device that has no configuration.
+// changeConfiguration sends the fields. Like an import, it removes the identity and the keys of a security mode that changes.
+func (e *deviceEdit) changeConfiguration(device target, body []byte) error {
+	path := platform.RegistrationAddress(device.id.String())
+	current, err := e.api.do(http.MethodGet, path, nil)
+	if err != nil {
+		return err
+	}
+	stored := provision.Device{}.Draft(current)
+	wanted := provision.Device{}.Draft(body)
+	isNewMode := map[string]bool{
+		"securityMode":          wanted.Mode != "" && wanted.Mode != stored.Mode,
+		"bootstrapSecurityMode": wanted.BootstrapMode != "" && wanted.BootstrapMode != stored.BootstrapSecurity(),
+	}
+	change, _ := platform.ParseFragments(body) // the caller has checked it
+	for _, f := range provision.Fields() {
+		if isNewMode[f.Name] { // null clears the mode's group of fields, before the other members set some of them again
+			change = slices.Insert(change, 0, platform.Fragment{Name: f.Group, Raw: []byte("null")})
+		}
+	}
+	_, err = e.api.do(http.MethodPut, path, change.Append(nil))
+	return err
+}
+
+var errNoConfiguration = errors.New("has no configuration of its own")
+
+// settingsAsFragments returns the change of the managed object for settings that cannot go to a configuration.
 // The API accepts any value there, so the values are checked here.
 func settingsAsFragments(device target, settings platform.Fragments) (change platform.Fragments, err error) {
 	checked, _, err := provision.Device{Endpoint: device.endpoint, Mode: provision.NoSec}.Change(settings.Append(nil), provision.Rules{})
@@ -148,7 +206,7 @@ func settingsAsFragments(device target, settings platform.Fragments) (change pla
 			name = "c8y_RequiredAvailability"
 		}
 		if fragments.Get(name) == nil {
-			return nil, fmt.Errorf("%s cannot be set, because %s has no configuration of its own", f.Name, shown(device.endpoint))
+			return nil, fmt.Errorf("%s cannot be set, because %s %w", f.Name, shown(device.endpoint), errNoConfiguration)
 		}
 		change = append(change, platform.Fragment{Name: name, Raw: fragments.Get(name)})
 	}

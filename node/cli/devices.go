@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 
 	"dormouse/codec/jsontext"
@@ -155,8 +156,12 @@ func (p *people) parseSetting(text string) (name, value string, err error) {
 	file, isFile := strings.CutPrefix(value, "@")
 	switch {
 	case !ok || !slices.ContainsFunc(provision.Fields(), func(f provision.Field) bool { return f.Name == name }):
-		return "", "", wrong("%q is not valid: the argument must have the form FIELD=VALUE, with a field that is listed in "+
-			"docs/device-fields.md, or with attr.NAME, latitude or longitude", name)
+		subject := strconv.Quote(name)
+		if strings.Trim(value, "=") == "" { // the argument may be a key, in hexadecimal or Base64
+			subject = fmt.Sprintf("argument %d", slices.Index(p.arguments, text)+1)
+		}
+		return "", "", wrong("%s is not valid: the argument must have the form FIELD=VALUE, with a field that is listed in "+
+			"docs/device-fields.md, or with attr.NAME, latitude or longitude", subject)
 	case strings.HasSuffix(name, "PskKey"):
 		return "", "", wrong("%s cannot be passed as an argument: the key is read from standard input", name)
 	case isFile && slices.Contains(fileFields, name):

@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/attributes"
-	"dormouse/internal/domain/checkin"
 	"dormouse/node/api"
 	"dormouse/node/client"
+	"dormouse/node/service/groups"
 )
 
 // shownFragments are the fragments of a managed object that `dormouse devices show` prints.
@@ -20,6 +21,7 @@ var shownFragments = []string{attributes.Fragment, attributes.PositionFragment, 
 type deviceReport struct {
 	fields      platform.Fragments // the configuration, the shownFragments and the replacement
 	device      client.Device
+	groups      []groups.Location
 	rhythm      platform.Rhythm
 	credentials api.ShownCredentials
 	objects     api.DeviceObjectsJSON
@@ -39,7 +41,8 @@ func (inv *invocation) showDevice() error {
 }
 
 func (inv *invocation) readDeviceReport(t target) (*deviceReport, error) {
-	device, err := inv.fetchObject(t.id)
+	var device client.Device
+	err := inv.ask(http.MethodGet, platform.ObjectsPath+"/"+t.id.String()+"?withChildren=false&withGroups=true", nil, &device)
 	if err != nil {
 		return nil, err
 	}
@@ -48,6 +51,15 @@ func (inv *invocation) readDeviceReport(t target) (*deviceReport, error) {
 	if err != nil {
 		return nil, err
 	}
+	var parents []string
+	for _, reference := range device.AssetParents.References {
+		parents = append(parents, reference.Object.ID)
+	}
+	r.groups, err = inv.locateGroups(parents...)
+	if err != nil && !isAbsentOrForbidden(err) {
+		return nil, err
+	}
+	slices.SortFunc(r.groups, func(a, b groups.Location) int { return strings.Compare(a.Path, b.Path) })
 	_ = inv.ask(http.MethodGet, platform.CredentialsAddress(device.Endpoint), nil, &r.credentials) // few users may read them
 	for resource, part := range map[string]any{"rhythm": &r.rhythm, "objects": &r.objects} {
 		err = inv.ask(http.MethodGet, platform.DeviceAddress(t.id.String(), resource), nil, part)
@@ -104,16 +116,41 @@ func (r *deviceReport) MarshalJSON() ([]byte, error) {
 		members[f.Name] = f.Raw
 	}
 	return platform.EncodeObject(struct {
+		State        string              `json:"state,omitempty"`
+		Groups       []groups.Location   `json:"groups"`
 		EndDevice    *platform.EndDevice `json:"dormouse_EndDevice,omitempty"`
 		Rhythm       platform.Rhythm     `json:"rhythm,omitzero"`
 		KeyRotation  *api.KeyRotation    `json:"keyRotation,omitempty"`
 		AutoObserved []api.AutoObserved  `json:"autoObserved,omitempty"`
 		EndDevices   []client.Device     `json:"endDevices,omitempty"`
-	}{r.device.EndDevice, r.rhythm, r.credentials.Rotation, r.objects.AutoObserved, r.endDevices}, members)
+	}{r.rhythm.State, append([]groups.Location{}, r.groups...), r.device.EndDevice, r.rhythm, r.credentials.Rotation, r.objects.AutoObserved, r.endDevices}, members)
+}
+
+// summaryFields are printed first, in this order, because they say which device this is and how it is doing.
+var summaryFields = []string{"name", "endpointId", "id", "state", "groups", attributes.Fragment, attributes.PositionFragment}
+
+// outline returns the fields that have a value, as a summary and the remaining details.
+func (r *deviceReport) outline() (summary, details platform.Fragments) {
+	paths := []string{}
+	for _, g := range r.groups {
+		paths = append(paths, g.Path)
+	}
+	state := platform.Encode(cmp.Or(stateWords[r.rhythm.State], r.rhythm.State))
+	details = withoutEmpty(r.fields.With("state", state)).With("groups", platform.Encode(paths))
+	for _, name := range summaryFields {
+		if raw := details.Get(name); raw != nil {
+			summary = append(summary, platform.Fragment{Name: name, Raw: raw})
+			details = details.Without(name)
+		}
+	}
+	return summary, details
 }
 
 func (inv *invocation) printDeviceReport(r *deviceReport) error {
-	printOutline(inv.Out, "", r.fields)
+	summary, details := r.outline()
+	printOutline(inv.Out, "", summary)
+	fmt.Fprintln(inv.Out)
+	printOutline(inv.Out, "", details)
 	if x := r.device.EndDevice; x != nil {
 		fmt.Fprintf(inv.Out, "gateway: %q\ndeviceId: %q\n", strings.TrimSuffix(r.device.Endpoint, "/"+x.DeviceID), x.DeviceID)
 		if x.Prefix == "" {
@@ -124,9 +161,6 @@ func (inv *invocation) printDeviceReport(r *deviceReport) error {
 	}
 	if rotation := r.credentials.Rotation; rotation != nil && rotation.Text != "" {
 		fmt.Fprintf(inv.Out, "key: %q\n", rotation.Text)
-	}
-	if r.rhythm.State == string(checkin.NotResponding) {
-		fmt.Fprintf(inv.Out, "state: %q\n", stateWords[r.rhythm.State])
 	}
 	if r.rhythm.Connection != nil {
 		printConnection(inv.Out, r.rhythm.Connection)

@@ -52,7 +52,7 @@ func (f *firmwareCommand) fetchPackages(name string) ([]api.FirmwarePackage, err
 }
 
 func (f *firmwareCommand) noPackageError(name string) error {
-	return fmt.Errorf("the %s %s is not in the repository; to see all packages, run: dormouse %[1]s list", f.repository.noun, shown(name))
+	return f.errorf("the %s %s is not in the repository; to see all packages, run: dormouse "+f.repository.noun+" list", f.repository.noun, shown(name))
 }
 
 // list prints a row for each version of a package, and one row for a package without versions.

@@ -161,7 +161,7 @@ func (p *people) sendPart(method string, f files, sent part, failed *failedLines
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("%w\nThe node had already accepted the upload, and continues to process it, also after a "+
+		return p.errorf("%w\nThe node had already accepted the upload, and continues to process it, also after a "+
 			"restart. To see the result, run: dormouse operations show %s", err, accepted)
 	}
 	if op.Result == "" && op.Failure != "" {

@@ -60,6 +60,21 @@ func (inv *invocation) loadGroup(text string) (tree groupedit.Tree, group groups
 	return tree, group, inv.api.explain(err)
 }
 
+// locateGroups returns those of the groups with the given IDs that the user may see, each once.
+func (inv *invocation) locateGroups(groupIDs ...string) (found []groups.Location, err error) {
+	if len(groupIDs) == 0 {
+		return nil, nil
+	}
+	tree, err := groupedit.Load(context.Background(), inv.api.client())
+	for _, id := range groupIDs {
+		group, missing := tree.ByID(id)
+		if missing == nil {
+			found = append(found, group)
+		}
+	}
+	return found, inv.api.explain(err)
+}
+
 // changeGroups sends the requests of a change, unless planning it has failed.
 func (inv *invocation) changeGroups(requests []groupedit.Request, err error) error {
 	if err == nil {

@@ -361,7 +361,7 @@ func (inv *invocation) warnOfMissingKeys(filter string) {
 	c := credentials.RotationClient{API: inv.api.client(), Selections: []credentials.RotationSelection{selection}}
 	status, err := c.Status(context.Background())
 	if err == nil && status.Harms() > 0 {
-		inv.printWarnings([]string{fmt.Sprintf("The export has only the newest keys, but %s may still need an older key. "+
+		inv.printWarnings([]string{inv.sprintf("The export has only the newest keys, but %s may still need an older key. "+
 			"See dormouse credentials status.", human.Count(status.Harms(), "device"))})
 	}
 }

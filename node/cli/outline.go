@@ -45,6 +45,20 @@ func outlineOf(value json.RawMessage) (text []byte, children platform.Fragments)
 	return []byte("none"), children
 }
 
+// withoutEmpty returns the members, at any depth of objects, whose value is not null or an empty string, list or object.
+func withoutEmpty(members platform.Fragments) (kept platform.Fragments) {
+	for _, m := range members {
+		children, err := platform.ParseFragments(m.Raw)
+		if err == nil && bytes.HasPrefix(m.Raw, []byte("{")) {
+			m.Raw = withoutEmpty(children).Append(nil)
+		}
+		if !slices.Contains([]string{"null", `""`, "[]", "{}"}, string(m.Raw)) {
+			kept = append(kept, m)
+		}
+	}
+	return kept
+}
+
 func isNested(value json.RawMessage) bool {
 	return bytes.HasPrefix(value, []byte("{")) || bytes.HasPrefix(value, []byte("["))
 }

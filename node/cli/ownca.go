@@ -3,7 +3,6 @@ package cli
 import (
 	"encoding/base64"
 	"encoding/pem"
-	"errors"
 	"net/http"
 	"slices"
 	"time"
@@ -30,7 +29,7 @@ func (c *certificatesCommand) exportOwnCA() error {
 	}
 	i := slices.IndexFunc(list, func(ca pki.Certificate) bool { return ca.Own })
 	if i < 0 {
-		return errors.New(`the tenant does not have its own CA; to create one, run: dormouse certificates create-ca`)
+		return c.errorf(`the tenant does not have its own CA; to create one, run: dormouse certificates create-ca`)
 	}
 	der, err := base64.StdEncoding.DecodeString(list[i].PEM)
 	if err != nil {

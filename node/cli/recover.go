@@ -107,7 +107,7 @@ func (c *clusterCommand) recoverAll() (err error) {
 		"empty data directories:")
 	for _, n := range layout.Nodes {
 		if n.State == "down" {
-			fmt.Fprintf(c.Err, "  dormouse members remove %s\n", shown(n.Name))
+			_ = c.say("  dormouse members remove %s", shown(n.Name))
 		}
 	}
 	return nil

@@ -24,7 +24,7 @@ func declareRetention(inv *invocation) command {
 			"A change that lets stored data expire needs a confirmation, and cannot be undone.",
 		Verbs: []command{
 			{Use: "list", Short: "list the retention rules", Run: inv.listRetentionRules},
-			{Use: "defaults", Short: "show how long data is kept if no rule matches", Run: inv.showRetentionDefaults},
+			{Use: "defaults", Short: "show how long data is kept if no rule matches", Run: inv.showRetentionDefaults, Flags: inv.jsonFlag},
 			{Use: "add DATA DAYS", Short: "add a rule", Run: func() error { return inv.addRetentionRule(&only) }, Flags: func(f *flagSet) {
 				f.StringVar(&only.Type, "type", "*", "apply the rule only to data of this `type`")
 				f.StringVar(&only.Fragment, "fragment", "*", "apply the rule only to data that has a fragment with this `name`")
@@ -50,7 +50,9 @@ func (inv *invocation) showRetentionDefaults() error {
 	if d.OperationMaximumAge > 0 {
 		period = fmt.Sprintf("for %d days", d.OperationMaximumAge)
 	}
-	return inv.say("Measurements, events and cleared alarms are kept for %d days. Finished operations are kept %s.", d.MaximumAge, period)
+	return inv.printResult(d, func() error {
+		return inv.say("Measurements, events and cleared alarms are kept for %d days. Finished operations are kept %s.", d.MaximumAge, period)
+	})
 }
 
 func (inv *invocation) addRetentionRule(only *platform.RetentionRuleJSON) error {

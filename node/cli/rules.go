@@ -94,8 +94,8 @@ func (c *rulesCommand) printRemarks(r *alarmrules.Rule) {
 		remarks = append(remarks, "The counts are incomplete, because the server is still counting the devices.")
 	}
 	if len(r.Status.Flooded) > 0 {
-		remarks = append(remarks, "Many devices stopped reporting at the same time. For details, run: dormouse alarms "+
-			"list --type "+alarmrule.FloodPrefix+r.Name)
+		remarks = append(remarks, c.sprintf("Many devices stopped reporting at the same time. For details, run: "+
+			"dormouse alarms list --type %s", alarmrule.FloodPrefix+r.Name))
 	}
 	for _, s := range r.Status.Shelves {
 		whom := "all devices"

@@ -38,7 +38,7 @@ func declareTenants(p *people) command {
 			}},
 			{Use: "quota ID NAME=NUMBER...", Short: "set quotas of a tenant", Run: p.setQuotas,
 				Long: "NAME is one of devices, operations, storedBytes and requestsPerSecond. A NUMBER of 0 means no limit."},
-			{Use: "usage ID", Short: "show how many bytes a tenant stores", Run: p.showUsage},
+			{Use: "usage ID", Short: "show how many bytes a tenant stores", Run: p.showUsage, Flags: p.jsonFlag},
 			{Use: "suspend ID", Short: "block access for a tenant, but keep its data", Run: func() error { return p.setStatus(platform.TenantSuspended) }},
 			{Use: "resume ID", Short: "restore access for a suspended tenant", Run: func() error { return p.setStatus(platform.TenantActive) }},
 			{Use: "remove ID", Short: "remove a tenant, and delete its data", Run: func() error { return p.removeTenant(fromArchive) },
@@ -95,8 +95,12 @@ func (p *people) showUsage() error {
 	if err != nil {
 		return err
 	}
+	return p.printResult(use, func() error { return p.printUsage(use) })
+}
+
+func (p *people) printUsage(use api.StorageUse) error {
 	out := columns{out: p.Out}
-	err = out.row("KIND", "BYTES")
+	err := out.row("KIND", "BYTES")
 	for _, kind := range slices.Sorted(maps.Keys(use.ByKind)) {
 		err = errors.Join(err, out.row(shown(kind), strconv.FormatInt(use.ByKind[kind], 10)))
 	}

@@ -15,7 +15,7 @@ import (
 // finished.
 const pollsPerProgress = 4
 
-var errReplicaDiffers = errors.New("the replica differs from the others; run dormouse doctor to learn how to save or discard it")
+var errReplicaDiffers = errors.New("the replica differs from the others")
 
 // wait looks until a node that is drained holds nothing, and tells of the way
 // there.
@@ -72,7 +72,7 @@ func (c *clusterCommand) held(name string) (held int, err error) {
 	}
 	for _, g := range groups {
 		if slices.Contains(g.Differing, nodes[at].Name) {
-			return 0, fmt.Errorf("%s keeps its replica of shard %s: %w", shown(name), g.Shard, errReplicaDiffers)
+			return 0, c.errorf("%s keeps its replica of shard %s: %w; run dormouse doctor to learn how to save or discard it", shown(name), g.Shard, errReplicaDiffers)
 		}
 		if has(g, nodes[at]) {
 			held++

@@ -35,3 +35,20 @@ func registered(system System) Tree {
 	}
 	return tree
 }
+
+// Find returns how many of the first words name a registered command and its verb, and the flags that it accepts. The
+// count is 0 if the first word names no command.
+func Find(words []string) (count int, flags *FlagSet) {
+	cmd := registered(System{}).build(System{})
+	for _, word := range words {
+		child := findChild(cmd, word)
+		if child == nil {
+			break
+		}
+		cmd = child
+		count++
+	}
+	flags = cmd.LocalFlags()
+	flags.AddFlagSet(cmd.InheritedFlags())
+	return count, flags
+}

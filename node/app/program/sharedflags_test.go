@@ -34,7 +34,10 @@ var withoutTenant = map[string][]string{
 }
 
 // otherLists are the commands that must have --json although their name is neither list nor show.
-var otherLists = []string{"audit", "refusals", "bulk devices", "schedules runs"}
+var otherLists = []string{
+	"audit", "refusals", "bulk devices", "schedules runs",
+	"tenants usage", "certificates revoked", "certificates ending", "retention defaults",
+}
 
 // acmeSetup gives the tenant acme an item of each kind that a command shows. DIR is a temporary folder, and SINK
 // is the URL of a server that answers 404.
@@ -61,6 +64,7 @@ var sampleArguments = map[string][]string{
 	"BULK":      {"bulk show", "bulk devices"},
 	"CAMPAIGN":  {"campaigns show"},
 	"CA":        {"certificates show"},
+	"acme":      {"tenants usage"},
 	"--all":     {"alarms acknowledge", "alarms clear"},
 
 	"DIR/acme":                   {"apply", "diff"},
