@@ -28,16 +28,16 @@ func TestReportForms(t *testing.T) {
 	n := start(t, mayDefineReports)
 	n.store(t, http.MethodPost, "/service/lwm2m-agent/groups", fields{"path": "North/Harbour"})
 	r := reader(t, n)
-	if text := r.text(t, "/ui/reports/_new?type=alarms"); !strings.Contains(text, `data-choices="/ui/choices/groups`) {
-		t.Errorf("the form for alarms does not offer the groups: %s", text)
+	if text := r.text(t, "/ui/reports/_new?type=alarms"); !strings.Contains(text, "data-selection") {
+		t.Errorf("the form for alarms has no control for selections: %s", text)
 	}
 	const add, page = "/ui/reports/_new?type=consumption", "/ui/reports/north"
 	form := r.openForm(t, add)
 	r.submit(t, add, form, 422, "--mail-domains", "do", "save", "type", "consumption", "name", "north", "q", "group:Nroth",
 		"series", "W.use", "unit", "%", "kind", "total", "more", "period=day", "to", "a@example.org")
 	r.submit(t, add, form, 422, `value="group:Nroth"`, "to", "a@example.com; b@example.com")
-	r.submit(t, add, form, 200, "Monthly consumption", "q", "group:North")
-	r.submit(t, page, form, 200, "The report north has been changed.", "every", "day")
+	r.submit(t, add, form, 200, "matches no device", "q", "group:North")
+	r.submit(t, page, form, 200, "Your change has been made.", "every", "day")
 	r.submit(t, page, form, 200, "admin has paused it", "do", "pause")
 	var stored mail.Report
 	n.readJSON(t, mail.ReportsPath+"/north", &stored)

@@ -47,6 +47,12 @@ func TestSchedules(t *testing.T) {
 	w.see("Every day at 01:15 in Asia/Tokyo")
 	stored("nightly", `"command":"read /4/0"`, `"cron":"15 1 * * *"`, "Old Town")
 
+	w.see("A run would now go to 2 devices.")
+	w.press("Pause")
+	w.press("Undo")
+	w.see("Active")
+	stored("nightly", `"state":"active"`)
+
 	// An edit keeps the spelling of what the user has not changed, and "Cancel" keeps the edited commands.
 	w.visit("/ui/schedules/weekly")
 	w.see("Every Monday at 03:00 in UTC")

@@ -53,9 +53,15 @@ func TestControlForSelections(t *testing.T) {
 	w.keys("pump")
 	w.seeSelected("1 device", "Group: Old Town or Riverside")
 	w.seeValue("filter", `group:"Old Town",Riverside pump`)
-	w.inspectInPlace("selection-chips")
 	w.press("Remove Group: Old Town or Riverside")
 	w.seeValue("filter", "pump")
+	w.keys("group:Riverside")
+	ask[bool](w, `document.activeElement.dispatchEvent(new KeyboardEvent("keydown", {key: "Enter"}))`)
+	w.seeSelected("0 devices", "pump", "Group: Riverside")
+	w.until("the word between the chips", `[...document.querySelectorAll(".selector .chip")].map(e => getComputedStyle(e, "::before").content).join() === 'none,"and"'`)
+	w.inspectInPlace("selection-chips")
+	w.press("Remove pump")
+	w.press("Remove Group: Riverside")
 
 	// A group's name alone leads to the group.
 	w.fill("Devices", "Riverside")

@@ -17,7 +17,7 @@ var templates embed.FS
 func Area() web.Area {
 	ruleForm := web.Page{Show: showRuleForm, FormTimeout: alarmrules.PreviewTime + web.PageTimeout,
 		Actions: map[string]web.FormAction{
-			"preview": web.ShowFormAgain, "record": recordForRule, "save": web.ChangeAction(saveRule),
+			"preview": web.ShowFormAgain, "record": recordForRule, "save": web.StoringSelection(web.ChangeAction(saveRule), "filter"),
 		}}
 	actions := map[string]web.FormAction{"unshelve": endShelf}
 	return web.Area{

@@ -14,6 +14,7 @@ var templates embed.FS
 
 // Area returns the pages and menu items of this package.
 func Area() web.Area {
+	save := web.StoringSelection(saveCampaign, "targets.filter")
 	return web.Area{
 		Templates: templates,
 		Pages: map[string]web.Page{
@@ -36,11 +37,11 @@ func Area() web.Area {
 			"firmware/campaigns/{campaign}/devices": {Show: showCampaignDevices},
 			"firmware/campaigns/new": {Show: showCampaignForm, Actions: map[string]web.FormAction{
 				"preview": web.ShowFormAgain,
-				"save":    saveCampaign,
-				"start":   startNewCampaign,
+				"save":    save,
+				"start":   web.StoringSelection(startNewCampaign, "targets.filter"),
 			}},
 			"firmware/campaigns/{campaign}/edit": {
-				Show: showCampaignForm, Actions: map[string]web.FormAction{"save": saveCampaign},
+				Show: showCampaignForm, Actions: map[string]web.FormAction{"save": save},
 			},
 			"firmware/campaigns": {Show: showCampaigns},
 		},

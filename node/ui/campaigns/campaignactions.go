@@ -383,6 +383,9 @@ func showExclusionForm(v *web.Visit) (web.View, error) {
 
 // excludeFromCampaign first shows how many devices the filter takes out, if there are any.
 func excludeFromCampaign(v *web.Visit) (web.APIChange, error) {
+	if err := web.SuggestGroup(v, "filter"); err != nil {
+		return web.APIChange{}, err
+	}
 	c := web.APIChange{
 		Method: http.MethodPost, Path: campaignPath(v) + "/exclude",
 		Body: platform.CampaignExclusion{Filter: v.FormText("filter")},

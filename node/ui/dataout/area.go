@@ -16,7 +16,7 @@ func Area() web.Area {
 	form := web.Page{
 		Show:        showSubscriptionForm,
 		FormTimeout: testFormTimeout,
-		Actions:     map[string]web.FormAction{"save": saveSubscription, "try": trySubscription},
+		Actions:     map[string]web.FormAction{"save": web.StoringSelection(saveSubscription, "selection"), "try": trySubscription},
 	}
 	return web.Area{
 		Templates: templates,

@@ -58,7 +58,10 @@ type subscriptionFormPage struct {
 }
 
 // generatedSecretPage shows a secret that the node has generated. The secret is shown only once.
-type generatedSecretPage struct{ Name, Address, Secret string }
+type generatedSecretPage struct {
+	Name, Address, Secret string
+	Warnings              []string
+}
 
 func showSubscriptionForm(v *web.Visit) (web.View, error) {
 	v.SetRefreshPause(web.MaxRefreshPause) // the page has no live updates
@@ -71,7 +74,7 @@ func showSubscriptionForm(v *web.Visit) (web.View, error) {
 			Template: "subscription-made",
 			Title:    name,
 			Section:  "out",
-			Data:     generatedSecretPage{name, subscriptionAddress(name), v.Secret},
+			Data:     generatedSecretPage{name, subscriptionAddress(name), v.Secret, v.Warnings},
 		}, nil
 	}
 	d, err := readSubscriptionDraft(v)

@@ -206,6 +206,14 @@ func mappingPath(v *web.Visit) string {
 }
 
 func saveMapping(v *web.Visit) (string, error) {
+	var filters []string
+	for _, decoder := range v.PostForm["decoder"] {
+		filters = append(filters, decoderFilterField(decoder))
+	}
+	return web.StoringSelection(putMapping, filters...)(v)
+}
+
+func putMapping(v *web.Visit) (string, error) {
 	next := v.URL.Path + "?saved&r=" + url.QueryEscape(v.PostFormValue("r"))
 	return next, v.Do(http.MethodPut, mappingPath(v), formToMapping(v.PostForm), nil)
 }

@@ -24,10 +24,10 @@ func Area() web.Area {
 		Pages: map[string]web.Page{
 			"reports": {Show: showReports},
 			// A report's name cannot begin with an underscore, so "_new" cannot hide a report's page.
-			"reports/_new":      {Show: showNewReport, Actions: map[string]web.FormAction{"save": saveAction(addReport)}},
+			"reports/_new":      {Show: showNewReport, Actions: map[string]web.FormAction{"save": web.StoringSelection(saveAction(addReport), "q")}},
 			"reports/_download": {Show: showDownload, InScope: true},
 			"reports/{report}": {Show: showReport, FormTimeout: sendTimeout, Actions: map[string]web.FormAction{
-				"save": saveAction(changeReport), "send": sendReport, "remove": web.ChangeAction(removeReport),
+				"save": web.StoringSelection(saveAction(changeReport), "q"), "send": sendReport, "remove": web.ChangeAction(removeReport),
 				"pause": web.Undoable(setPaused(true), "resume"), "resume": setPaused(false),
 			}},
 		},

@@ -9,19 +9,23 @@ import (
 	"strings"
 	"unicode"
 
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/search"
 	"dormouse/node/api/access"
 	"dormouse/node/service/dataout/mail"
 	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
-	"dormouse/node/view/groupedit"
 )
+
+var devicesInput = web.Input{Name: "q", Label: "Devices", Type: "selection", Hint: deviceview.FilterField.Hint}
 
 // queryInputs holds, by the type of report, the fields for the common parameters of its query. The name of each
 // field is that of its parameter. All other parameters share the field "more".
 var queryInputs = map[string][]web.Input{
 	mail.TypeConsumption: {
-		{Name: "q", Label: "Devices", Type: "selection", Placeholder: "all devices", Hint: deviceview.FilterField.Hint},
+		devicesInput,
 		{Name: "series", Label: "Series", Type: "series", Within: "q", Required: true, Hint: "The fragment and the series, such as W.use."},
 		{Name: "unit", Label: "Unit", Required: true, Hint: "Readings in another unit are skipped and flagged."},
 		{Name: "kind", Label: "Each reading is", Type: "select", Options: []web.InputOption{
@@ -36,7 +40,7 @@ var queryInputs = map[string][]web.Input{
 		}, Hint: "Only for running totals."},
 	},
 	mail.TypeAlarms: {
-		{Name: "group", Label: "Group", Type: "group", Hint: "Subgroups are included. Leave it empty for all devices."},
+		devicesInput,
 		{Name: "severity", Label: "Severities", Hint: "For example, CRITICAL,MAJOR. Leave it empty for all severities."},
 	},
 }
@@ -53,10 +57,17 @@ func splitQuery(reportType, query string) []web.Input {
 	for _, name := range []string{"dateFrom", "dateTo", "timeZone", "format"} {
 		values.Del(name)
 	}
+	if reportType == mail.TypeAlarms && values.Get("group") != "" {
+		values.Set("q", strings.TrimSpace(web.GroupFilter(values.Get("group"))+" "+values.Get("q")))
+		values.Del("group")
+	}
 	inputs := slices.Clone(queryInputs[reportType])
 	for i := range inputs {
 		inputs[i].Value = strings.Join(values[inputs[i].Name], ",")
 		values.Del(inputs[i].Name)
+		if inputs[i].Name == "q" && cmp.Or(values.Get("source"), values.Get("group"), values.Get("parent")) != "" {
+			inputs[i].Hint = "The field “Further parameters” already limits this report to a device or a group. A selection here narrows it further."
+		}
 	}
 	var more []string
 	for _, name := range slices.Sorted(maps.Keys(values)) {
@@ -82,13 +93,8 @@ func joinQuery(reportType string, posted func(name string) string) string {
 }
 
 // definitionInputs returns the fields of the form that edits d.
-func definitionInputs(v *web.Visit, d *mail.ReportDefinition) (inputs []web.Input, err error) {
-	inputs = splitQuery(d.Type, d.Query)
-	if i := slices.IndexFunc(inputs, func(in web.Input) bool { return in.Name == "group" }); i >= 0 && inputs[i].Value != "" {
-		var tree groupedit.Tree
-		tree, err = web.LoadGroups(v, "")
-		inputs[i].Value = web.GroupText(tree, inputs[i].Value)
-	}
+func definitionInputs(v *web.Visit, d *mail.ReportDefinition) []web.Input {
+	inputs := splitQuery(d.Type, d.Query)
 	if i := slices.IndexFunc(inputs, func(in web.Input) bool { return in.Name == "q" }); i >= 0 {
 		inputs[i].Value = fleetview.NameGroups(v, inputs[i].Value)
 		inputs = slices.Insert(inputs, i+1, fleetview.IncludeUnknownField(d.IncludeUnknown))
@@ -106,7 +112,7 @@ func definitionInputs(v *web.Visit, d *mail.ReportDefinition) (inputs []web.Inpu
 		}},
 		web.Input{Name: "to", Label: "Recipients", Value: strings.Join(d.To, ", "), Required: true,
 			Hint: "Up to 20 email addresses, separated by commas."},
-	), err
+	)
 }
 
 type newReportPage struct {
@@ -131,39 +137,51 @@ func showNewReport(v *web.Visit) (web.View, error) {
 		d.TimeZone = zone.String()
 	}
 	d.TimeZone = cmp.Or(d.TimeZone, "UTC")
-	inputs, err := definitionInputs(v, &d)
+	inputs := definitionInputs(v, &d)
 	name := web.Input{Name: "name", Label: "Name", Required: true,
 		Hint: "Letters, digits, dots, hyphens and underscores. It appears in the subject and in the file's name."}
 	p.Save = web.NewChangeForm(v, "save", "Add and send the latest period", "main", slices.Insert(inputs, 0, name)...)
-	return web.View{Template: "new-report", Title: p.Title, Section: "reports", Data: p}, err
+	return web.View{Template: "new-report", Title: p.Title, Section: "reports", Data: p}, nil
+}
+
+// postedQuery returns the query in the posted form. An alarm report for one group gets the parameter group, because its
+// parameter q needs format level 9, and must have a condition.
+func postedQuery(v *web.Visit) string {
+	reportType, filter := v.FormText("type"), v.FormText("q")
+	if reportType != mail.TypeAlarms {
+		return joinQuery(reportType, v.FormText)
+	}
+	rest := joinQuery(reportType, func(name string) string {
+		if name == "q" {
+			return ""
+		}
+		return v.FormText(name)
+	})
+	parsed, _ := search.Parse(filter) // the API reports an invalid filter
+	id, isGroup := strings.CutPrefix(web.GroupsFor(v, parsed).WithIDs(filter), web.GroupFilter(""))
+	_, err := ids.ParseObject(id)
+	switch {
+	case filter == platform.AllDevices:
+		return rest
+	case isGroup && err == nil:
+		return strings.TrimSuffix("group="+id+"&"+rest, "&")
+	}
+	return joinQuery(reportType, v.FormText)
 }
 
 // postedDefinition returns the API request for the fields of definitionInputs.
 func postedDefinition(v *web.Visit) (mail.ReportChange, error) {
-	filter := v.FormText("q")
-	groups, err := web.ChosenGroups(v, "", "group")
-	if err != nil {
-		return mail.ReportChange{}, err
-	}
-	posted := func(name string) string {
-		switch name {
-		case "group":
-			return strings.Join(groups, ",")
-		case "q":
-			return filter
-		}
-		return v.FormText(name)
-	}
+	posted := v.FormText
 	isSeparator := func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) }
 	change := mail.ReportChange{
-		Type: new(posted("type")), Query: new(joinQuery(posted("type"), posted)), Every: new(posted("every")),
+		Type: new(posted("type")), Query: new(postedQuery(v)), Every: new(posted("every")),
 		After: new(posted("after")), TimeZone: new(posted("timeZone")), Format: new(posted("format")),
 		To: strings.FieldsFunc(posted("to"), isSeparator), IncludeUnknown: new(fleetview.IncludesUnknown(v)),
 	}
 	if len(change.To) == 0 { // an empty list would keep the stored recipients
 		return change, web.InvalidField("to", "Enter at least one email address.")
 	}
-	return change, web.CheckSeries(v, "series", filter)
+	return change, web.CheckSeries(v, "series", posted("q"))
 }
 
 func addReport(v *web.Visit) (web.APIChange, error) {
@@ -177,5 +195,9 @@ func addReport(v *web.Visit) (web.APIChange, error) {
 
 func changeReport(v *web.Visit) (web.APIChange, error) {
 	body, err := postedDefinition(v)
+	isEdited := func(in web.Input) bool { return web.IsEdited(v, in.Name) }
+	if !slices.ContainsFunc(splitQuery(v.FormText("type"), ""), isEdited) {
+		body.Query = nil // the stored query keeps its spelling
+	}
 	return web.APIChange{Method: http.MethodPut, Path: apiPath(v), Body: body}, err
 }

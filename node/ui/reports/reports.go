@@ -82,14 +82,14 @@ func showReport(v *web.Visit) (web.View, error) {
 	if err := v.Get(apiPath(v), nil, &r); err != nil {
 		return web.View{}, err
 	}
-	inputs, err := definitionInputs(v, &r.ReportDefinition)
+	inputs := definitionInputs(v, &r.ReportDefinition)
 	p := reportPage{
 		reportView: newReportView(&r, v.Clock), Period: v.PostForm.Get("period"),
 		Save:   web.NewEditForm(v, "save", "Save", "main", inputs...),
 		Remove: web.NewChangeForm(v, "remove", "Remove the report", "red"),
 	}
 	p.JustSent, _ = v.FormResult.(*mail.ReportSent)
-	return web.View{Template: "report", Title: "Report " + r.Name, Section: "reports", Data: p}, err
+	return web.View{Template: "report", Title: "Report " + r.Name, Section: "reports", Data: p}, nil
 }
 
 func sendReport(v *web.Visit) (string, error) {

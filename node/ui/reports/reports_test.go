@@ -21,6 +21,7 @@ func TestFormKeepsTheQuery(t *testing.T) {
 		{mail.TypeConsumption, "series=W.use&dateFrom=2026-10-01&format=csv&tolerance=", "series=W.use"},
 		{mail.TypeAlarms, "severity=MAJOR&severity=MINOR&type=a&type=b", "severity=MAJOR,MINOR&type=a&type=b"},
 		{mail.TypeAlarms, "", ""},
+		{mail.TypeAlarms, "group=7&q=hw:A", "q=groupid:7 hw:A"},
 	} {
 		posted := url.Values{}
 		for _, in := range splitQuery(c.reportType, c.query) {

@@ -20,11 +20,11 @@ func Area() web.Area {
 			"schedules": {Show: showList},
 			// A schedule's name cannot begin with an underscore, so "_new" cannot hide a schedule's page.
 			"schedules/_new": {Show: withLivePreview(showNew), Actions: map[string]web.FormAction{
-				"save": web.ChangeAction(add), "preview": web.ShowFormAgain,
+				"save": web.StoringSelection(web.ChangeAction(add), "filter"), "preview": web.ShowFormAgain,
 			}},
 			"schedules/{schedule}": {Show: withLivePreview(showSchedule), Actions: map[string]web.FormAction{
-				"save": web.ChangeAction(change), "run": web.ChangeAction(runNow), "remove": web.ChangeAction(remove),
-				"pause": web.Undoable(web.ChangeAction(pause), "resume"), "resume": web.ChangeAction(resume), "preview": web.ShowFormAgain,
+				"save": web.StoringSelection(web.ChangeAction(change), "filter"), "run": web.ChangeAction(runNow), "remove": web.ChangeAction(remove),
+				"pause": web.ChangeAction(pause), "resume": web.ChangeAction(resume), "preview": web.ShowFormAgain,
 			}},
 		},
 		SearchItems: web.Menu{

@@ -2,6 +2,7 @@ package schedules
 
 import (
 	"cmp"
+	"encoding/json"
 	"net/http"
 	"strconv"
 	"strings"
@@ -115,8 +116,28 @@ func settingPaused(name string, isPaused bool) *web.APIChange {
 	return &web.APIChange{Method: http.MethodPut, Path: schedules.Address(name), Body: schedules.Change{Paused: &isPaused}, Next: pageOf(name)}
 }
 
+// pause offers an undo that does the same as the button Resume.
 func pause(v *web.Visit) (web.APIChange, error) {
-	return *settingPaused(v.PathValue("schedule"), true), nil
+	c := settingPaused(v.PathValue("schedule"), true)
+	c.OnAnswer = func(answer []byte) (string, error) {
+		var paused schedules.Schedule
+		err := json.Unmarshal(answer, &paused)
+		v.Outcome.Undo = v.UndoBy("resume", "confirmed-effect", resumeToken(v, &paused))
+		return c.Next, err
+	}
+	return *c, nil
+}
+
+// resumeToken returns the token with which a form resumes the schedule as it is now, or "" if resuming must ask.
+func resumeToken(v *web.Visit, s *schedules.Schedule) string {
+	if !s.Paused || view.HazardWarnings(s.Command, view.UnknownHazard) != nil {
+		return ""
+	}
+	plan, err := settingPaused(s.Name, false).Preview(v)
+	if err != nil { // the request itself reports the reason
+		return ""
+	}
+	return plan.Token
 }
 
 // resume asks first, unless the form accepts the schedule as it is now.

@@ -7,10 +7,11 @@ import (
 	"strconv"
 
 	"dormouse/codec/platform"
+	"dormouse/node/api/access"
+	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/service/schedules"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/view"
 )
 
 const (
@@ -49,6 +50,17 @@ func newScheduleView(s *schedules.Schedule) scheduleView {
 	return shown
 }
 
+// Devices says in words which devices the schedule selects.
+func (s scheduleView) Devices() string {
+	switch {
+	case s.Group != "":
+		return "The group " + cmp.Or(s.GroupPath, s.Group)
+	case s.Filter == platform.AllDevices:
+		return "All devices"
+	}
+	return words.Capitalize(rollout.DescribeFilter(s.Filter))
+}
+
 // resultOf summarizes a run. It omits the reason if the page already shows it as the reason for the schedule's state.
 func (s *scheduleView) resultOf(run schedules.Run) string {
 	if run.Reason == s.Reason {
@@ -83,6 +95,7 @@ type runView struct {
 
 type schedulePage struct {
 	scheduleView
+	Reach       preview // counts the devices; empty for an event stream, which must not search the fleet at every change
 	Runs        []runView
 	IsEditing   bool            // the form has been posted
 	Earlier     string          // the address of the page with earlier runs, if there are any
@@ -105,6 +118,11 @@ func showSchedule(v *web.Visit) (web.View, error) {
 		p.offerRuns(v)
 		p.Remove = web.NewChangeForm(v, "remove", "Remove the schedule", "red")
 	}
+	if p.Save != nil && v.Method != http.MethodPost {
+		p.Reach = p.Save.Preview // the form shows the stored selection
+	} else if web.StreamOf(v.Request) == nil && v.Can(access.InventoryRead) {
+		p.Reach.addDevices(v, selectionInput(v, &s.Definition).Value, s.IncludeUnknown)
+	}
 	return web.View{Template: "schedule", Title: "Schedule " + s.Name, Section: section, Data: p}, err
 }
 
@@ -115,13 +133,7 @@ func (p *schedulePage) offerRuns(v *web.Visit) {
 	if p.RunPlan != nil {
 		p.Run = web.NewChangeForm(v, "run", "Start a run", "main", p.RunPlan.Input())
 	}
-	if !p.Paused || view.HazardWarnings(p.Command, view.UnknownHazard) != nil {
-		return
-	}
-	plan, err := settingPaused(p.Name, false).Preview(v)
-	if err == nil { // otherwise the request itself reports the reason
-		p.ResumeToken = plan.Token
-	}
+	p.ResumeToken = resumeToken(v, &p.Schedule)
 }
 
 // readRuns reads the runs before the one that the URL's parameter "before" names, or else the newest ones.

@@ -81,11 +81,15 @@ func sendSelection(v *Visit, w http.ResponseWriter) error {
 	return sendJSON(w, summary)
 }
 
+func findSelected(v *Visit, filter string) (found api.Found, err error) {
+	query := NonEmptyQuery("q", filter, "pageSize", "1", "includeUnknown", v.FormValue("includeUnknown"))
+	err = v.Get(platform.DevicesPath, query, &found)
+	return found, err
+}
+
 // countSelected returns the number of matching devices in words, and what the user should know about it.
 func countSelected(v *Visit, filter string) (count, note string) {
-	var found api.Found
-	query := NonEmptyQuery("q", filter, "pageSize", "1", "includeUnknown", v.FormValue("includeUnknown"))
-	err := v.Get(platform.DevicesPath, query, &found)
+	found, err := findSelected(v, filter)
 	if err != nil {
 		return "", "The devices cannot be counted. " + AsError(err).Message
 	}

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -76,6 +77,23 @@ func TestSuggestionsCompleteTheTypedText(t *testing.T) {
 		}
 		if strings.Join(got, "|") != c.want {
 			t.Errorf("%q and %q: got %q, want %q", c.chips, c.text, got, c.want)
+		}
+	}
+}
+
+func TestSuggestionsSayThatThereAreMore(t *testing.T) {
+	var streets []candidate
+	for i := range maxSuggestions + 2 {
+		name := fmt.Sprint("Street", i)
+		streets = append(streets, candidate{key: "group", kind: "Group", term: "group:" + name, name: name})
+	}
+	for text, want := range map[string]termChoice{
+		"str":       {Kind: "Group", Name: "47 more …", Filter: "pump", Text: "group:str"},
+		"group:str": {Kind: "Group", Name: "2 more …", Detail: "Type to narrow the list", Filter: "pump", Text: "group:str"},
+	} {
+		list := readings("pump", text)[0].choices(nil, streets)
+		if got := list[len(list)-1]; got != want {
+			t.Errorf("%s: the last suggestion is %+v, want %+v", text, got, want)
 		}
 	}
 }

@@ -83,6 +83,12 @@ func (all GroupList) WithIDs(filter string) string {
 // Meant returns the corrected filter if the name of a group was typed without its key or without its quotes, as in
 // Riverside or group:Old Town. Otherwise it returns "".
 func (all GroupList) Meant(filter string) string {
+	corrected, _ := all.correct(filter)
+	return corrected
+}
+
+// correct returns the result of Meant, and the group's name as it was typed.
+func (all GroupList) correct(filter string) (corrected, name string) {
 	terms := splitTerms(filter)
 	for i, term := range terms {
 		w, isCondition := parseTerm(term)
@@ -93,14 +99,14 @@ func (all GroupList) Meant(filter string) string {
 		last := &w.Values[len(w.Values)-1]
 		parts := append([]string{last.Text}, leadingTexts(terms[i+1:])...)
 		for n := len(parts); n > 1 || n == 1 && isText; n-- {
-			found := all.named(strings.Join(parts[:n], " "))
-			if len(found) > 0 {
-				w.Key, *last = search.Group, search.Value{Text: strings.Join(parts[:n], " ")}
-				return strings.Join(slices.Replace(terms, i, i+n, formatTerm(w)), " ")
+			name = strings.Join(parts[:n], " ")
+			if len(all.named(name)) > 0 {
+				w.Key, *last = search.Group, search.Value{Text: name}
+				return strings.Join(slices.Replace(terms, i, i+n, formatTerm(w)), " "), name
 			}
 		}
 	}
-	return ""
+	return "", ""
 }
 
 // leadingTexts returns the texts of the terms up to the first one that is more than a plain word.

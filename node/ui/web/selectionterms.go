@@ -171,14 +171,39 @@ func (u unfinished) choices(all GroupList, candidates []candidate) (list []termC
 			partial = append(partial, c)
 		}
 	}
+	matches := append(exact, partial...)
+	left := map[string]int{} // by kind
+	for _, c := range matches {
+		left[c.kind]++
+	}
 	shown := map[string]int{}
-	for _, c := range append(exact, partial...) {
-		shown[c.kind]++
-		if len(list) < maxSuggestions && (u.key != "" || shown[c.kind] <= maxMixedTerms) {
+	for _, c := range matches {
+		hasRoom := len(list) < maxSuggestions && (u.key != "" || shown[c.kind] < maxMixedTerms)
+		switch {
+		case hasRoom:
 			list = append(list, u.choose(all, c))
+			shown[c.kind]++
+			left[c.kind]--
+		case shown[c.kind] > 0 && left[c.kind] > 0:
+			list = append(list, u.more(c, left[c.kind]))
+			left[c.kind] = 0
 		}
 	}
 	return list
+}
+
+// more returns the suggestion that stands for the omitted candidates of one kind. It narrows the list to that kind.
+func (u unfinished) more(first candidate, count int) termChoice {
+	key := first.key
+	if first.term == "" {
+		key = search.Attribute.String()
+	}
+	choice := u.choose(nil, candidate{key: key, kind: first.kind, name: words.Number(int64(count)) + " more …"})
+	choice.Text += u.value
+	if u.key != "" {
+		choice.Detail = "Type to narrow the list"
+	}
+	return choice
 }
 
 func (u unfinished) choose(all GroupList, c candidate) termChoice {
