@@ -44,6 +44,11 @@ type fieldRow struct {
 // saveRule creates or replaces a rule.
 func saveRule(v *web.Visit) (web.APIChange, error) {
 	body, err := formToRule(v.PostForm)
+	if err == nil && !web.IsEdited(v, "filter") { // the form shows groups by name, but the rule may have their IDs
+		var stored alarmrules.Rule
+		err = v.Get(alarmrules.PathOf(v.PathValue("rule")), nil, &stored)
+		body.Filter = stored.Filter
+	}
 	change := web.APIChange{Method: http.MethodPost, Path: alarmrules.Path, Body: body, Next: alarmRulesAddress}
 	if name := v.PathValue("rule"); name != "" {
 		change.Method = http.MethodPut
