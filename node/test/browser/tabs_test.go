@@ -209,7 +209,7 @@ func TestSilenceLimit(t *testing.T) {
 		}
 		save(follows, "false", "required unless “Lost when the lifetime is over” is turned on", byLifetime)
 		w.expected("422")
-		save(limit, "30", limit+"\t30 min\tThis device", 30)
+		save(limit, "30", limit+"\t30 minutes\tThis device", 30)
 		w.see(follows + "\tNo")
 		save(follows, "true", limit+"\tregistration lifetime plus 2 min", byLifetime)
 		save(limit, "45", limit+"\t45 min", 45)
