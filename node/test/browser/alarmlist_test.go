@@ -65,12 +65,41 @@ func TestAlarmListIsCompactAndActsOnTheTickedAlarms(t *testing.T) {
 	n.store(t, http.MethodPut, alarms[6], fields{"status": "CLEARED"})
 	w.press("Acknowledge selected")
 	w.see("2 alarms have been acknowledged. 1 alarm had already been cleared or deleted.")
+
+	// A phone has the same buttons. The count and the undo leave out an alarm that was already acknowledged.
+	w.resize(phone)
+	tick(4, 9, 10)
+	w.see("3 selected")
+	w.picture("alarms-ticked-phone")
+	w.press("Acknowledge selected")
+	w.see("2 alarms have been acknowledged. 1 alarm had already been acknowledged.")
+	w.press("Undo")
+	w.see("2 alarms have been marked as new.")
+	expectStatus("ACKNOWLEDGED", 4)
+	expectStatus("ACTIVE", 9, 10)
+	w.resize(laptop)
 	tick(7, 8)
 	w.press("Clear selected")
 	w.see("2 alarms have been cleared.")
 	w.until("all rows", `[...document.querySelectorAll(".alarms .name")].map(a => +a.innerText.slice(-3)).join() === "0,1,2,3,4,5,6,7,8,9,10,11,12,13"`)
 	expectStatus("ACKNOWLEDGED", 3, 5)
 	expectStatus("CLEARED", 6, 7, 8)
+
+	// After Back, the filter is that of the list. A page that holds a lock stays out of the back/forward cache.
+	w.visit("/ui/alarms")
+	ask[bool](w, `!!navigator.locks.request("no-cache", () => new Promise(() => {}))`)
+	w.fill("Severity", "MAJOR")
+	w.see("No alarms match the filter.")
+	w.back()
+	w.until("the earlier page", `location.search === "" && document.readyState === "complete"`)
+	if severity := ask[string](w, `document.querySelector("[name=severity]").value`); severity != "" {
+		t.Errorf("after Back, the list of all alarms shows the severity %s", severity)
+	}
+
+	w.visit("/ui/alarms?q=Riverside+and+the+orchards")
+	w.see("Do you mean the group?")
+	w.press(`group:"Riverside and the orchards"`)
+	w.see("Simulated meter 013")
 
 	// The search narrows the list and its buttons.
 	n.waitForCount(t, "attr:mill", 3)
@@ -87,6 +116,7 @@ func TestAlarmListIsCompactAndActsOnTheTickedAlarms(t *testing.T) {
 	w.see("Correct the filter first")
 	w.lacks("Clear all")
 
+	w.resize(phone)
 	w.withoutScripts().visit("/ui/alarms?q=013")
 	tick(0)
 	w.press("Clear selected")

@@ -50,31 +50,41 @@ func setAlarmStatus(to string) web.FormAction {
 }
 
 // setStatusOfTickedAlarms returns the form action that changes the ticked alarms. The value of a tick box is the place
-// of its row.
+// of its row. The form that undoes the action has all places in one value, which saves room in the cookie.
 func setStatusOfTickedAlarms(to string) web.FormAction {
 	return func(v *web.Visit) (string, error) {
-		places := v.PostForm["ticked"]
+		places := strings.Fields(strings.Join(v.PostForm["ticked"], " "))
 		if len(places) == 0 || len(places) > 2*web.RowsPerList { // a list also has its kept rows
 			return "", web.InvalidInput("Select the alarms first, at most those of one page.")
 		}
 		limited, cancel := web.WithTimeout(v, web.PageTimeout*2/3) // leave time to render the page
 		defer cancel()
-		var changed, skipped int64
+		var changed []string
+		var unchanged, skipped int64
 		for _, place := range places {
 			_, id, _ := strings.Cut(place, ":")
-			_, err := changeAlarm(limited, id, to)
+			was, err := changeAlarm(limited, id, to)
 			switch {
 			case errors.Is(err, errAlarmGone), errors.Is(err, errAlarmCleared):
 				skipped++
 			case err != nil:
 				return "", describeInterruption(err, limited.Context().Err() != nil)
+			case was.Status == to:
+				unchanged++
 			default:
-				changed++
+				changed = append(changed, place)
 			}
 		}
-		v.Outcome = web.Outcome{Message: describeChanges(changed, to), Rows: strings.Join(places, " ") + " " + v.PostFormValue("kept")}
+		kept := v.PostFormValue("kept")
+		v.Outcome = web.Outcome{Message: describeChanges(int64(len(changed)), to), Rows: strings.Join(places, " ") + " " + kept}
+		if unchanged > 0 {
+			v.Outcome.Message += " " + words.Count(unchanged, "alarm") + " had already been " + statusVerbs[to] + "."
+		}
 		if skipped > 0 {
 			v.Outcome.Message += " " + words.Count(skipped, "alarm") + " had already been cleared or deleted."
+		}
+		if to == "ACKNOWLEDGED" && len(changed) > 0 {
+			v.Outcome.Undo = v.UndoBy("reopenticked", "ticked", strings.Join(changed, " "), "kept", kept)
 		}
 		return "", nil
 	}

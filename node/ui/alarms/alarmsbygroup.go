@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"dormouse/internal/domain/search"
 	"dormouse/node/service/groups"
 	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
@@ -43,4 +44,12 @@ func (p *fleetAlarmsPage) addDeviceGroups(v *web.Visit) {
 	if len(choices) > 1 {
 		p.DeviceGroups = choices
 	}
+}
+
+// addMeantGroup offers the search for a group if the user has typed only its name.
+func (p *fleetAlarmsPage) addMeantGroup(v *web.Visit) {
+	parsed, _ := search.Parse(p.Choice.Search) // a filter that exceeds the limits has no terms
+	meant := p.Choice
+	meant.Search = web.GroupsFor(v, parsed).Meant(p.Choice.Search)
+	p.Meant = web.Link{Name: meant.Search, Address: meant.Address("")}
 }

@@ -65,6 +65,6 @@ func listActions(acknowledgeAll web.FormAction) map[string]web.FormAction {
 	return map[string]web.FormAction{
 		"ack": setAlarmStatus("ACKNOWLEDGED"), "reopen": setAlarmStatus("ACTIVE"), "clear": setAlarmStatus("CLEARED"),
 		"ackticked": setStatusOfTickedAlarms("ACKNOWLEDGED"), "clearticked": setStatusOfTickedAlarms("CLEARED"),
-		"ackall": acknowledgeAll,
+		"reopenticked": setStatusOfTickedAlarms("ACTIVE"), "ackall": acknowledgeAll,
 	}
 }

@@ -54,7 +54,8 @@ type fleetAlarmsPage struct {
 	CanChange        bool
 	CanSeeRules      bool
 	CanSearch        bool
-	SearchProblem    string // why the API has rejected the search
+	SearchProblem    string   // why the API has rejected the search
+	Meant            web.Link // the search for a group whose name was typed as plain text
 
 	AsOf        string // see formatAsOf
 	FoundCount  int64  // the number of matching alarms
@@ -97,6 +98,7 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 	p.SearchProblem = searchProblem
 	p.CanSearch = v.CanInScope(access.InventoryRead)
 	p.addDeviceGroups(v)
+	p.addMeantGroup(v)
 	p.CanChange = v.CanInScope(access.DataWrite)
 	p.CanSeeRules = v.Can(web.DataPermissions)
 	p.AckRequest = web.CurlCommand(v, http.MethodPut, choice.ChangePath("ACKNOWLEDGED"),
