@@ -89,3 +89,15 @@ func TestNoPageNamesTheBuildDirectory(t *testing.T) {
 		}
 	}
 }
+
+// After Back, a browser would otherwise put the next page's filter into the fields above the earlier list.
+func TestBrowsersDoNotRestoreTheFieldsOfFilters(t *testing.T) {
+	filter := regexp.MustCompile(`<form[^>]* data-filter[ >][^<]*`)
+	for file, text := range readFiles(t, ".html") {
+		for _, form := range filter.FindAllString(text, -1) {
+			if !strings.Contains(form, `autocomplete="off"`) {
+				t.Errorf(`%s has a filter without autocomplete="off": %s`, file, form)
+			}
+		}
+	}
+}

@@ -159,7 +159,7 @@
     if (control) sessionStorage.setItem(focusKey, JSON.stringify({ page: location.pathname, name: focusName(control) }));
     isApplying = false;
   });
-  // The browser's Back button can restore a page whose fields show the filter of the next page.
+  // Back can restore a page whose fields show the next page's filter. If it loads the page, autocomplete="off" prevents that.
   window.addEventListener("pageshow", (e) => e.persisted && pendingFilter() && location.reload());
   restoreFocus();
 
