@@ -52,7 +52,7 @@ func TestImportReadings(t *testing.T) {
 	w.see("12:00, which is 03:00 in UTC.")
 	w.see("Row 2 gets the value 1204.")
 	w.choose("The comma")
-	w.see("1.204 m³")
+	w.see("1.204 m3")
 	w.press("Check the whole file")
 	w.see("1 reading of 1 device would be imported.")
 	// The test fetches what the browser would save as a file.
@@ -67,14 +67,13 @@ func TestImportReadings(t *testing.T) {
 
 	// A file with the same columns keeps the settings, and choosing it withdraws the question about the previous file.
 	w.dropLatin1("file", "old.csv", table("1205"))
-	w.fill("Encoding", "windows-1252")
-	w.see("1205 m³")
+	w.see("1205 m3")
 	ask[bool](w, `document.querySelector("[name=replace]").checked = true`)
 	w.press("Import")
 	w.see("Nothing has been stored yet")
 	w.dropLatin1("file", "other.csv", table("1206"))
 	w.awaitGone("Replace the values")
-	w.fill("Encoding", "windows-1252")
+	w.see("The first rows of other.csv")
 	w.press("Import")
 	w.press("Replace the values")
 	w.see("1 stored value was replaced.")

@@ -73,3 +73,42 @@ func TestImportingReadingsWithoutScripts(t *testing.T) {
 		p.press("", export, nil).expect(t, http.StatusOK, "1 reading was already stored.")
 	}
 }
+
+func TestImportedReadingsContinueTheChosenSeries(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	w := newWorld(t, start(t))
+	w.call(t, `POST {agent}/deviceRegistration {"endpointId":"wz-1","securityMode":"NO_SEC"}`)
+	w.call(t, `POST {agent}/deviceRegistration {"endpointId":"wz-2","securityMode":"NO_SEC"}`)
+	open := func() importPage { return importPage{w.user.open(t, "/ui/data/import"), t, w.user} }
+	at := func(hours int) string {
+		return time.Now().Add(time.Duration(-hours) * time.Hour).UTC().Format(time.RFC3339)
+	}
+	stored := "endpoint,time,series,value,unit,type\nwz-1," + at(1) + ",Water.total,9,m3,water\nwz-1," + at(1) + ",Cell.level,80,%,battery\n"
+	open().press("?preview", stored, nil).press("", stored, nil).expect(t, http.StatusOK, "2 readings of 1 device were imported.")
+
+	// The device wz-2 has no readings yet. The first file has a column for each series, and the second names them in its rows.
+	wide := "endpoint;time;Stand [m³];Batterie [%]\nwz-2;" + at(2) + ";8;81\n"
+	chosen := url.Values{"meaning-3": {"series:Water.total"}, "meaning-4": {"series:Cell.level"}}
+	open().press("?preview", wide, nil).press("", wide, chosen).expect(t, http.StatusOK, "2 readings of 1 device were imported.")
+	long := "endpoint;time;series;value;unit\nwz-1;" + at(3) + ";Water.total;7;m³\n"
+	open().press("?preview", long, nil).press("", long, nil).expect(t, http.StatusOK, "1 reading of 1 device was imported.")
+	for measurementType, want := range map[string]struct {
+		unit  string
+		count int
+	}{"water": {",m3,", 3}, "battery": {",%,", 2}} {
+		export := w.expect(t, http.StatusOK, http.MethodGet, "/measurement/measurements/export?format=csv&dateFrom=2020-01-01&type="+measurementType, "").Body
+		if strings.Count(string(export), want.unit) != want.count {
+			t.Errorf("the type %s has these readings, want %d with %s:\n%s", measurementType, want.count, want.unit, export)
+		}
+	}
+
+	// The answers about the repeated hour show the ambiguous rows.
+	autumn := "endpoint;time;Water.total [m3]\nwz-1;2025-08-31 12:00;1\nwz-1;2025-10-26 02:00;2\nwz-1;2025-10-26 02:00;3\n"
+	p := open().press("?preview", autumn, nil).press("?preview", "", url.Values{"timeZone": {"Europe/Berlin"}})
+	p.expect(t, http.StatusOK, "Row 3 (26 Oct, 02:00) is 00:00 in UTC. Row 4 (26 Oct, 02:00) is 01:00 in UTC.", "the answers give the same times")
+	p.press("?preview", "", url.Values{"deviceBy": {"external-id"}}).expect(t, http.StatusOK, `<datalist id="for-externalIdType"><option`)
+
+	future := "endpoint;time;Water.total [m3]\nwz-1;2099-03-04T12:00:00Z;1\n"
+	open().press("?preview", future, nil).expect(t, http.StatusOK, "The time 4 Mar 2099, ")
+}

@@ -105,7 +105,7 @@ func (p *importPage) handle(v *web.Visit, w http.ResponseWriter, file *multipart
 }
 
 // takeSample puts the sample of a file into the posted form. It keeps the settings if the file has the same columns as the
-// previous one.
+// previous one, but the encoding only if the file needs one and is valid in it.
 func takeSample(v *web.Visit, file *multipart.Part) error {
 	var report historyimport.Report
 	err := v.Post(historyimport.Path+"?"+historyimport.ParamSample+"=true", "application/octet-stream", file, &report)
@@ -115,12 +115,18 @@ func takeSample(v *web.Visit, file *multipart.Part) error {
 	}
 	v.PostForm.Set(sampleField, report.Sample)
 	v.PostForm.Set(fileNameField, file.FileName())
+	encoding := v.PostForm.Get("encoding")
 	v.PostForm.Del("encoding")
 	v.PostForm.Del(askedField)
-	_, outline, err := loadOutline(v)
+	sample, outline, err := loadOutline(v)
 	if err != nil || shapeOf(outline) != v.PostForm.Get(shapeField) {
 		kept := []string{"proof", "submission", sampleField, fileNameField}
 		maps.DeleteFunc(v.PostForm, func(name string, _ []string) bool { return !slices.Contains(kept, name) })
+		return nil
+	}
+	isChosen := func(o web.InputOption) bool { return o.Value == encoding }
+	if len(sample.Foreign) > 0 && slices.ContainsFunc(encodingOptions(sample), isChosen) {
+		v.PostForm.Set("encoding", encoding)
 	}
 	return nil
 }
@@ -132,7 +138,7 @@ func (p *importPage) takeResult(v *web.Visit, err error) {
 	if p.Report != nil {
 		p.Summary = view.SummarizeImport(p.Report)
 		p.File = view.DescribeImportFile(&p.Report.File)
-		p.Causes = causesOf(p.Report)
+		p.Causes = causesOf(v, p.Report)
 		p.Charts = chartsOf(v, p.Report)
 		p.Form.learnFrom(v, p.Report)
 	}
@@ -155,9 +161,9 @@ func (p *importPage) takeFailure(v *web.Visit, failure web.Error) {
 	v.FormError = &failure
 }
 
-func causesOf(report *historyimport.Report) (all []importCause) {
+func causesOf(v *web.Visit, report *historyimport.Report) (all []importCause) {
 	for _, c := range report.Causes {
-		c.First.Cause = withImportLabels(c.First.Cause)
+		c.First.Cause = v.Clock.ReadableTimes(withImportLabels(c.First.Cause))
 		all = append(all, importCause{c.First, view.DescribeImportCause(c)})
 	}
 	return all
@@ -189,7 +195,7 @@ func withImportLabels(message string) string {
 	return source.RenameOptions(message, func(f source.Field) string {
 		role, isColumn := roleOfOption[f.Name]
 		if isColumn {
-			return "the meaning “" + web.OptionLabel(columnRoles, string(role)) + "”"
+			return "the meaning “" + web.OptionLabel(slices.Concat(columnRoles, rowRoles), string(role)) + "”"
 		}
 		if f.Name == "series" {
 			return "the list of series"

@@ -31,7 +31,7 @@ const (
 	maxDeviceLookups = 10
 )
 
-// columnRoles are the meanings of a column, apart from the values of one series.
+// columnRoles are the meanings of a column that has nothing to do with the values.
 var columnRoles = []web.InputOption{
 	{Value: string(source.Ignored), Label: "Not imported"},
 	{Value: string(source.HoldsDevice), Label: "Device"},
@@ -39,6 +39,10 @@ var columnRoles = []web.InputOption{
 	{Value: string(source.HoldsDate), Label: "Date"},
 	{Value: string(source.HoldsClock), Label: "Time of day"},
 	{Value: string(source.HoldsOnlyDate), Label: "Date, in a file without times of day"},
+}
+
+// rowRoles are the meanings for a table whose rows say what their values are. A list has them after the series.
+var rowRoles = []web.InputOption{
 	{Value: string(source.HoldsSeries), Label: "Name of the row's series"},
 	{Value: string(source.HoldsValues), Label: "Value of the row's series"},
 	{Value: string(source.HoldsUnit), Label: "Unit"},
@@ -60,6 +64,7 @@ type meaningRow struct {
 
 	Meaning       string
 	Roles, Series []web.InputOption
+	RowRoles      []web.InputOption
 	NewSeries     string
 	Unit          string
 	HeaderUnit    string
@@ -116,6 +121,7 @@ func (f *importForm) readMeanings(v *web.Visit) {
 		row := postedMeaning(v, key, c.Name)
 		row.Examples, row.HeaderUnit = f.examplesOf(i), c.HeaderUnit
 		f.offer(&row, columnRoles)
+		row.RowRoles = rowRoles
 		c.Role, c.Series, c.Unit = source.Role(row.Meaning), f.chosenSeries(&row), row.Unit
 		if c.Series != "" || row.Meaning == newSeries {
 			c.Role = source.HoldsValues
@@ -124,6 +130,10 @@ func (f *importForm) readMeanings(v *web.Visit) {
 			row.Warning = fmt.Sprintf("The header says “%s”. The values are stored as they are, without a conversion.", c.HeaderUnit)
 		}
 		f.Columns = append(f.Columns, row)
+	}
+	for i := range f.outline.Columns {
+		c := &f.outline.Columns[i]
+		c.Unit, c.Type = f.continueSeries(v, c.Series, c.Unit, c.HeaderUnit, "")
 	}
 	if f.outline.Has(source.HoldsSeries) {
 		for _, name := range slices.Concat(f.outline.SeriesNames(), v.PostForm[namesField]) {
@@ -171,6 +181,10 @@ func (f *importForm) loadSeries(v *web.Visit) {
 	err := limited.Get(fleetseries.SeriesPath, nil, &list)
 	if err != nil {
 		_ = v.Get(fleetseries.SeriesPath, url.Values{"q": {"id:" + f.firstDevice(v)}}, &list) // without a list, the user types the series
+	}
+	f.stored = map[string]*storedForm{}
+	for _, s := range list.Series {
+		f.stored[s.Series] = nil
 	}
 	for _, s := range list.Series[:min(len(list.Series), maxOfferedSeries)] {
 		f.series = append(f.series, web.InputOption{Value: existingSeries + s.Series, Label: fleetview.SeriesTitle(s.Series) + " (" + s.Series + ")"})
@@ -221,8 +235,13 @@ func (f *importForm) addName(v *web.Visit, name string) {
 	}
 	f.offer(&row, []web.InputOption{unchosen})
 	chosen := f.chosenSeries(&row)
+	_, isStored := f.stored[name]
+	if isStored && row.Meaning == "" && source.IsSeries(name) && !strings.Contains(name, "=") {
+		chosen = name
+	}
 	if chosen != "" {
-		f.options.Series = append(f.options.Series, source.Mapping(name, chosen, row.Unit))
+		unit, measurementType := f.continueSeries(v, chosen, row.Unit, f.unitOfValues(), name)
+		f.options.Series = append(f.options.Series, source.Mapping(name, chosen, unit, measurementType))
 	}
 	f.Names = append(f.Names, row)
 }

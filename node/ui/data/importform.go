@@ -23,6 +23,8 @@ const (
 	askedField = "asked"
 	// noHeader is the value of the field headerRow for a table without a header.
 	noHeader = "none"
+	// readingFold is the heading of the options that nothing has asked for.
+	readingFold = "More about reading the file"
 
 	shownRows = 5
 	// previewTimeout limits the wait for the check of a sample, which queues behind the tenant's running imports.
@@ -47,7 +49,8 @@ type importForm struct {
 	sample  *source.Sample
 	outline *source.Outline
 	options source.Options
-	series  []web.InputOption // those that the tenant has
+	series  []web.InputOption      // those that the tenant has
+	stored  map[string]*storedForm // has all series of the tenant; a value is nil until storedFormOf has read it
 	asked   []string
 }
 
@@ -193,7 +196,7 @@ func (f *importForm) addPreview(v *web.Visit) {
 		return
 	}
 	f.learnFrom(v, &report)
-	f.Preview = &importPreview{Notes: report.File.Notes, Causes: causesOf(&report)}
+	f.Preview = &importPreview{Notes: report.File.Notes, Causes: causesOf(v, &report)}
 	for _, e := range report.File.Examples {
 		at := timeOf(&e)
 		f.Preview.Readings = append(f.Preview.Readings, previewReading{e, formatExact(at), formatExact(at.UTC())})
@@ -245,7 +248,7 @@ func (f *importForm) addFolds(v *web.Visit) {
 	if f.IsExport {
 		names = append(names, "series")
 	}
-	reading := web.FieldFold{Name: "More about reading the file"}
+	reading := web.FieldFold{Name: readingFold}
 	for _, name := range names {
 		if !f.hasField(name) {
 			reading.Fields = append(reading.Fields, optionInput(v, name))

@@ -28,7 +28,7 @@ var importQuestions = map[string]string{
 	"deviceBy":        "What kind of name does the file have for a device?",
 	"timeFormat":      "How are the dates written?",
 	"timeZone":        "In which time zone are the times?",
-	"repeatedHour":    "Which hour is meant when the clocks go back?",
+	"repeatedHour":    "One hour occurs twice when the clocks go back. How does the file list it?",
 	"midnight":        "Is 00:00 the start or the end of its date?",
 	"startOfInterval": "Are the times the starts of intervals?",
 	"decimalMark":     "What is the decimal mark?",
@@ -42,8 +42,8 @@ var answerLabels = map[string]map[string]string{
 		"unix": "Seconds since 1970", "unix-ms": "Milliseconds since 1970", "unix-us": "Microseconds since 1970", "unix-ns": "Nanoseconds since 1970",
 	},
 	"repeatedHour": {
-		"first": "Always the first hour", "second": "Always the second hour",
-		"in-order": "Both, one hour after the other", "in-pairs": "Both, with equal times in pairs",
+		"first": "Once, before the clocks go back", "second": "Once, after the clocks have gone back",
+		"in-order": "The whole hour twice, as in 2:00, 2:30, 2:00, 2:30", "in-pairs": "Each time twice, as in 2:00, 2:00, 2:30, 2:30",
 	},
 	"midnight": {"start": "The start", "end": "The end"},
 	"startOfInterval": {
@@ -75,8 +75,14 @@ func optionInput(v *web.Visit, name string) web.Input {
 		in.Type, in.Hint = "textarea", "To rename a series, enter a line such as old.name=new.name."
 	case "device":
 		in.Hint = "If no column names the device, enter its endpoint name."
-	case "externalIdType", "type":
+	case "externalIdType":
 		in.Hint = hintOf(field)
+		if v.FormText("deviceBy") == string(source.ByExternalID) {
+			in.Suggestions = externalIDTypes(v)
+		}
+	case "type":
+		in.Hint = "Queries and retention rules select readings by their type. By default, an existing series keeps its type, " +
+			"and a new one gets the part of its name before the dot."
 	}
 	for _, value := range values {
 		in.Options = append(in.Options, web.InputOption{Value: value, Label: answerLabels[name][value]})
@@ -95,8 +101,13 @@ func (f *importForm) addQuestions(v *web.Visit) {
 	if !f.IsExport && !f.outline.Has(source.HoldsDevice) {
 		f.ask(optionInput(v, "device"))
 	}
-	for _, q := range f.sample.Questions(v.Context(), f.outline, f.options) {
-		f.require(questionInput(v, q))
+	questions := f.sample.Questions(v.Context(), f.outline, f.options)
+	for _, q := range questions {
+		in := questionInput(v, q)
+		if q.Option == "repeatedHour" {
+			f.showRepeatedRows(v, &in, questions)
+		}
+		f.require(in)
 	}
 }
 
@@ -156,7 +167,7 @@ func questionInput(v *web.Visit, q source.Question) web.Input {
 
 // effectOf says what an answer makes of a reading.
 func effectOf(option string, e *source.Example) string {
-	if e == nil {
+	if e == nil || option == "repeatedHour" { // see showRepeatedRows
 		return ""
 	}
 	at := timeOf(e)
@@ -168,7 +179,7 @@ func effectOf(option string, e *source.Example) string {
 		if value != math.Floor(value) {             // a reader who is used to decimal commas could take the point for a separator
 			result += fmt.Sprintf(", which is between %.0f and %.0f", math.Floor(value), math.Floor(value)+1)
 		}
-	case "timeZone", "repeatedHour":
+	case "timeZone":
 		result += ", which is " + at.UTC().Format("15:04") + " in UTC"
 	}
 	return fmt.Sprintf("Row %d gets %s.", e.Row, result)

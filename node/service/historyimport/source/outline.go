@@ -52,6 +52,7 @@ type OutlineColumn struct {
 	Role       Role
 	// Series and Unit belong to HoldsValues. The series is empty if another column names it.
 	Series, Unit string
+	Type         string // of the measurements of Series; "" for the default
 
 	isNumeric bool
 }
@@ -296,10 +297,13 @@ func IsSeries(name string) bool {
 	return cause == ""
 }
 
-// Mapping returns the entry of Options.Series that gives a series and a unit, which may be empty, to a column or a name.
-func Mapping(from, series, unit string) string {
+// Mapping returns the entry of Options.Series that gives a series to a column or a name. The unit and the type may be empty.
+func Mapping(from, series, unit, measurementType string) string {
 	if unit != "" {
 		series += " [" + unit + "]"
+	}
+	if measurementType != "" {
+		series += " type " + strconv.Quote(measurementType)
 	}
 	return from + "=" + series
 }
@@ -332,7 +336,7 @@ func (o *Outline) Options(with Options) Options {
 		case o.Has(HoldsSeries):
 			with.ValueColumn, with.Unit = o.reference(i), c.Unit
 		default:
-			with.Series = append(with.Series, Mapping(o.reference(i), c.Series, c.Unit))
+			with.Series = append(with.Series, Mapping(o.reference(i), c.Series, c.Unit, c.Type))
 		}
 	}
 	return with

@@ -72,7 +72,7 @@ func (o *Outline) provisionalOptions(given Options) Options {
 	}
 	given.Device, given.Series = "device", nil
 	for i, name := range o.SeriesNames() {
-		given.Series = append(given.Series, Mapping(name, fmt.Sprint("name.n", i), ""))
+		given.Series = append(given.Series, Mapping(name, fmt.Sprint("name.n", i), "", ""))
 	}
 	table := *o
 	table.Columns = slices.Clone(o.Columns)
