@@ -91,7 +91,7 @@ func TestAlarmListIsCompactAndActsOnTheTickedAlarms(t *testing.T) {
 	w.fill("Severity", "MAJOR")
 	w.see("No alarms match the filter.")
 	w.back()
-	w.until("the earlier page", `location.search === "" && document.readyState === "complete"`)
+	w.until("the earlier page", `location.search === "" && document.readyState === "complete" && performance.getEntriesByType("navigation")[0].type === "back_forward"`)
 	if severity := ask[string](w, `document.querySelector("[name=severity]").value`); severity != "" {
 		t.Errorf("after Back, the list of all alarms shows the severity %s", severity)
 	}
