@@ -17,6 +17,7 @@ cases:
     before: ['alarm = POST /alarm/alarms {"source":{"id":"{id}"},"time":"{now}","type":"hot","text":"Hot","severity":"MINOR"}']
     do: ackticked
     fields: {ticked: "0:{alarm}"}
+  - {page: alarms, also: ["devices/{id}/alarms"], do: reopenticked, unshown: Only a message offers it., fields: {ticked: "0:{alarm}"}}
   - {page: alarms, also: ["devices/{id}/alarms"], do: clearticked, fields: {ticked: "0:{alarm}"}}
   - {page: alarms/clear, do: confirm}
 
