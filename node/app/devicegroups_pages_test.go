@@ -90,8 +90,8 @@ func TestGroupPages(t *testing.T) {
 
 	// The forms of a rule and of a campaign show a group by its name, and lead to it from that name alone.
 	const rule = "do=save&measure=value&name=low&path=/3/0/9&observed=true&levels[0].severity=MINOR&filter="
-	f.post("/ui/alarms/rules/_new", rule+"North&levels[0].below=x", "If you mean the group, write: group:North")
-	f.post("/ui/alarms/rules/_new", rule+"groupid:"+d.north+" hw:A&levels[0].below=20", "group:North hw:A")
+	f.post("/ui/alarms/rules/_new", rule+"North&levels[0].below=x", "Do you mean the group “North”?", `value="group:North"`)
+	f.post("/ui/alarms/rules/_new", rule+"groupid:"+d.north+" hw:A&levels[0].below=20", "matches no device")
 	f.open("/ui/alarms/rules/low", "groupid:"+d.north+" hw:A")
 	f.open("/ui/alarms/rules/low/edit", `value="group:North hw:A"`)
 	f.open("/ui/firmware/campaigns/new?kind=command&q=groupid:"+d.harbour, `value="group:Harbour"`)
