@@ -1,10 +1,14 @@
 package admin_test
 
 import (
+	"context"
+	"net/netip"
 	"strings"
 	"testing"
 
+	"dormouse/codec/ids"
 	"dormouse/node/admin"
+	"dormouse/node/api"
 	"dormouse/node/core/outbound"
 	"dormouse/node/core/system"
 	"dormouse/node/service/wakeup"
@@ -12,6 +16,20 @@ import (
 )
 
 const wakingWebhook = `{"url":"https://sms.example.com/{{digits}}?key={{secret.key}}","secrets":{"key":"never-shown"}}`
+
+// withoutNames resolves only literal addresses, so that no call leaves the test.
+func withoutNames(_ context.Context, host string) ([]netip.Addr, error) {
+	address, err := netip.ParseAddr(host)
+	return []netip.Addr{address}, err
+}
+
+// numberedFleet has a number for waking for every device.
+type numberedFleet struct{ wakeup.Fleet }
+
+func (numberedFleet) Registration(context.Context, ids.Object) (r api.Registration, err error) {
+	r.Device.WakeNumber = "+15550100"
+	return r, nil
+}
 
 func init() {
 	features["WakingRoutes"] = feature{
@@ -23,7 +41,9 @@ func init() {
 			}
 			door, _ := group.Door()
 			door.Env.Seal = ring
-			return admin.WakingRoutes(wakeup.New(wakeup.Options{Group: group, Guard: &outbound.Guard{}}))
+			return admin.WakingRoutes(wakeup.New(wakeup.Options{
+				Group: group, Guard: &outbound.Guard{Lookup: withoutNames}, Fleet: func(string) wakeup.Fleet { return numberedFleet{} },
+			}))
 		},
 		populate: func(w *world, route string) map[string]string {
 			if strings.Contains(route, wakeup.Path) {

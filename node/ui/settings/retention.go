@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/api/access"
 	"dormouse/node/service/retention"
+	"dormouse/node/ui/parts/deviceview"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
 	"dormouse/node/view/groupedit"
@@ -73,17 +74,6 @@ func showRetention(v *web.Visit) (web.View, error) {
 	return web.View{Template: "retention", Title: "Retention", Section: "settings", Data: p}, err
 }
 
-// sourceName returns the path of a group or the name of a device. It returns the ID of an object that cannot be read.
-func sourceName(v *web.Visit, groups groupedit.Tree, id string) string {
-	name := web.GroupText(groups, id)
-	if name != id || id == "*" {
-		return name
-	}
-	var device platform.ManagedObjectJSON
-	_ = v.Get(platform.ObjectsPath+"/"+url.PathEscape(id), url.Values{"withChildren": {"false"}}, &device) // it may have been deleted
-	return cmp.Or(device.Name, id)
-}
-
 // groupsOfRules reads the groups, unless no rule has a source.
 func groupsOfRules(v *web.Visit, rules []platform.RetentionRuleJSON) (none groupedit.Tree, err error) {
 	if !slices.ContainsFunc(rules, func(r platform.RetentionRuleJSON) bool { return r.Source != "*" }) {
@@ -93,8 +83,17 @@ func groupsOfRules(v *web.Visit, rules []platform.RetentionRuleJSON) (none group
 }
 
 func retentionRows(v *web.Visit, groups groupedit.Tree, rules []platform.RetentionRuleJSON) (rows []retentionRow) {
+	var sources []string
 	for _, r := range rules {
-		r.Source = sourceName(v, groups, r.Source)
+		sources = append(sources, r.Source)
+	}
+	devices, _ := deviceview.LoadDevices(v, sources) // a device that cannot be read is shown by its ID
+	for _, r := range rules {
+		device := devices[r.Source]
+		r.Source = web.GroupText(groups, r.Source)
+		if device != nil {
+			r.Source = device.Name
+		}
 		rows = append(rows, retentionRow{
 			r.ID, web.OptionLabel(retainedData, r.DataType), retentionScope(&r), words.Count(r.MaximumAge, "day"), r.Warning,
 		})
