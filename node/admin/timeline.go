@@ -38,7 +38,7 @@ var timelineSchema = schemaOf[platform.DeviceTimeline]("DeviceTimeline", notes{
 	"entries.id":     "The ID of the operation, alarm or audit record.",
 	"entries.topic":  "What a suspension or a change is about. A suspension and the change that has caused it have the same topic.",
 	"entries.type":   "The type of an alarm.",
-	"entries.fields": "The fields of the configuration or the managed object that a change has affected.",
+	"entries.fields": "The fields of the configuration or the managed object that a change has affected, separated by commas.",
 	"gaps":           "The periods for which entries may be missing. The list is empty if the timeline is complete.",
 }).enum("entries.kind", strings.Join(platform.TimelineKinds, " ")).enum("entries.topic", strings.Join(platform.TimelineTopics, " ")).
 	enum("gaps.reason", strings.Join(platform.TimelineGapReasons, " "))

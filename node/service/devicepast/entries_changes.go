@@ -120,18 +120,19 @@ func changeEntry(e *access.Entry, device ids.Object, objectName func(ids.Object)
 		entry.Topic = platform.TopicKey
 		entry.Fields = changedFields(after)
 		phrase = changePhrases["credentials.changed"]
-		if len(entry.Fields) > 0 {
+		if entry.Fields != "" {
 			phrase += " and configuration"
 		}
 	case e.Activity == "device.changed", e.Activity == "object.changed":
 		entry.Fields = changedFields(after)
 	}
-	entry.Text = withDetail(e.Actor+" "+phrase, strings.Join(entry.Fields, ", "))
+	entry.Text = withDetail(e.Actor+" "+phrase, entry.Fields)
 	return entry
 }
 
-func changedFields(after map[string]json.RawMessage) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(after)), func(f string) bool { return f == "id" || f == "lastUpdated" })
+func changedFields(after map[string]json.RawMessage) string {
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(after)), func(f string) bool { return f == "id" || f == "lastUpdated" })
+	return strings.Join(names, ", ")
 }
 
 // parseLink returns the parent and the child that an audit entry has linked or separated, if it names both.

@@ -76,12 +76,14 @@ func withReadableNames(e *platform.TimelineEntry) string {
 		return strings.Replace(e.Text, e.Type, "of the rule “"+rule+"”", 1)
 	case name != e.Type:
 		return strings.Replace(e.Text, e.Type, "“"+name+"”", 1)
+	case e.Fields == "":
+		return e.Text
 	}
 	var labels []string
-	for _, field := range e.Fields {
+	for field := range strings.SplitSeq(e.Fields, ", ") {
 		labels = append(labels, cmp.Or(web.RegistrationLabels[field], securityLabels[field], words.TypeName(field)))
 	}
-	return strings.Replace(e.Text, "("+strings.Join(e.Fields, ", ")+")", "("+strings.Join(labels, ", ")+")", 1)
+	return strings.Replace(e.Text, "("+e.Fields+")", "("+strings.Join(labels, ", ")+")", 1)
 }
 
 // auditDelay is how far the time of an audit entry may be from that of the suspension which it records.

@@ -56,7 +56,7 @@ func TestTimelineTextsHaveReadableNames(t *testing.T) {
 		},
 		"Remove its number for waking.": {Kind: platform.TimelineBootstrap, Text: "Remove its wakeNumber."},
 		"ann changed it (Position, Number for waking).": {
-			Text: "ann changed it (c8y_Position, wakeNumber).", Fields: []string{"c8y_Position", "wakeNumber"},
+			Text: "ann changed it (c8y_Position, wakeNumber).", Fields: "c8y_Position, wakeNumber",
 		},
 	} {
 		if got := withReadableNames(&e); got != want {
