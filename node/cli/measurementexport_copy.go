@@ -55,7 +55,7 @@ func adviseSelection(err error) error {
 	if platform.MessageOf(err).Code != scope.SourceRequired {
 		return err
 	}
-	return apiError{statusOf(err), errors.New("A user who is limited to device groups can list measurements only for selected devices. " +
+	return apiError{statusOf(err), platform.Messagef("A user who is limited to device groups can list measurements only for selected devices. " +
 		"Name a device, or specify --group.")}
 }
 

@@ -21,7 +21,7 @@ const (
 	maxAnswer  = 4 << 20 // bytes; etcd stores no larger object
 )
 
-var errNotFound = errors.New("Kubernetes did not find the requested object")
+var errNotFound = errors.New("the requested object does not exist in Kubernetes")
 
 // kubernetesClient calls the Kubernetes API server with the credentials of a service account.
 type kubernetesClient struct {

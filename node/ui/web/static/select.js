@@ -22,7 +22,7 @@
     if (e.key !== "x" || e.ctrlKey || e.metaKey || e.altKey || !document.body.hasAttribute("data-keys")) return;
     const row = e.target instanceof Element ? e.target.closest("tbody tr") : null;
     const box = row && row.querySelector("input[type=checkbox]");
-    if (box) box.click();
+    if (box instanceof HTMLInputElement) box.click();
   });
   document.addEventListener("reset", () => setTimeout(updateCount)); // the event comes before the boxes are cleared
   window.addEventListener("pageshow", updateCount);
