@@ -128,6 +128,8 @@ func TestWindowsAreAsLargeAsTheDevicesTolerate(t *testing.T) {
 			var longest, worst time.Duration
 			d := newLoneDoor()
 			d.Pacer.Delay = func() (time.Duration, time.Duration) {
+				mu.Lock()
+				defer mu.Unlock()
 				sample := max(longest, commitTime)
 				longest = 0
 				return sample, tolerableDelay
