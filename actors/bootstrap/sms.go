@@ -72,5 +72,5 @@ func (c *Config) smsAsCause() string {
 	if !slices.ContainsFunc(c.Servers, Server.hasTrigger) {
 		return ""
 	}
-	return "; if the device does not support triggers by SMS, remove its wakeNumber"
+	return "; if the device does not support triggers by SMS, remove its number for waking"
 }

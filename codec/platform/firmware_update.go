@@ -61,7 +61,7 @@ func (u FirmwareUpdate) Check() error {
 		return nil
 	}
 	if parsed, err := url.Parse(u.URL); err != nil || parsed.Scheme == "" || parsed.Host == "" || strings.Contains(u.URL, " ") {
-		return fmt.Errorf("expected a url such as https://host/file or /inventory/binaries/ID, found %.60q", u.URL)
+		return fmt.Errorf("expected a url such as https://host/file or /inventory/binaries/ID, found %.60q", MaskURL(u.URL))
 	}
 	return nil
 }

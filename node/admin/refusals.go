@@ -40,4 +40,6 @@ func (s *site) refusalRoutes(refusals func(ctx context.Context, tenant string) (
 	})
 }
 
-var refusalsSchema = schemaOf[api.Refusals]("Refusals", nil).enum("refusals.listener", "coap coaps bootstrap coap-tcp coaps-tcp")
+var refusalsSchema = schemaOf[api.Refusals]("Refusals", notes{
+	"refusals.details": "The last sentence of reason, if it concerns only this certificate or connection.",
+}).enum("refusals.listener", "coap coaps bootstrap coap-tcp coaps-tcp")

@@ -55,7 +55,7 @@ var (
 		"callsToday":  "The number of calls that were counted since midnight UTC. Omitted if there were none.",
 		"failedToday": "The number of those calls that have failed, or whose outcome is unknown.",
 		"lastFailure": "The time and the error of the last of those failures.",
-		"failures":    "The last of those failures for up to ten devices, newest first.",
+		"failures":    "The devices whose call failed today, each with the time and the error of its latest failed call. The list has at most ten devices, and begins with the most recent failure.",
 	}).enum("state", "off paused on")
 	wakingTestSchema       = schemaOf[wakeup.TestCall]("WakingTest", notes{"endpointId": "The endpoint name of a device that has a wakeNumber."})
 	wakingTestResultSchema = schemaOf[platform.Wake]("WakingTestResult", notes{

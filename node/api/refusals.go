@@ -12,9 +12,10 @@ type Refusal struct {
 	Identity string    `json:"pskId,omitempty"`
 	Subject  string    `json:"subject,omitempty"` // the subject of the device's certificate
 	Address  string    `json:"address"`
-	Listener string    `json:"listener"` // coap, coaps, bootstrap, coap-tcp or coaps-tcp
-	Cause    string    `json:"cause"`    // a machine-readable code of one word
-	Reason   string    `json:"reason"`   // a sentence that explains how to fix the problem
+	Listener string    `json:"listener"`          // coap, coaps, bootstrap, coap-tcp or coaps-tcp
+	Cause    string    `json:"cause"`             // a machine-readable code of one word
+	Reason   string    `json:"reason"`            // a sentence that explains how to fix the problem
+	Details  string    `json:"details,omitempty"` // the end of Reason that concerns only this certificate or connection
 	Device   string    `json:"deviceId,omitempty"`
 }
 

@@ -104,7 +104,7 @@ func (s System) newAPI(address, user string) (*nodeAPI, error) {
 	getenv := s.Getenv
 	address = cmp.Or(address, getenv(APIVariable), DefaultAPI)
 	if _, err := client.New(client.Config{URL: address}); err != nil {
-		return nil, wrong("%q is not a valid API address: specify a URL such as %s", address, DefaultAPI)
+		return nil, wrong("%q is not a valid API address: specify a URL such as %s", platform.MaskURL(address), DefaultAPI)
 	}
 	a := &nodeAPI{
 		base: strings.TrimRight(address, "/"), user: cmp.Or(user, getenv(UserVariable), DefaultUser),

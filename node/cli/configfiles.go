@@ -85,7 +85,7 @@ func (c *configurationCommand) printProblems(err error) error {
 	if !found {
 		return err
 	}
-	_ = c.say("%s", cmdtree.HideURLSecrets(problems.Error()))
+	_ = c.say("%s", problems.Error())
 	return errors.New("found " + human.Count(int64(len(problems)), "problem") + "; nothing was changed")
 }
 

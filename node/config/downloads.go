@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/domain/decoder"
 )
 
@@ -87,7 +88,7 @@ func addDownloadURLs(c *Config, list string) error {
 		u, err := url.Parse(strings.TrimSpace(text))
 		if err != nil || schemePorts[u.Scheme] == "" || u.Hostname() == "" || u.User != nil || u.RequestURI() != "/" {
 			return fmt.Errorf("%q is not a valid download URL: it must use coap, coaps, http or https and have no path, "+
-				"such as https://fw.example.com:443", text)
+				"such as https://fw.example.com:443", platform.MaskURL(text))
 		}
 		if slices.ContainsFunc(c.Downloads.URLs, func(s string) bool { return strings.HasPrefix(s, u.Scheme+":") }) {
 			return fmt.Errorf("two URLs use the scheme %s: specify only one URL per scheme", u.Scheme)

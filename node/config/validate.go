@@ -13,6 +13,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
+	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/human"
 	"dormouse/node/api/access"
@@ -129,7 +130,7 @@ func (c *Config) checkIssuer() string {
 		return ""
 	}
 	if u, err := url.Parse(c.OIDCIssuer); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
-		return fmt.Sprintf("%q is not a valid URL: use an http or https URL such as https://login.example.com/realm", c.OIDCIssuer)
+		return fmt.Sprintf("%q is not a valid URL: use an http or https URL such as https://login.example.com/realm", platform.MaskURL(c.OIDCIssuer))
 	}
 	return ""
 }

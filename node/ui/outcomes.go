@@ -110,7 +110,7 @@ var outcomes = web.Outcomes{
 
 	"types": {"create": "The device types have been stored.", "record": recordingBegun},
 	"types/{object}/{version}": {
-		"save": "The mapping of object $object has been changed.", "alone": "The resource is observed by itself.",
+		"save": "The mapping of object $object has been changed.", "alone": "The value is now observed alone, so its notifications contain no other values.",
 		"remove": "The device type of object $object has been deleted.",
 	},
 	"types/{object}/{version}/unmap": {"confirm": "The mapping has been removed."},

@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"dormouse/codec/platform"
 )
 
 // Targets lists the networks, in addition to the public Internet, in which the server may contact
@@ -71,7 +73,7 @@ func Address(text string) (string, error) {
 	u, err := url.Parse(text)
 	switch {
 	case err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https":
-		return "", fmt.Errorf("%.200q is not an HTTP or HTTPS URL; use, for example, https://decoder.example.com", text)
+		return "", fmt.Errorf("%.200q is not an HTTP or HTTPS URL; use, for example, https://decoder.example.com", platform.MaskURL(text))
 	case u.User != nil:
 		return "", fmt.Errorf("the URL must not contain a user name: configure an Authorization header for the decoder instead")
 	}

@@ -60,7 +60,7 @@ func (t Tree) Run(system System, name string, words []string) int {
 	}
 	// Escape control characters, because the error may quote a name that a device or another user
 	// chose.
-	fmt.Fprintf(system.Err, "%s: %s\n", cmd.CommandPath(), jsontext.EscapeControls(HideURLSecrets(err.Error())))
+	fmt.Fprintf(system.Err, "%s: %s\n", cmd.CommandPath(), jsontext.EscapeControls(err.Error()))
 	if _, ok := errors.AsType[UsageError](err); ok {
 		fmt.Fprintf(system.Err, "Usage: see %s --help\n", cmd.CommandPath())
 		return statusUsage

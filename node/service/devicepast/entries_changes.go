@@ -107,6 +107,7 @@ func changeEntry(e *access.Entry, device ids.Object, objectName func(ids.Object)
 	var after map[string]json.RawMessage
 	_ = json.Unmarshal(e.After, &after) // many entries have no object
 	phrase := cmp.Or(changePhrases[e.Activity], "made the change "+e.Activity)
+	var fields []string
 	switch {
 	case strings.HasPrefix(e.Activity, "credentials."):
 		entry.Topic = platform.TopicKey
@@ -118,21 +119,26 @@ func changeEntry(e *access.Entry, device ids.Object, objectName func(ids.Object)
 	case e.Activity == "device.changed" && after[platform.KeyChangedMember] != nil:
 		delete(after, platform.KeyChangedMember)
 		entry.Topic = platform.TopicKey
-		entry.Fields = changedFields(after)
+		fields = changedFields(after)
 		phrase = changePhrases["credentials.changed"]
-		if entry.Fields != "" {
+		if len(fields) > 0 {
 			phrase += " and configuration"
 		}
 	case e.Activity == "device.changed", e.Activity == "object.changed":
-		entry.Fields = changedFields(after)
+		fields = changedFields(after)
 	}
-	entry.Text = withDetail(e.Actor+" "+phrase, entry.Fields)
+	statement := e.Actor + " " + phrase
+	entry.Text = withDetail(statement, strings.Join(fields, ", "))
+	offset := len(statement + " (")
+	for _, field := range fields {
+		entry.Mentions = append(entry.Mentions, platform.Mention{Field: field, Offset: offset})
+		offset += len(field + ", ")
+	}
 	return entry
 }
 
-func changedFields(after map[string]json.RawMessage) string {
-	names := slices.DeleteFunc(slices.Sorted(maps.Keys(after)), func(f string) bool { return f == "id" || f == "lastUpdated" })
-	return strings.Join(names, ", ")
+func changedFields(after map[string]json.RawMessage) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(after)), func(f string) bool { return f == "id" || f == "lastUpdated" })
 }
 
 // parseLink returns the parent and the child that an audit entry has linked or separated, if it names both.

@@ -141,7 +141,7 @@ func (b *builder) addAlarm(a *platform.Alarm) {
 		s.end = a.Updated
 		state = "was cleared"
 	}
-	statement := fmt.Sprintf("The %s alarm %s was raised, and %s", strings.ToLower(a.Severity.String()), a.Type, state)
-	text := withDetail(statement, strings.TrimSuffix(human.Clip(a.Text, maxDetail), "."))
-	b.add(s, platform.TimelineEntry{Kind: platform.TimelineAlarm, Text: text, Count: a.Count, ID: a.ID, Type: a.Type})
+	statement := platform.Messagef("The %s alarm %s was raised, and %s", strings.ToLower(a.Severity.String()), platform.Field(a.Type), state)
+	text := withDetail(statement.Text, strings.TrimSuffix(human.Clip(a.Text, maxDetail), "."))
+	b.add(s, platform.TimelineEntry{Kind: platform.TimelineAlarm, Text: text, Count: a.Count, ID: a.ID, Type: a.Type, Mentions: statement.Mentions})
 }

@@ -46,7 +46,7 @@ type Status struct {
 	CallsToday  int       `json:"callsToday,omitempty"`
 	FailedToday int       `json:"failedToday,omitempty"`
 	LastFailure string    `json:"lastFailure,omitempty"` // the time and the error of today's last failed call
-	Failures    []Failure `json:"failures,omitempty"`    // the last of today's failed calls, newest first
+	Failures    []Failure `json:"failures,omitempty"`    // today's latest failed call of each device, newest first
 	Warnings    []string  `json:"warnings,omitempty"`
 }
 

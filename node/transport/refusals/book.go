@@ -72,7 +72,8 @@ func (b *Book) Note(c Cause, about func() Refused) {
 	d := about()
 	r := &api.Refusal{
 		Time: now.UTC().Truncate(time.Millisecond), Count: 1, Endpoint: clean(d.Endpoint, maxText), Identity: clean(d.Identity, maxText),
-		Address: d.Path.Peer.String(), Listener: listener(&d.Path), Cause: c.String(), Reason: c.sentence(d.Why, d.Path.Bootstrap()), Device: d.Device,
+		Address: d.Path.Peer.String(), Listener: listener(&d.Path), Cause: c.String(), Reason: c.sentence(d.Why, d.Path.Bootstrap()),
+		Details: c.details(d.Why), Device: d.Device,
 		Subject: clean(d.Subject, maxWhy),
 	}
 	r.First = r.Time

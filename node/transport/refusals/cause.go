@@ -165,8 +165,8 @@ func (c Cause) sentence(why string, atBootstrap bool) string {
 	if own, differs := bootstrapSentences[c]; differs && atBootstrap {
 		s = own
 	}
-	if c >= UnknownCA && why != "" {
-		return s + " " + strings.TrimSuffix(clean(why, 2*maxWhy), ".") + "."
+	if details := c.details(why); details != "" {
+		return s + " " + details
 	}
 	if c != Other {
 		return s
@@ -176,4 +176,22 @@ func (c Cause) sentence(why string, atBootstrap bool) string {
 		s += ": " + why
 	}
 	return strings.TrimSuffix(s, ".") + "."
+}
+
+// details returns the sentence that follows the explanation of a cause that concerns certificates or TCP, or "".
+func (c Cause) details(why string) string {
+	if c < UnknownCA || why == "" {
+		return ""
+	}
+	return strings.TrimSuffix(clean(why, 2*maxWhy), ".") + "."
+}
+
+// DiffersAtBootstrap reports whether the bootstrap server has its own explanation of the cause with the given name.
+func DiffersAtBootstrap(name string) bool {
+	for c := range bootstrapSentences {
+		if c.String() == name {
+			return true
+		}
+	}
+	return false
 }

@@ -2,7 +2,6 @@ package devices
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
 	"dormouse/codec/platform"
@@ -44,7 +43,7 @@ var timelineLooks = map[string]web.Look{
 func newTimelineRow(v *web.Visit, device string, e *platform.TimelineEntry) timelineRow {
 	row := timelineRow{
 		Time: v.Clock.Stamp(e.Time.Time), Look: cmp.Or(timelineLooks[e.Topic], timelineLooks[e.Kind]),
-		Text: v.Clock.LocalTimes(withReadableNames(e)),
+		Text: v.Clock.LocalTimes(timelineText(e)),
 	}
 	if !e.Until.IsZero() && v.Clock.Stamp(e.Until.Time) != row.Time {
 		row.Until = v.Clock.Stamp(e.Until.Time)
@@ -61,29 +60,33 @@ func newTimelineRow(v *web.Visit, device string, e *platform.TimelineEntry) time
 // securityLabels names the objects into which the API nests the fields of web.RegistrationLabels.
 var securityLabels = map[string]string{"serverSecurity": "Security", "bootstrapSecurity": "Security of the bootstrap"}
 
-// withReadableNames returns the text of an entry with the pages' words for its advice, its alarm type and its fields.
-func withReadableNames(e *platform.TimelineEntry) string {
-	rule, _ := fleetview.RuleOfAlarm(e.Type)
+// timelineText returns the text of an entry with the pages' advice, and with their names for what it mentions.
+func timelineText(e *platform.TimelineEntry) string {
 	advice := fleetview.RejectionAdvice[e.Cause]
-	switch name := fleetview.AlarmTypeName(e.Type); {
+	message := platform.Message{Text: e.Text, Mentions: e.Mentions}
+	switch {
 	case advice != "" && e.Count > 1:
 		return "The server rejected the device " + words.Number(int64(e.Count)) + " times. " + advice
 	case advice != "":
 		return "The server rejected the device. " + advice
-	case e.Kind == platform.TimelineBootstrap:
-		return web.NameWakeNumber(e.Text)
+	case e.Kind == platform.TimelineAlarm:
+		return message.Reword(alarmName)
+	}
+	return message.Reword(func(field string) string {
+		return cmp.Or(web.RegistrationLabels[field], securityLabels[field], words.TypeName(field))
+	})
+}
+
+// alarmName returns the words that follow "the alarm" for a type, or "" if the pages have no name for it.
+func alarmName(alarmType string) string {
+	rule, _ := fleetview.RuleOfAlarm(alarmType)
+	switch name := fleetview.AlarmTypeName(alarmType); {
 	case rule != "":
-		return strings.Replace(e.Text, e.Type, "of the rule “"+rule+"”", 1)
-	case name != e.Type:
-		return strings.Replace(e.Text, e.Type, "“"+name+"”", 1)
-	case e.Fields == "":
-		return e.Text
+		return "of the rule “" + rule + "”"
+	case name != alarmType:
+		return "“" + name + "”"
 	}
-	var labels []string
-	for field := range strings.SplitSeq(e.Fields, ", ") {
-		labels = append(labels, cmp.Or(web.RegistrationLabels[field], securityLabels[field], words.TypeName(field)))
-	}
-	return strings.Replace(e.Text, "("+e.Fields+")", "("+strings.Join(labels, ", ")+")", 1)
+	return ""
 }
 
 // auditDelay is how far the time of an audit entry may be from that of the suspension which it records.

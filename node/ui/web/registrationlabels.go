@@ -46,7 +46,8 @@ var RegistrationLabels = map[string]string{
 	"wakeNumber":                  "Number for waking",
 }
 
-// NameWakeNumber rewords the stored reason why a device was not woken or not bootstrapped, which names the API's field.
+// NameWakeNumber rewords the reason why a device was not woken, which names the API's field. It reads stored data: the
+// operation has that reason only as a text, which an earlier release may have written.
 func NameWakeNumber(reason string) string {
 	return strings.ReplaceAll(reason, "wakeNumber", "number for waking")
 }

@@ -27,13 +27,12 @@ var RejectionAdvice = map[string]string{
 		"proven or approved on the page Certificates.",
 }
 
-// explainRejection returns the pages' explanation of the cause, followed by the details of this rejection. A reason that is
-// not the usual one for its cause, as at the bootstrap server, is shown as it came.
+// explainRejection returns the pages' explanation of the cause, followed by the details of this rejection. Without such an
+// explanation, it returns the API's.
 func explainRejection(r *api.Refusal) string {
 	advice, hasAdvice := RejectionAdvice[r.Cause]
-	details, isUsual := strings.CutPrefix(r.Reason, refusals.Explain(r.Cause))
-	if !hasAdvice || !isUsual {
+	if !hasAdvice || r.Listener == "bootstrap" && refusals.DiffersAtBootstrap(r.Cause) {
 		return r.Reason
 	}
-	return advice + details
+	return strings.TrimSpace(advice + " " + r.Details)
 }

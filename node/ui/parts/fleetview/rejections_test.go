@@ -35,9 +35,16 @@ func TestEveryCauseHasWords(t *testing.T) {
 
 func TestPagesAdviseNoCommandAfterARejection(t *testing.T) {
 	for cause := range refusals.EndedKey + 1 {
-		advice := explainRejection(&api.Refusal{Cause: cause.String(), Reason: refusals.Explain(cause.String()) + " Details."})
+		advice := explainRejection(&api.Refusal{Cause: cause.String(), Reason: refusals.Explain(cause.String()) + " Details.", Details: "Details."})
 		if !strings.HasSuffix(advice, " Details.") || strings.Contains(advice, "dormouse ") {
 			t.Errorf("the advice for %s is %q", cause, advice)
 		}
+	}
+}
+
+func TestBootstrapServerKeepsItsOwnAdvice(t *testing.T) {
+	r := &api.Refusal{Cause: refusals.WrongKey.String(), Listener: "bootstrap", Reason: "Set bootstrapPskKey."}
+	if got := explainRejection(r); got != r.Reason {
+		t.Errorf("the advice is %q", got)
 	}
 }
