@@ -19,10 +19,10 @@ type TimelineEntry struct {
 	ID    string    `json:"id,omitempty"`    // of the operation, alarm or audit record
 	User  string    `json:"user,omitempty"`  // who sent the command or made the change
 
-	Topic string `json:"topic,omitempty"` // one of TimelineTopics, for some suspensions and changes
-	Type  string `json:"type,omitempty"`  // of the alarm
-	// Mentions are the places where Text names the type of the alarm, or the fields that a change has affected.
-	Mentions []Mention `json:"mentions,omitempty"`
+	Topic  string `json:"topic,omitempty"`  // one of TimelineTopics, for some suspensions and changes
+	Type   string `json:"type,omitempty"`   // of the alarm
+	Fields string `json:"fields,omitempty"` // that a change has affected, separated by ", "
+	Offset int    `json:"offset,omitempty"` // the byte of Text at which Type or Fields begins
 }
 
 // The topics of entries in a device's timeline. A suspension and the change that has caused it have the same topic.

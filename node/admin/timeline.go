@@ -31,15 +31,16 @@ func TimelineRoutes(of func(tenant string) TimelineSource) RouteSet {
 }
 
 var timelineSchema = schemaOf[platform.DeviceTimeline]("DeviceTimeline", notes{
-	"entries":          "The entries that lie at least partly in the range. Each kind requires the permission that is needed to read its source.",
-	"entries.until":    "The end of a period, or the time of the last repetition.",
-	"entries.count":    "The number of repetitions, or of hours for the kind heard.",
-	"entries.cause":    "The cause of a rejection, such as wrong_key.",
-	"entries.id":       "The ID of the operation, alarm or audit record.",
-	"entries.topic":    "What a suspension or a change is about. A suspension and the change that has caused it have the same topic.",
-	"entries.type":     "The type of an alarm.",
-	"entries.mentions": "The places where text names the type of an alarm, or the fields that a change has affected.",
-	"gaps":             "The periods for which entries may be missing. The list is empty if the timeline is complete.",
+	"entries":        "The entries that lie at least partly in the range. Each kind requires the permission that is needed to read its source.",
+	"entries.until":  "The end of a period, or the time of the last repetition.",
+	"entries.count":  "The number of repetitions, or of hours for the kind heard.",
+	"entries.cause":  "The cause of a rejection, such as wrong_key.",
+	"entries.id":     "The ID of the operation, alarm or audit record.",
+	"entries.topic":  "What a suspension or a change is about. A suspension and the change that has caused it have the same topic.",
+	"entries.type":   "The type of an alarm.",
+	"entries.fields": "The fields of the configuration or the managed object that a change has affected, separated by commas.",
+	"entries.offset": "The byte of text at which the value of type or fields begins, so that a client can show other names.",
+	"gaps":           "The periods for which entries may be missing. The list is empty if the timeline is complete.",
 }).enum("entries.kind", strings.Join(platform.TimelineKinds, " ")).enum("entries.topic", strings.Join(platform.TimelineTopics, " ")).
 	enum("gaps.reason", strings.Join(platform.TimelineGapReasons, " "))
 

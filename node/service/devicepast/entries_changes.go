@@ -107,7 +107,6 @@ func changeEntry(e *access.Entry, device ids.Object, objectName func(ids.Object)
 	var after map[string]json.RawMessage
 	_ = json.Unmarshal(e.After, &after) // many entries have no object
 	phrase := cmp.Or(changePhrases[e.Activity], "made the change "+e.Activity)
-	var fields []string
 	switch {
 	case strings.HasPrefix(e.Activity, "credentials."):
 		entry.Topic = platform.TopicKey
@@ -119,26 +118,25 @@ func changeEntry(e *access.Entry, device ids.Object, objectName func(ids.Object)
 	case e.Activity == "device.changed" && after[platform.KeyChangedMember] != nil:
 		delete(after, platform.KeyChangedMember)
 		entry.Topic = platform.TopicKey
-		fields = changedFields(after)
+		entry.Fields = changedFields(after)
 		phrase = changePhrases["credentials.changed"]
-		if len(fields) > 0 {
+		if entry.Fields != "" {
 			phrase += " and configuration"
 		}
 	case e.Activity == "device.changed", e.Activity == "object.changed":
-		fields = changedFields(after)
+		entry.Fields = changedFields(after)
 	}
 	statement := e.Actor + " " + phrase
-	entry.Text = withDetail(statement, strings.Join(fields, ", "))
-	offset := len(statement + " (")
-	for _, field := range fields {
-		entry.Mentions = append(entry.Mentions, platform.Mention{Field: field, Offset: offset})
-		offset += len(field + ", ")
+	entry.Text = withDetail(statement, entry.Fields)
+	if entry.Fields != "" {
+		entry.Offset = len(statement + " (")
 	}
 	return entry
 }
 
-func changedFields(after map[string]json.RawMessage) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(after)), func(f string) bool { return f == "id" || f == "lastUpdated" })
+func changedFields(after map[string]json.RawMessage) string {
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(after)), func(f string) bool { return f == "id" || f == "lastUpdated" })
+	return strings.Join(names, ", ")
 }
 
 // parseLink returns the parent and the child that an audit entry has linked or separated, if it names both.

@@ -141,7 +141,8 @@ func (b *builder) addAlarm(a *platform.Alarm) {
 		s.end = a.Updated
 		state = "was cleared"
 	}
-	statement := platform.Messagef("The %s alarm %s was raised, and %s", strings.ToLower(a.Severity.String()), platform.Field(a.Type), state)
-	text := withDetail(statement.Text, strings.TrimSuffix(human.Clip(a.Text, maxDetail), "."))
-	b.add(s, platform.TimelineEntry{Kind: platform.TimelineAlarm, Text: text, Count: a.Count, ID: a.ID, Type: a.Type, Mentions: statement.Mentions})
+	beforeType := "The " + strings.ToLower(a.Severity.String()) + " alarm "
+	statement := beforeType + a.Type + " was raised, and " + state
+	text := withDetail(statement, strings.TrimSuffix(human.Clip(a.Text, maxDetail), "."))
+	b.add(s, platform.TimelineEntry{Kind: platform.TimelineAlarm, Text: text, Count: a.Count, ID: a.ID, Type: a.Type, Offset: len(beforeType)})
 }

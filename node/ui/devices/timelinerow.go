@@ -2,6 +2,7 @@ package devices
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"dormouse/codec/platform"
@@ -60,21 +61,29 @@ func newTimelineRow(v *web.Visit, device string, e *platform.TimelineEntry) time
 // securityLabels names the objects into which the API nests the fields of web.RegistrationLabels.
 var securityLabels = map[string]string{"serverSecurity": "Security", "bootstrapSecurity": "Security of the bootstrap"}
 
-// timelineText returns the text of an entry with the pages' advice, and with their names for what it mentions.
+// timelineText returns the text of an entry with the pages' advice, and with their names for its alarm type or its fields.
 func timelineText(e *platform.TimelineEntry) string {
 	advice := fleetview.RejectionAdvice[e.Cause]
-	message := platform.Message{Text: e.Text, Mentions: e.Mentions}
+	message := platform.Message{Text: e.Text, Mentions: []platform.Mention{{Field: cmp.Or(e.Type, e.Fields), Offset: e.Offset}}}
 	switch {
 	case advice != "" && e.Count > 1:
 		return "The server rejected the device " + words.Number(int64(e.Count)) + " times. " + advice
 	case advice != "":
 		return "The server rejected the device. " + advice
-	case e.Kind == platform.TimelineAlarm:
+	case e.Type != "":
 		return message.Reword(alarmName)
+	case e.Fields != "":
+		return message.Reword(fieldLabels)
 	}
-	return message.Reword(func(field string) string {
-		return cmp.Or(web.RegistrationLabels[field], securityLabels[field], words.TypeName(field))
-	})
+	return e.Text
+}
+
+func fieldLabels(fields string) string {
+	var labels []string
+	for field := range strings.SplitSeq(fields, ", ") {
+		labels = append(labels, cmp.Or(web.RegistrationLabels[field], securityLabels[field], words.TypeName(field)))
+	}
+	return strings.Join(labels, ", ")
 }
 
 // alarmName returns the words that follow "the alarm" for a type, or "" if the pages have no name for it.

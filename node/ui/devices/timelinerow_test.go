@@ -49,17 +49,17 @@ func TestASuspensionIsLeftOutOnlyIfChangesShowIt(t *testing.T) {
 
 func TestTimelineTextsHaveReadableNames(t *testing.T) {
 	alarm := func(alarmType string) platform.TimelineEntry {
-		m := platform.Messagef("The alarm %s was raised.", platform.Field(alarmType))
-		return platform.TimelineEntry{Kind: platform.TimelineAlarm, Text: m.Text, Mentions: m.Mentions}
+		return platform.TimelineEntry{Text: "The alarm " + alarmType + " was raised.", Type: alarmType, Offset: len("The alarm ")}
 	}
-	change := platform.Messagef("wakeNumber changed it (%s, %s).", platform.Field("c8y_Position"), platform.Field("wakeNumber"))
 	for want, e := range map[string]platform.TimelineEntry{
 		"The alarm of the rule “leak” was raised.": alarm("dormouse_Rule_leak"),
 		"The alarm “Send rejected” was raised.":    alarm("c8y_LWM2MSendRejected"),
 		"The server rejected the device 3 times. No device has this PSK identity. Check it for typos, or add the device.": {
 			Kind: platform.TimelineRejection, Cause: "unknown_identity", Count: 3,
 		},
-		"wakeNumber changed it (Position, Number for waking).": {Text: change.Text, Mentions: change.Mentions},
+		"ann changed it (Position, Number for waking).": {
+			Text: "ann changed it (c8y_Position, wakeNumber).", Fields: "c8y_Position, wakeNumber", Offset: len("ann changed it ("),
+		},
 	} {
 		if got := timelineText(&e); got != want {
 			t.Errorf("got %q, want %q", got, want)
