@@ -58,10 +58,10 @@ func (r *Registry) Run(ctx context.Context, door *owner.Door, listTenants func()
 // Renew binds the names that are still unbound in a tenant's items of the wanted uses, and resolves their subgroups again.
 // A failure of one use or item does not keep it from renewing the others. It skips an item that is being saved.
 func (r *Registry) Renew(ctx context.Context, tenant string, isWanted func(*Use) bool) (failures error) {
-	binders := r.newBinders(ctx, tenant)
 	for _, use := range r.uses {
 		items, err := r.Items(ctx, tenant, func(u *Use) bool { return u == use && mayBeBound(u) && isWanted(u) })
 		failures = errors.Join(failures, err)
+		binders := r.newBinders(ctx, tenant) // an earlier reading of the groups could lack one that these items name
 		for _, it := range items {
 			err := binders.of(&it).renew(it)
 			if !errors.Is(err, api.ErrConflict) {
