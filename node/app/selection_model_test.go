@@ -69,6 +69,12 @@ func (m *fleetModel) reach(use *useCase, f modelFilter) (devices []string) {
 	return devices
 }
 
+// withoutRenewals returns the options of a node that does not renew its stored selections by itself. A renewal writes the
+// definition, so it can collide with a request, and lets a subscription repeat the message that it is sending.
+func withoutRenewals() app.Options {
+	return app.Options{Stalled: []string{"stored selections of devices"}}
+}
+
 // selectionSite is a node with the receivers of its emails and messages.
 type selectionSite struct {
 	node
@@ -177,7 +183,7 @@ func (w *selectionWorld) addNamesake() {
 
 // editOtherFields changes the items with requests that do not have their filters.
 func (w *selectionWorld) editOtherFields() {
-	check(w.t, w.site.Selections().Renew(w.t.Context(), w.tenant, selections.AnyUse)) // so that the node's task collides with no request
+	check(w.t, w.site.Selections().Renew(w.t.Context(), w.tenant, selections.AnyUse)) // as the node's task would
 	for _, use := range w.uses {
 		for _, f := range use.filters() {
 			if use.edit != nil {
@@ -278,7 +284,7 @@ func (w *selectionWorld) compare() {
 func TestSelectionsKeepTheirMeaning(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
-	site := startSelectionSite(t, app.Options{})
+	site := startSelectionSite(t, withoutRenewals())
 	uses := casesOf(t, site.Selections())
 	type W = *selectionWorld
 	for i, scenario := range []struct {

@@ -15,6 +15,7 @@ import (
 	"dormouse/node/service/alarmrules"
 	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/service/groups"
+	"dormouse/node/service/selections"
 )
 
 func TestSelectionsNeverWiden(t *testing.T) {
@@ -57,6 +58,7 @@ func TestSelectionsNeverWiden(t *testing.T) {
 	harbour := platform.ObjectsPath + "/" + d.harbour
 	expect(http.StatusConflict, "DELETE", harbour, "")
 	expect(http.StatusConflict, "PUT", harbour, `{"c8y_IsDeviceGroup":null}`)
+	check(t, d.node.Selections().Renew(t.Context(), "", selections.AnyUse)) // so that the node's task does not collide with the edit
 	d.do("PUT", rule, fmt.Sprintf(bodies[alarmrules.Path], "group:No*"))
 	expect(http.StatusConflict, "PUT", harbour, `{"name":"Nowhere"}`)
 	expect(http.StatusNoContent, "DELETE", harbour, "")

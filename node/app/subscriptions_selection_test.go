@@ -13,7 +13,6 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
-	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
 	"dormouse/node/client"
@@ -40,7 +39,7 @@ func startForwarding(t *testing.T) *forwarding {
 	t.Cleanup(server.Close)
 	c := settings(t.TempDir())
 	c.OutboundTargets, c.Shards = "127.0.0.1", 4
-	f.node, f.url = start(t, c, app.Options{}), server.URL
+	f.node, f.url = start(t, c, withoutRenewals()), server.URL
 	f.client = must[*client.Client](t)(client.New(client.Config{URL: "http://" + f.HTTP().String(), User: "management/admin", Password: apptest.AdminPassword}))
 	return f
 }

@@ -135,8 +135,8 @@ func TestRepeatingAnInterruptedChangeCompletesIt(t *testing.T) {
 	m := newMeters(3000)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	m.fail = func(id ids.Object) error {
-		if id == 1000 {
+	m.fail = func(ids.Object) error {
+		if len(m.suspended) == 1000 { // a certain device could be overtaken by all others
 			cancel()
 		}
 		return nil

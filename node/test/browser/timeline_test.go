@@ -24,7 +24,10 @@ func TestTimelineNamesEachFactOnce(t *testing.T) {
 	n.store(t, http.MethodPost, platform.AlarmsPath, fields{
 		"source": fields{"id": id}, "type": "dormouse_Rule_leak", "severity": "MAJOR", "text": "Leak", "time": time.Now(),
 	})
-	reader(t, n).await(t, "/ui/devices/"+id+"/timeline", "Rejection")
+	r := reader(t, n)
+	for _, last := range []string{"Rejection", "admin resumed the device"} { // both are written in the background
+		r.await(t, "/ui/devices/"+id+"/timeline", last)
+	}
 	w := open(t, n, desktop)
 	w.signIn("admin", apptest.AdminPassword)
 	w.visit("/ui/devices/" + id + "/timeline")
