@@ -47,7 +47,7 @@ func callWithin(ctx context.Context, patience time.Duration, method, url, conten
 func Send(ctx context.Context, c *http.Client, method, url string, header http.Header, body []byte) (status int, response []byte, err error) {
 	r, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
 	if err != nil {
-		return 0, nil, fmt.Errorf("api: the request %s %s failed: %w", method, url, err)
+		return 0, nil, fmt.Errorf("api: the request %s %s is not valid", method, platform.MaskURL(url)) // err quotes the URL
 	}
 	maps.Copy(r.Header, header)
 	Authorize(r)
@@ -58,10 +58,10 @@ func Send(ctx context.Context, c *http.Client, method, url string, header http.H
 	defer answer.Body.Close()
 	response, err = io.ReadAll(io.LimitReader(answer.Body, platform.MaxCollection))
 	if err != nil {
-		return 0, nil, fmt.Errorf("api: the request %s %s failed: %w", method, url, err)
+		return 0, nil, fmt.Errorf("api: the request %s %s failed: %w", method, r.URL.Redacted(), err)
 	}
 	if answer.StatusCode/100 != 2 {
-		err = fmt.Errorf("api: the request %s %s failed with the status %s: %.200s", method, url, answer.Status, response)
+		err = fmt.Errorf("api: the request %s %s failed with the status %s: %.200s", method, r.URL.Redacted(), answer.Status, response)
 	}
 	return answer.StatusCode, response, err
 }

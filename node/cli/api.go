@@ -62,8 +62,6 @@ type nodeAPI struct {
 	confirmed []string                        // the codes of --confirm
 	askUser   func(*platform.Plan) (yes bool) // nil without a terminal
 
-	remarkOnHints func(message string) string // may be nil
-
 	warnings *log.Logger // prints the Warning headers of responses, which may arrive concurrently
 }
 
@@ -94,7 +92,6 @@ func (p *people) openAPI() (err error) {
 	}
 	p.api.actIn(p.tenant)
 	p.api.confirmed = p.confirmed
-	p.api.remarkOnHints = p.remarkOnHints
 	p.api.askUser = p.askAboutEffects()
 	return nil
 }
@@ -270,11 +267,6 @@ func (a *nodeAPI) explain(err error) error {
 		return apiError{answer.Status, errUnconfirmed(answer.Plan())}
 	case malformed != nil || fault.Message == "":
 		return apiError{answer.Status, fmt.Errorf("the server responded with HTTP status %d %s", answer.Status, http.StatusText(answer.Status))}
-	}
-	if a.remarkOnHints != nil {
-		if remark := a.remarkOnHints(fault.Message); remark != "" {
-			return apiError{answer.Status, fmt.Errorf("%w%s", answer.Wording(), remark)}
-		}
 	}
 	return apiError{answer.Status, answer.Wording()}
 }

@@ -97,9 +97,9 @@ func (inv *invocation) archiveReadings(path, erasedTenant string, takesOver, sta
 			"from the archive, before that time. Erasures are not affected.")
 	}
 	for _, e := range result.DoubtfulErasures {
-		progress.warn(inv.sprintf("The erasure of %s in the tenant %s before %s is not repeated. The device has moved between tenants, so "+
+		progress.warn(fmt.Sprintf("The erasure of %s in the tenant %s before %s is not repeated. The device has moved between tenants, so "+
 			"that erasure may have applied only to the tenant's part of the archive. If the device itself must lose that data, "+
-			"run dormouse devices erase.", shown(e.Endpoint), shown(e.Tenant), e.Until.Format(time.RFC3339)))
+			"run %s.", shown(e.Endpoint), shown(e.Tenant), e.Until.Format(time.RFC3339), inv.hint("devices erase")))
 	}
 	for _, returned := range result.Returned {
 		progress.warn(inv.describeReturned(returned))
@@ -145,8 +145,8 @@ func (inv *invocation) repeatLostErasures(lost []api.Erasure, takesOver bool) er
 
 func (inv *invocation) describeReturned(r parquetarchive.Returned) string {
 	if r.IsWhole {
-		return inv.sprintf("The restore has brought back the tenant %s with its readings, although it was removed and deleted from the "+
-			"archive. Delete its devices, and run dormouse tenants remove %[1]s --from-archive again.", shown(r.Tenant))
+		return fmt.Sprintf("The restore has brought back the tenant %s with its readings, although it was removed and deleted from the "+
+			"archive. Delete its devices, and run %s again.", shown(r.Tenant), inv.hint("tenants remove", shown(r.Tenant), "--from-archive"))
 	}
 	const most = 20
 	sources := "any source"

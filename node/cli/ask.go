@@ -87,7 +87,7 @@ func (a *askCommand) run() error {
 		return wrong("--no-wait cannot be combined with --timeout")
 	}
 	if a.wake && a.selected.isSet() { // a bulk operation says how many calls it may cause
-		return a.wrong("--wake cannot be combined with --group, --filter or --device; use dormouse bulk run --group GROUP --wake")
+		return wrong("--wake cannot be combined with --group, --filter or --device; use %s", a.hint("bulk run", "--group GROUP --wake"))
 	}
 	var err error
 	if a.text, err = a.operationText(words); err != nil {

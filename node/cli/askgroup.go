@@ -102,14 +102,14 @@ func (a *askCommand) askGroup(ctx context.Context, devices []target) error {
 func (a *askCommand) printGroupSummary(answered, waiting, failed int) error {
 	switch {
 	case a.noWait:
-		_ = a.say("The operation was queued for %s. To see the results, run: dormouse "+
-			"operations list", human.Count(int64(answered+waiting), "device"))
+		_ = a.say("The operation was queued for %s. To see the results, run: %s",
+			human.Count(int64(answered+waiting), "device"), a.hint("operations list"))
 		if failed == 0 {
 			return nil
 		}
 	case waiting > 0:
-		_ = a.say("%d responded, %d failed, %d not finished yet. To list the operations that are still queued, run: dormouse "+
-			"operations list --status pending", answered, failed, waiting)
+		_ = a.say("%d responded, %d failed, %d not finished yet. To list the operations that are still queued, run: %s",
+			answered, failed, waiting, a.hint("operations list", "--status pending"))
 	default:
 		_ = a.say("%d responded, %d failed.", answered, failed)
 	}

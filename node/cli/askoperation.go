@@ -148,7 +148,7 @@ func (inv *invocation) describeAbsence(d *client.Device, now time.Time) string {
 	last := d.Availability.LastMessage
 	switch {
 	case d.Registration.Suspended:
-		return inv.sprintf("is suspended, and cannot connect until you run dormouse devices resume")
+		return "is suspended, and cannot connect until you run " + inv.hint("devices resume")
 	case d.EndDevice != nil && d.EndDevice.Prefix == "":
 		return "is no longer listed by its gateway; its last message arrived at " + formatLocalTime(last, now)
 	case d.Connection.Status != "DISCONNECTED":
@@ -210,10 +210,10 @@ func (a *askCommand) printOutcome(q *deviceOperation) error {
 		_ = a.say("%s", sentence)
 	}
 	if q.op.Status == platform.Executing {
-		_ = a.say("Operation %s is in progress. To see its result later, run: dormouse operations show %[1]s", id)
+		_ = a.say("Operation %s is in progress. To see its result later, run: %s", id, a.hint("operations show", id))
 	} else {
-		_ = a.say("Operation %s is queued, and will be delivered when the device connects. Use \"dormouse operations show %[1]s\" to "+
-			"see its result, or \"dormouse operations cancel %[1]s\" to cancel it.", id)
+		_ = a.say("Operation %s is queued, and will be delivered when the device connects. Use \"%s\" to "+
+			"see its result, or \"%s\" to cancel it.", id, a.hint("operations show", id), a.hint("operations cancel", id))
 	}
 	if at, _ := q.op.Fragments.ExpiresAt(); !at.IsZero() {
 		_ = a.say("It expires at %s, and is not sent after that.", at.Local().Format(time.RFC3339))

@@ -203,13 +203,13 @@ func (b *bulkCommand) create() error {
 	}
 	switch {
 	case made.Details.Selecting && b.wait == 0:
-		return b.say("The server is still looking up the devices. To see the progress, run: dormouse bulk show %d", made.ID)
+		return b.say("The server is still looking up the devices. To see the progress, run: %s", b.hint("bulk show", made.ID))
 	case !made.Details.Selecting && made.Progress.All == 0:
 		return fmt.Errorf("no devices match the selection of bulk operation %d", made.ID)
 	case b.wait > 0:
 		return b.show(made.ID)
 	}
-	return b.say("Devices: %d. To see the progress, run: dormouse bulk show %d", made.Progress.All, made.ID)
+	return b.say("Devices: %d. To see the progress, run: %s", made.Progress.All, b.hint("bulk show", made.ID))
 }
 
 // describePace says when a slow bulk operation reaches its last device, because --every can be mistaken for a repetition.

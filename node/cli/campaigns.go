@@ -37,7 +37,7 @@ func declareCampaigns(inv *invocation) command {
 		return func() (err error) {
 			c.id, err = strconv.ParseInt(c.arguments[0], 10, 64)
 			if err != nil || c.id < 0 {
-				return c.wrong("%q is not a valid campaign ID; to see the IDs, run: dormouse campaigns list", c.arguments[0])
+				return wrong("%q is not a valid campaign ID; to see the IDs, run: %s", c.arguments[0], c.hint("campaigns list"))
 			}
 			return do()
 		}
@@ -199,7 +199,7 @@ func (c *campaignsCommand) reportDraft(made receivedCampaign, err error) error {
 	case c.json:
 		return c.printJSON(made.raw, nil)
 	}
-	return c.say("Campaign %d was created as a draft. To start it, run: dormouse campaigns start %d", made.ID, made.ID)
+	return c.say("Campaign %d was created as a draft. To start it, run: %s", made.ID, c.hint("campaigns start", made.ID))
 }
 
 func (c *campaignsCommand) startDraft() error {
@@ -281,8 +281,8 @@ func (c *campaignsCommand) waitingWave() (int, error) {
 	case got.NextWave == 0:
 		return 0, errors.New("the campaign has no wave of devices that can be opened now. " + got.Text)
 	}
-	return 0, fmt.Errorf("no wave is waiting for approval. %s To open wave %d anyway, run: dormouse "+
-		"campaigns next %d %d", got.Text, got.WaveToOpen(), c.id, got.WaveToOpen())
+	return 0, fmt.Errorf("no wave is waiting for approval. %s To open wave %d anyway, run: %s",
+		got.Text, got.WaveToOpen(), c.hint("campaigns next", c.id, got.WaveToOpen()))
 }
 
 func (c *campaignsCommand) exclude() error {

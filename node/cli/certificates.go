@@ -116,8 +116,8 @@ func (c *certificatesCommand) onCA(act func(path string, ca *pki.Certificate) er
 			}
 		}
 		if len(found) != 1 {
-			return c.errorf("%d trusted certificates match the name or fingerprint %q, but exactly one must match; to see all of "+
-				"them, run: dormouse certificates list", len(found), wanted)
+			return fmt.Errorf("%d trusted certificates match the name or fingerprint %q, but exactly one must match; to see all of "+
+				"them, run: %s", len(found), wanted, c.hint("certificates list"))
 		}
 		return act(path, found[0])
 	}

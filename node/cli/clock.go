@@ -42,8 +42,8 @@ func requestClock(p *people, method, path string, body any) error {
 	})
 	if !s.Trusted {
 		expected := time.Unix(s.Time.Unix()-s.DifferenceSeconds, 0).UTC()
-		_ = p.say("The node expected its clock to show %s. If the clock is wrong, correct it. If it is right, run: dormouse clock confirm DATE",
-			expected.Format(time.RFC3339))
+		_ = p.say("The node expected its clock to show %s. If the clock is wrong, correct it. If it is right, run: %s",
+			expected.Format(time.RFC3339), p.hint("clock confirm", "DATE"))
 	}
 	return err
 }
@@ -52,7 +52,8 @@ func requestClock(p *people, method, path string, body any) error {
 func (inv *invocation) warnOfClockAhead(node *nodeAPI, saved *archive.Manifest) bool {
 	if time.Until(saved.Time) > clock.Gross {
 		_ = inv.say("Warning: this machine's clock shows %s, so the backup is dated in the future. Until its date, restore it with "+
-			"--drop-sessions. --keep removes none of the older backups for now. Correct the clock, or run: dormouse clock confirm DATE", time.Now().Format(time.DateOnly))
+			"--drop-sessions. --keep removes none of the older backups for now. Correct the clock, or run: %s",
+			time.Now().Format(time.DateOnly), inv.hint("clock confirm", "DATE"))
 		return true
 	}
 	var shown clock.Status
@@ -61,7 +62,7 @@ func (inv *invocation) warnOfClockAhead(node *nodeAPI, saved *archive.Manifest) 
 		return false
 	}
 	_ = inv.say("Warning: the node's clock shows %s, but the node expected %s. If the clock is wrong, this backup contains wrongly "+
-		"dated data, so --keep removes none of the older backups for now. Correct the clock, or run: dormouse clock confirm DATE",
-		shown.Time.Format(time.DateOnly), shown.MaintenanceTime.Format(time.DateOnly))
+		"dated data, so --keep removes none of the older backups for now. Correct the clock, or run: %s",
+		shown.Time.Format(time.DateOnly), shown.MaintenanceTime.Format(time.DateOnly), inv.hint("clock confirm", "DATE"))
 	return true
 }

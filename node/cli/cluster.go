@@ -176,11 +176,11 @@ func (c *clusterCommand) tellUpgrade() {
 		fmt.Fprintf(c.Err, "\nThe upgrade is not finalized yet, so its new features are not available: %s.\n", strings.TrimSuffix(f.Waits, "."))
 	case f.RisesAt != "":
 		_ = c.say("\nThe upgrade is not finalized yet, so its new features are not available. The cluster will finalize it "+
-			"automatically at %s. To finalize it now, run: dormouse members finalize\nAfterwards, you cannot downgrade to the "+
-			"previous release.", f.RisesAt)
+			"automatically at %s. To finalize it now, run: %s\nAfterwards, you cannot downgrade to the "+
+			"previous release.", f.RisesAt, c.hint("members finalize"))
 	default:
-		fmt.Fprintf(c.Err, "\nThe upgrade is not finalized yet, so its new features are not available. To finalize it, run: dormouse "+
-			"members finalize\nAfterwards, you cannot downgrade to the previous release.\n")
+		fmt.Fprintf(c.Err, "\nThe upgrade is not finalized yet, so its new features are not available. To finalize it, run: %s\n"+
+			"Afterwards, you cannot downgrade to the previous release.\n", c.hint("members finalize"))
 	}
 }
 

@@ -90,7 +90,7 @@ func (e *deviceEdit) encodeFields(arguments []string) ([]byte, error) {
 	for _, text := range settings {
 		name, _, _ := strings.Cut(text, "=")
 		if strings.HasSuffix(name, "PskKey") {
-			return nil, e.wrong("%s cannot be passed as an argument: use dormouse credentials to change a key", name)
+			return nil, wrong("%s cannot be passed as an argument: use %s to change a key", name, e.hint("credentials"))
 		}
 		if text == "securityMode=" {
 			return nil, wrong("securityMode has no default: specify a mode, such as securityMode=NO_SEC")

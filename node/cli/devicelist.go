@@ -85,7 +85,7 @@ func (l *deviceList) list(inv *invocation) error {
 		pattern = inv.arguments[0]
 	}
 	if strings.HasPrefix(pattern, "sort:") {
-		return inv.wrong("devices list accepts only a name pattern; to sort the devices, run: dormouse devices find %s", shown(pattern))
+		return wrong("devices list accepts only a name pattern; to sort the devices, run: %s", inv.hint("devices find", shown(pattern)))
 	}
 	condition, err := l.filter(pattern)
 	if err != nil {

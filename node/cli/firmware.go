@@ -110,7 +110,7 @@ func (f *firmwareCommand) startUpdate(t target, fragment string, value any) erro
 		return err
 	}
 	fmt.Fprintln(f.Out, op.ID)
-	return f.say("To see the progress, run: dormouse "+f.repository.noun+" status %s", shown(t.endpoint))
+	return f.say("To see the progress, run: %s", f.hint(f.repository.noun+" status", shown(t.endpoint)))
 }
 
 // maxUpdates is the maximum number of firmware updates, and of software updates, that are read from a

@@ -52,7 +52,8 @@ func (f *firmwareCommand) fetchPackages(name string) ([]api.FirmwarePackage, err
 }
 
 func (f *firmwareCommand) noPackageError(name string) error {
-	return f.errorf("the %s %s is not in the repository; to see all packages, run: dormouse "+f.repository.noun+" list", f.repository.noun, shown(name))
+	return fmt.Errorf("the %s %s is not in the repository; to see all packages, run: %s",
+		f.repository.noun, shown(name), f.hint(f.repository.noun+" list"))
 }
 
 // list prints a row for each version of a package, and one row for a package without versions.

@@ -161,8 +161,8 @@ func (p *people) sendPart(method string, f files, sent part, failed *failedLines
 		}
 	}
 	if err != nil {
-		return p.errorf("%w\nThe node had already accepted the upload, and continues to process it, also after a "+
-			"restart. To see the result, run: dormouse operations show %s", err, accepted)
+		return fmt.Errorf("%w\nThe node had already accepted the upload, and continues to process it, also after a "+
+			"restart. To see the result, run: %s", err, p.hint("operations show", accepted))
 	}
 	if op.Result == "" && op.Failure != "" {
 		return errors.New(op.Failure)

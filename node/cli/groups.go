@@ -140,7 +140,7 @@ func (inv *invocation) listGroups(asJSON bool) (err error) {
 		return err
 	}
 	if len(groups) == 0 {
-		return inv.say("There are no groups. To create one, run: dormouse groups add NAME")
+		return inv.say("There are no groups. To create one, run: %s", inv.hint("groups add", "NAME"))
 	}
 	rows := [][]string{{"GROUP", "DEVICES", "STATES", "ALARMS", "ID"}}
 	for _, g := range groups {

@@ -4,8 +4,6 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"net/http"
-	"net/http/httptest"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -21,28 +19,30 @@ import (
 func TestHintsCarryTheGivenFlags(t *testing.T) {
 	const all = "--tenant=acme --api=http://u:secret@[::1]:80 --user=a/50%"
 	const login = " --api 'http://[::1]:80' --user a/50%"
-	for _, c := range []struct{ flags, format, want string }{
-		{"", "run: dormouse campaigns start %s", "run: dormouse campaigns start X"},
-		{"--tenant=acme", "see dormouse bulk show %s, or dormouse overview first", "see dormouse bulk show X --tenant acme, or dormouse overview --tenant acme first"},
-		{all, "run dormouse types add %s --version %[1]s.", "run dormouse types add X --version X" + login + " --tenant acme."},
-		{all, "%s: run dormouse clock confirm DATE", "X: run dormouse clock confirm DATE" + login},
-		{all, "dormouse diff: %s, dormouse salvage, dormouse rules --help, dormouse knows", "dormouse diff: X, dormouse salvage, dormouse rules --help, dormouse knows"},
+	for _, c := range []struct{ flags, command, want string }{
+		{"", "campaigns start", "dormouse campaigns start 7 --json"},
+		{"--tenant=acme", "bulk show", "dormouse bulk show 7 --json --tenant acme"},
+		{all, "types add", "dormouse types add 7 --json" + login + " --tenant acme"},
+		{all, "clock confirm", "dormouse clock confirm 7 --json" + login},
+		{all, "salvage", "dormouse salvage 7 --json"},
 	} {
 		inv := &invocation{flags: pflag.NewFlagSet("", pflag.ContinueOnError)}
 		inv.withTenantFlags(nil)(inv.flags)
 		if err := inv.flags.Parse(strings.Fields(c.flags)); err != nil {
 			t.Fatal(err)
 		}
-		const usersText = "dormouse devices list"
-		if got, want := inv.sprintf(c.format, usersText), strings.ReplaceAll(c.want, "X", usersText); got != want {
-			t.Errorf("with %q:\n%s\nwant\n%s", c.flags, got, want)
+		if got := inv.hint(c.command, 7, "--json"); got != c.want {
+			t.Errorf("with %q:\n%s\nwant\n%s", c.flags, got, c.want)
 		}
 	}
 }
 
-// notHints matches the mentions of a command that need no flags: descriptions of what a command does, and commands
-// that work on a data directory.
-var notHints = regexp.MustCompile(`(run of|output of) dormouse|so dormouse doctor will|dormouse doctor --data|dormouse \w+ --help`)
+// notHints matches the mentions of a command that need no flags: descriptions of what a command does, commands that work
+// on a data directory, and the prefix of a message.
+var notHints = regexp.MustCompile(`(run of|output of) dormouse|so dormouse doctor will|dormouse doctor --data|dormouse \w+ --help|^dormouse [a-z-]+: `)
+
+// hintStart matches the program's name and the two words that may name a command and its verb.
+var hintStart = regexp.MustCompile(`\bdormouse ([a-z][a-z-]*(?: [a-z][a-z-]*)?)`)
 
 func TestNoHintBypassesTheFlags(t *testing.T) {
 	files, _ := filepath.Glob("*.go")
@@ -63,8 +63,9 @@ func TestNoHintBypassesTheFlags(t *testing.T) {
 			}
 			text, _ := strconv.Unquote(literal.Value)
 			text = notHints.ReplaceAllString(text, "")
-			if strings.Contains(text, "dormouse %") || hasHint(text) && !isFormatOrHelp(literal, parents) {
-				t.Errorf("%s: spell out the command in the format string of say, sprintf, errorf or the method wrong", positions.Position(n.Pos()))
+			isHint := strings.Contains(text, "dormouse %") || strings.HasSuffix(text, " dormouse ") || hasHint(text)
+			if isHint && !isHelp(parents) {
+				t.Errorf("%s: build the suggested command with the method hint", positions.Position(n.Pos()))
 			}
 			return true
 		})
@@ -78,12 +79,11 @@ func hasHint(text string) bool {
 	})
 }
 
-// isFormatOrHelp reports whether a literal is part of a format string whose hints are completed, or of a help text.
-func isFormatOrHelp(child ast.Node, parents []ast.Node) bool {
+// isHelp reports whether a literal with these parents is part of a help text.
+func isHelp(parents []ast.Node) bool {
 	for _, parent := range slices.Backward(parents) {
 		switch p := parent.(type) {
 		case *ast.BinaryExpr:
-			child = p
 			continue
 		case *ast.KeyValueExpr:
 			key, is := p.Key.(*ast.Ident)
@@ -92,28 +92,9 @@ func isFormatOrHelp(child ast.Node, parents []ast.Node) bool {
 			return strings.HasSuffix(p.Names[0].Name, "Help")
 		case *ast.CallExpr:
 			method, is := p.Fun.(*ast.SelectorExpr)
-			return is && (strings.HasSuffix(method.Sel.Name, "Var") ||
-				p.Args[0] == child && slices.Contains([]string{"say", "sprintf", "errorf", "wrong"}, method.Sel.Name))
+			return is && strings.HasSuffix(method.Sel.Name, "Var")
 		}
 		break
 	}
 	return false
-}
-
-func TestHintOfTheNodeGetsARemark(t *testing.T) {
-	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, `{"error":"a/b","message":"Use dormouse credentials rotate."}`, http.StatusConflict)
-	}))
-	defer node.Close()
-	env := map[string]string{APIVariable: node.URL, TokenVariable: "token"}
-	for flag, want := range map[string]string{
-		"--json":        "Use dormouse credentials rotate.\n",
-		"--tenant=acme": "Use dormouse credentials rotate. Add --tenant acme when you run dormouse credentials rotate.\n",
-	} {
-		var told strings.Builder
-		Run("retention", []string{"defaults", flag}, System{Err: &told, Getenv: func(name string) string { return env[name] }})
-		if !strings.HasSuffix(told.String(), want) {
-			t.Errorf("with %s: %s", flag, &told)
-		}
-	}
 }

@@ -199,9 +199,11 @@ func (k *keysCommand) printCampaigns() {
 		}
 		switch c.State {
 		case rollout.Paused:
-			_ = k.say("Campaign %d has paused. Find the cause with dormouse campaigns show %[1]d, and continue with dormouse campaigns resume %[1]d", c.ID)
+			_ = k.say("Campaign %d has paused. Find the cause with %s, and continue with %s",
+				c.ID, k.hint("campaigns show", c.ID), k.hint("campaigns resume", c.ID))
 		case rollout.Running:
-			_ = k.say("Campaign %d is running. If dormouse campaigns show %[1]d says that a wave waits for you, run dormouse campaigns next %[1]d", c.ID)
+			_ = k.say("Campaign %d is running. If %s says that a wave waits for you, run %s",
+				c.ID, k.hint("campaigns show", c.ID), k.hint("campaigns next", c.ID))
 		}
 	}
 }
@@ -242,7 +244,8 @@ func (k *keysCommand) rotate() error {
 	campaigns, err := c.Deliver(context.Background(), plan, outcome)
 	for _, id := range campaigns {
 		fmt.Fprintln(k.Out, id)
-		_ = k.say("Campaign %d delivers the keys. To see the progress, run: dormouse credentials status, or dormouse campaigns show %[1]d", id)
+		_ = k.say("Campaign %d delivers the keys. To see the progress, run: %s, or %s",
+			id, k.hint("credentials status"), k.hint("campaigns show", id))
 	}
 	if err != nil {
 		return k.interrupted(outcome, err, c.HowToFinish())
@@ -361,7 +364,7 @@ func (inv *invocation) warnOfMissingKeys(filter string) {
 	c := credentials.RotationClient{API: inv.api.client(), Selections: []credentials.RotationSelection{selection}}
 	status, err := c.Status(context.Background())
 	if err == nil && status.Harms() > 0 {
-		inv.printWarnings([]string{inv.sprintf("The export has only the newest keys, but %s may still need an older key. "+
-			"See dormouse credentials status.", human.Count(status.Harms(), "device"))})
+		inv.printWarnings([]string{fmt.Sprintf("The export has only the newest keys, but %s may still need an older key. "+
+			"See %s.", human.Count(status.Harms(), "device"), inv.hint("credentials status"))})
 	}
 }

@@ -73,7 +73,7 @@ func (inv *invocation) noDeviceError(text string) error {
 		return fmt.Errorf("no device has the endpoint name or ID %s; it is the display name of %s, so specify the endpoint "+
 			"name instead", shown(text), strings.Join(endpoints, ", "))
 	}
-	return inv.errorf("%w %s; to see all devices, run: dormouse devices list", errNoDevice, shown(text))
+	return fmt.Errorf("%w %s; to see all devices, run: %s", errNoDevice, shown(text), inv.hint("devices list"))
 }
 
 // errNoDevice begins the error for a name that matches no device in any way.

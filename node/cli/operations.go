@@ -166,7 +166,7 @@ func abbreviate(text string) string {
 
 func (o *operationsCommand) fetchOperation(text string) (op listedOperation, err error) {
 	if _, err := ids.ParseOperation(text); err != nil {
-		return op, o.wrong("%q is not a valid operation ID; to see the IDs, run: dormouse operations list", text)
+		return op, wrong("%q is not a valid operation ID; to see the IDs, run: %s", text, o.hint("operations list"))
 	}
 	err = o.ask(http.MethodGet, platform.OperationsPath+"/"+text, nil, &op)
 	return op, err
@@ -218,7 +218,7 @@ func (o *operationsCommand) cancel() error {
 	list := o.arguments
 	for _, id := range list {
 		if _, err := ids.ParseOperation(id); err != nil {
-			return o.wrong("%q is not a valid operation ID; to see the IDs, run: dormouse operations list", id)
+			return wrong("%q is not a valid operation ID; to see the IDs, run: %s", id, o.hint("operations list"))
 		}
 	}
 	switch {

@@ -172,7 +172,7 @@ func (inv *invocation) printAlarmGroups(alarms *api.AlarmGroups) error {
 	if err := inv.printSection(rows); err != nil || left <= 0 {
 		return err
 	}
-	return inv.say("Open alarms of other types that are not shown here: %d. To see them, run: dormouse alarms list", left)
+	return inv.say("Open alarms of other types that are not shown here: %d. To see them, run: %s", left, inv.hint("alarms list"))
 }
 
 // awaitOverview polls the fleet overview until the nodes have counted all devices. It does not sleep

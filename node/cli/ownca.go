@@ -3,6 +3,7 @@ package cli
 import (
 	"encoding/base64"
 	"encoding/pem"
+	"fmt"
 	"net/http"
 	"slices"
 	"time"
@@ -29,7 +30,7 @@ func (c *certificatesCommand) exportOwnCA() error {
 	}
 	i := slices.IndexFunc(list, func(ca pki.Certificate) bool { return ca.Own })
 	if i < 0 {
-		return c.errorf(`the tenant does not have its own CA; to create one, run: dormouse certificates create-ca`)
+		return fmt.Errorf("the tenant does not have its own CA; to create one, run: %s", c.hint("certificates create-ca"))
 	}
 	der, err := base64.StdEncoding.DecodeString(list[i].PEM)
 	if err != nil {

@@ -113,6 +113,6 @@ func (p *people) told(password string) {
 }
 
 func (p *people) say(format string, args ...any) error {
-	fmt.Fprintln(p.Err, p.sprintf(format, args...))
+	fmt.Fprintf(p.Err, format+"\n", args...)
 	return nil
 }

@@ -107,7 +107,7 @@ func (c *clusterCommand) recoverAll() (err error) {
 		"empty data directories:")
 	for _, n := range layout.Nodes {
 		if n.State == "down" {
-			_ = c.say("  dormouse members remove %s", shown(n.Name))
+			_ = c.say("  %s", c.hint("members remove", shown(n.Name)))
 		}
 	}
 	return nil

@@ -43,7 +43,7 @@ func (d *decodersCommand) redecode() (err error) {
 		return err
 	}
 	if d.noWait {
-		return d.say("The stored payloads are being decoded again. To see the progress, run: dormouse decoders show %s", shown(d.arguments[0]))
+		return d.say("The stored payloads are being decoded again. To see the progress, run: %s", d.hint("decoders show", shown(d.arguments[0])))
 	}
 	return d.awaitRedecode()
 }

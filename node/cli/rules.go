@@ -94,8 +94,8 @@ func (c *rulesCommand) printRemarks(r *alarmrules.Rule) {
 		remarks = append(remarks, "The counts are incomplete, because the server is still counting the devices.")
 	}
 	if len(r.Status.Flooded) > 0 {
-		remarks = append(remarks, c.sprintf("Many devices stopped reporting at the same time. For details, run: "+
-			"dormouse alarms list --type %s", alarmrule.FloodPrefix+r.Name))
+		remarks = append(remarks, "Many devices stopped reporting at the same time. For details, run: "+
+			c.hint("alarms list", "--type", alarmrule.FloodPrefix+r.Name))
 	}
 	for _, s := range r.Status.Shelves {
 		whom := "all devices"
@@ -206,7 +206,7 @@ func (c *rulesCommand) save(method string) error {
 	s := &saved.Status
 	err = c.say("The rule %s was saved: %s\nIn scope: %s. Open alarms: %d.", saved.Name, jsontext.EscapeControls(s.Sentence), human.Count(int64(s.Devices), "device"), s.Open)
 	if s.Blind > 0 {
-		_ = c.say("The rule cannot be evaluated yet for %d of these devices. To see why, run: dormouse rules blind %s", s.Blind, saved.Name)
+		_ = c.say("The rule cannot be evaluated yet for %d of these devices. To see why, run: %s", s.Blind, c.hint("rules blind", saved.Name))
 	}
 	c.printRemarks(&saved)
 	return err

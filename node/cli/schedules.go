@@ -167,7 +167,7 @@ func (s *schedulesCommand) runNow() error {
 		return err
 	}
 	_, err = fmt.Fprintln(s.Out, run.BulkOperation)
-	return cmp.Or(err, s.say("Run %d has started. To see its progress, run: dormouse bulk show %d", run.Number, run.BulkOperation))
+	return cmp.Or(err, s.say("Run %d has started. To see its progress, run: %s", run.Number, s.hint("bulk show", run.BulkOperation)))
 }
 
 // commandsToAnnounce returns the commands that a change sets, resumes or sends to other devices. Otherwise it returns "".

@@ -132,8 +132,8 @@ func (c *clusterCommand) discardReplicas(node string, shards []string) error {
 		_, err := c.api.do(http.MethodPost, path, c.consentToLoss())
 		failures = errors.Join(failures, err)
 		if err == nil {
-			_ = c.say("Node %s has begun to copy shard %s again. dormouse doctor reports the replica until the copy is complete. "+
-				"If the node restarts before then, run this command again.", shown(node), shown(shard))
+			_ = c.say("Node %s has begun to copy shard %s again. %s reports the replica until the copy is complete. "+
+				"If the node restarts before then, run this command again.", shown(node), shown(shard), c.hint("doctor"))
 		}
 	}
 	return failures

@@ -42,8 +42,8 @@ func (inv *invocation) enrolFactor() error {
 		printQRCode(inv.Err, rows)
 	}
 	fmt.Fprintln(inv.Out, e.Secret)
-	return inv.say("Add this secret to your authenticator app, and then run: dormouse second-factor confirm CODE\n" +
-		"From then on, programs that use your password will need a token.")
+	return inv.say("Add this secret to your authenticator app, and then run: %s\n"+
+		"From then on, programs that use your password will need a token.", inv.hint("second-factor confirm", "CODE"))
 }
 
 // printQRCode draws two rows in each line. It draws the light modules, as a terminal with a dark background needs it.

@@ -224,7 +224,8 @@ func (t *typesCommand) printUploadResult(file string, u *api.UploadedProtocolsJS
 			fmt.Fprintf(t.Out, "  %s\n", printable(view.DescribeDefinitionChange(c)))
 		}
 		if result == "created" {
-			_ = t.say("A definition alone turns no value into a measurement. To record the values of this object, run: dormouse types add %d --version %s", o.Object, o.Version)
+			_ = t.say("A definition alone turns no value into a measurement. To record the values of this object, run: %s",
+				t.hint("types add", o.Object, "--version", o.Version))
 		}
 		if o.Other != "" {
 			_ = t.say("%s: the object ID %d is also used by a different object, named %s.", shown(file), o.Object, strconv.Quote(o.Other))

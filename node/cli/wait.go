@@ -72,7 +72,8 @@ func (c *clusterCommand) held(name string) (held int, err error) {
 	}
 	for _, g := range groups {
 		if slices.Contains(g.Differing, nodes[at].Name) {
-			return 0, c.errorf("%s keeps its replica of shard %s: %w; run dormouse doctor to learn how to save or discard it", shown(name), g.Shard, errReplicaDiffers)
+			return 0, fmt.Errorf("%s keeps its replica of shard %s: %w; run %s to learn how to save or discard it",
+				shown(name), g.Shard, errReplicaDiffers, c.hint("doctor"))
 		}
 		if has(g, nodes[at]) {
 			held++

@@ -152,7 +152,7 @@ func (c *wakingCommand) request(method string, body any) error {
 		return json.NewEncoder(c.Out).Encode(s)
 	}
 	if s.State == wakeup.Off {
-		return c.say("The tenant has no webhook for waking. To add one, run: dormouse waking set")
+		return c.say("The tenant has no webhook for waking. To add one, run: %s", c.hint("waking set"))
 	}
 	c.printWarnings(s.Warnings)
 	out := columns{out: c.Out} // flush reports the errors of all rows

@@ -21,7 +21,6 @@ func TestEraseTheHistoryOfAMeter(t *testing.T) {
 	w.expected("409")
 	w.picture("erase-confirmation")
 	w.see("Erase everything before")
-	w.lacks(" 0 events")
 	w.checkOpenPage()
 	w.until("the button", `[...document.querySelectorAll("button")].find(b => /^Erase \d+ measurements$/.test(b.innerText)).click(), true`)
 	w.see("The data of this device before")

@@ -61,10 +61,6 @@ func showRetention(v *web.Visit) (web.View, error) {
 		}
 	}
 	p.Rules = retentionRows(v, groups, list)
-	names := ruleNames(p.Rules)
-	for i := range p.Rules {
-		p.Rules[i].Warning = names.Replace(p.Rules[i].Warning)
-	}
 	if v.Can(access.TenantAdmin) {
 		p.Save = retentionForm(v, &chosen)
 		if chosen.ID != "" {
@@ -99,27 +95,6 @@ func retentionRows(v *web.Visit, groups groupedit.Tree, rules []platform.Retenti
 		})
 	}
 	return rows
-}
-
-// ruleNames rewords the warnings that refer to a rule by its ID, which the table does not show.
-func ruleNames(rows []retentionRow) *strings.Replacer {
-	var pairs []string
-	for _, r := range rows {
-		name := "rule for " + strings.ToLower(r.Data)
-		if r.Only != "" {
-			name += " (" + r.Only + ")"
-		}
-		pairs = append(pairs, "retention rule "+r.ID+" ", name+" ", "rule "+r.ID+" ", "the "+name+" ")
-	}
-	return strings.NewReplacer(pairs...)
-}
-
-// withRuleNames applies ruleNames to the warning about a rule that has just been stored. If the rules or the groups cannot be
-// read, the warning keeps their IDs.
-func withRuleNames(v *web.Visit, warning string) string {
-	rules, _ := web.GetShortList[platform.RetentionRuleJSON](v, platform.RetentionPath)
-	groups, _ := groupsOfRules(v, rules)
-	return ruleNames(retentionRows(v, groups, rules)).Replace(warning)
 }
 
 func retentionForm(v *web.Visit, r *platform.RetentionRuleJSON) *web.ChangeForm {
@@ -228,7 +203,7 @@ func saveRetention(v *web.Visit) (c web.APIChange, err error) {
 		var stored platform.RetentionRuleJSON
 		err := json.Unmarshal(answer, &stored)
 		if stored.Warning != "" { // this rule, or another one, has no effect
-			v.Warnings = append(v.Warnings, withRuleNames(v, stored.Warning))
+			v.Warnings = append(v.Warnings, stored.Warning)
 		}
 		return v.URL.EscapedPath(), err
 	}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/api"
 )
 
 const (
@@ -86,14 +85,7 @@ func (p *ShownPlan) Input() Input { return HiddenInput(confirmedField, p.Confirm
 
 // ShowPlan prepares a plan for a page. The plan comes from an [Error], or from the Preview of the API's client.
 func ShowPlan(v *Visit, plan *platform.Plan) *ShownPlan {
-	shown := *plan
-	shown.Effects = slices.Clone(plan.Effects)
-	for i, effect := range shown.Effects {
-		if effect.Code == api.EffectEraseData {
-			shown.Effects[i].Message = describeErasure(effect)
-		}
-	}
-	return &ShownPlan{v.localTimes(shown.Paragraphs()), plan.Confirmation()}
+	return &ShownPlan{v.localTimes(plan.Paragraphs()), plan.Confirmation()}
 }
 
 // effectsPage is the data of the page that shows the harmful effects of a form. Its button submits the form again.

@@ -2,7 +2,6 @@ package web
 
 import (
 	"cmp"
-	"encoding/json"
 	"net/url"
 	"slices"
 	"strings"
@@ -93,24 +92,4 @@ func confirmingLabel(plan *platform.Plan, pressed string) string {
 		return pressed + " anyway"
 	}
 	return pressed
-}
-
-// describeErasure returns the message of an erasure's effect with a list of its counts that has no zeros. Programs read the
-// API's own list, which therefore keeps them. A message that lists other counts than the effect's stays as it is.
-func describeErasure(effect platform.Effect) string {
-	var n api.ErasureCounts
-	_ = json.Unmarshal(platform.Encode(effect.Counts), &n) // the counts have the names of the fields
-	var found []string
-	for _, kind := range []struct {
-		count int64
-		noun  string
-	}{
-		{n.Measurements, "measurement"}, {n.Events, "event"}, {n.ClearedAlarms, "cleared alarm"}, {n.Operations, "finished operation"},
-		{n.Payloads, "payload"}, {n.DeadLetters, "dead letter"}, {n.LastValues, "last value"},
-	} {
-		if kind.count > 0 {
-			found = append(found, words.Count(kind.count, kind.noun))
-		}
-	}
-	return strings.Replace(effect.Message, ": "+n.String(), ": "+cmp.Or(strings.Join(found, ", "), "no stored data"), 1)
 }

@@ -8,24 +8,15 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/api"
-	"dormouse/node/service/erasure"
 	"dormouse/node/ui/web/words"
 )
 
-func TestAPlanHasNeitherZerosNorISOTimes(t *testing.T) {
+func TestAPlanHasNoISOTimes(t *testing.T) {
 	v := &Visit{Clock: words.Clock{Now: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)}}
 	const before = `"2026-01-01T00:00:00Z" before `
-	for counts, want := range map[api.ErasureCounts]string{
-		{Measurements: 2, DeadLetters: 10}: "2 measurements, 10 dead letters",
-		{LastValues: 1}:                    "1 last value",
-		{}:                                 "no stored data",
-	} {
-		message := before + "2026-10-14T10:30:00+02:00 (Europe/Berlin): " + counts.String() + ", and its timeline."
-		shown := ShowPlan(v, &platform.Plan{Effects: []platform.Effect{erasure.EffectOf(message, counts)}})
-		if shown.Paragraphs[0] != before+"14 Oct 2026, 08:30: "+want+", and its timeline." {
-			t.Errorf("got %s, want %s", shown.Paragraphs[0], want)
-		}
+	shown := ShowPlan(v, &platform.Plan{Effects: []platform.Effect{{Message: before + "2026-10-14T10:30:00+02:00 (Europe/Berlin): 1 event."}}})
+	if got, want := shown.Paragraphs[0], before+"14 Oct 2026, 08:30: 1 event."; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 
