@@ -2,6 +2,7 @@ package owner
 
 import (
 	"runtime"
+	"slices"
 	"time"
 )
 
@@ -26,15 +27,24 @@ const (
 	maxWindow = 512
 	// A leader also serves the calls that the items of the other leaders make, and must have room left for those of devices.
 	maxWindowInCluster = 256
+	// maxShrinking is the smallest factor by which one round changes the size.
+	maxShrinking = 0.25
 )
 
 // delayGauge follows the delay of the devices' messages. It is updated only while there is work to pace.
 type delayGauge struct {
-	longest, tolerable time.Duration // of the last sample
-	forProcessor       time.Duration // the longest wait that yieldProcessor has seen since then
-	sampledAt          time.Time
-	heardAt            time.Time // when a sample last included a message
-	slowdown           float64   // from 1 to maxSlowdown
+	samples      []delaySample // those of the last staleAfter that include a message, oldest first
+	tolerable    time.Duration // according to the last sample
+	forProcessor time.Duration // the longest wait that yieldProcessor has seen since then
+	sampledAt    time.Time
+	heardAt      time.Time // when a sample last included a message
+	slowdown     float64   // from 1 to maxSlowdown
+}
+
+// delaySample is the longest delay among the messages that were committed since the sample before.
+type delaySample struct {
+	at      time.Time
+	longest time.Duration
 }
 
 // update takes a sample if one is due.
@@ -44,27 +54,38 @@ func (g *delayGauge) update(now time.Time, sample func() (longest, tolerable tim
 		return
 	}
 	g.sampledAt = now
-	g.longest, g.tolerable = sample()
-	if g.longest > 0 {
+	longest, tolerable := sample()
+	g.tolerable = tolerable
+	g.samples = slices.DeleteFunc(g.samples, func(s delaySample) bool { return now.Sub(s.at) > staleAfter })
+	if longest > 0 {
 		g.heardAt = now
-		g.longest += g.forProcessor
+	}
+	if longest > 0 && age <= staleAfter {
+		g.samples = append(g.samples, delaySample{now, longest + g.forProcessor})
 	}
 	g.forProcessor = 0
-	switch {
+	switch lateness := g.latenessSince(now); {
 	case age > staleAfter:
-		g.longest = 0
 		g.slowdown = 1
-	case g.isLate():
-		g.slowdown = min(maxSlowdown, max(g.slowdown, 1)*min(g.lateness(), 2))
+	case lateness > 1:
+		g.slowdown = min(maxSlowdown, max(g.slowdown, 1)*min(lateness, 2))
 	default:
 		g.slowdown = max(1, g.slowdown/recovery)
 	}
 }
 
-func (g *delayGauge) isLate() bool { return g.longest > g.tolerable }
-
-// lateness returns the last delay as a multiple of the tolerable one.
-func (g *delayGauge) lateness() float64 { return float64(g.longest) / float64(g.tolerable) }
+// latenessSince returns the longest delay as a multiple of the tolerable one, or 0 if no message has been committed. It
+// covers the samples after the given time, and at least the last one. A single sample says little, because it is empty
+// between two batches of commits, and while a long wait has not ended yet.
+func (g *delayGauge) latenessSince(began time.Time) (lateness float64) {
+	for _, s := range slices.Backward(g.samples) {
+		if !s.at.After(began) && s.at.Before(g.sampledAt) {
+			break
+		}
+		lateness = max(lateness, float64(s.longest)/float64(g.tolerable))
+	}
+	return lateness
+}
 
 // restFactor returns for how many times its duration a step must be followed by a rest.
 func (g *delayGauge) restFactor() float64 { return max(0, g.slowdown-1) }
@@ -96,13 +117,25 @@ func (p *Pacer) firstWindow(kind changeKind) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.devices.update(now, p.Delay)
+	last := p.windows[kind]
 	switch {
 	case now.Sub(p.devices.heardAt) > forgetAfter:
 		return maxWindow
-	case now.Sub(p.windows[kind].at) > forgetAfter: // the cost of an item is unknown
+	case now.Sub(last.at) > forgetAfter: // the cost of an item is unknown
 		return 2 * minWindow
 	}
-	return p.windows[kind].size
+	return resized(last.size, p.devices.latenessSince(last.at), 1) // the last call may have ended before its window was judged
+}
+
+// resized returns the size of a window that keeps the devices' delay somewhat below the tolerable one. The size shrinks only if
+// the devices were late, and grows at most by the given factor.
+func resized(size int, lateness, growth float64) int {
+	factor := 1 / max(lateness*recovery, 1/growth)
+	least := 1.0
+	if lateness > 1 {
+		least = maxShrinking
+	}
+	return min(max(int(float64(size)*max(factor, least)), minWindow), maxWindow)
 }
 
 // nextWindow returns the size of a window after it has finished as many items as it holds, in the given time. Resting would
@@ -113,19 +146,17 @@ func (p *Pacer) nextWindow(kind changeKind, size int, took time.Duration) int {
 	defer p.mu.Unlock()
 	g := &p.devices
 	g.update(now, p.Delay)
+	lateness := g.latenessSince(now.Add(-took))
 	isShort := took < g.tolerable/2
 	switch {
 	case now.Sub(g.heardAt) > forgetAfter+took:
 		size = maxWindow
-	case g.isLate() && isShort: // something else delays the devices
-	case g.isLate():
-		size = int(float64(size) / min(g.lateness()*recovery, 2))
+	case isShort && lateness > 1: // something else delays the devices
 	case isShort:
-		size *= 2
-	case g.lateness()*recovery < 1:
-		size = int(float64(size) * recovery)
+		size = resized(size, lateness, 2)
+	case lateness > 0:
+		size = resized(size, lateness, recovery)
 	}
-	size = min(max(size, minWindow), maxWindow)
 	if p.windows == nil {
 		p.windows = map[changeKind]windowChoice{}
 	}

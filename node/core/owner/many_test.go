@@ -159,6 +159,38 @@ func TestWindowsAreAsLargeAsTheDevicesTolerate(t *testing.T) {
 	}
 }
 
+// A cluster commits the devices' messages in batches, and several windows take samples, so many samples are empty.
+func TestWindowShrinksAfterADelayThatTheLastSampleLacks(t *testing.T) {
+	for name, tc := range map[string]struct {
+		delays []time.Duration // one for each sample
+		want   int
+	}{
+		"late, then silent":  {[]time.Duration{2 * tolerableDelay, 0, 0}, 40},
+		"late, then in time": {[]time.Duration{2 * tolerableDelay, commitTime, commitTime}, 40},
+		"very late":          {[]time.Duration{0, 20 * tolerableDelay, 0}, 25},
+		"just in time":       {[]time.Duration{tolerableDelay, 0, 0}, 100},
+		"silent":             {[]time.Duration{0, 0, 0}, 100},
+		"in time":            {[]time.Duration{commitTime, 0, 0}, 125},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			const kind, size = changeKind(1), 100
+			delay := commitTime
+			p := &Pacer{Delay: func() (time.Duration, time.Duration) { return delay, tolerableDelay }}
+			p.firstWindow(kind)
+			p.windows = map[changeKind]windowChoice{kind: {size, time.Now()}}
+			began, first := time.Now(), 0
+			for _, delay = range tc.delays {
+				<-time.After(sampleEvery)
+				first = p.firstWindow(kind)
+			}
+			next := p.nextWindow(kind, size, time.Since(began))
+			if next != tc.want || first != min(size, tc.want) {
+				t.Errorf("%s: the window continues with %d items, and a new call begins with %d", name, next, first)
+			}
+		})
+	}
+}
+
 func TestStallTimeoutEndsOnlyWorkWithoutProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := WithStallTimeout(t.Context(), 2*commitTime)
