@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"net/http"
@@ -11,7 +12,6 @@ import (
 	"strings"
 	"sync"
 
-	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/attributes"
 	"dormouse/internal/domain/filter"
@@ -21,8 +21,21 @@ import (
 // attributeRequests is the number of concurrent requests for attributes. The node answers one while the command decodes another.
 const attributeRequests = 4
 
+// attributedObject is the ID and the attributes of a managed object.
+type attributedObject struct {
+	id         string
+	attributes json.RawMessage
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (o *attributedObject) UnmarshalJSON(text []byte) error {
+	fields := map[string]any{"id": &o.id, attributes.Fragment: &o.attributes}
+	decodeMembers(text, func(name []byte) any { return fields[string(name)] })
+	return nil
+}
+
 // printWithAttributes prints a table of alarms with a further column for the attributes of their devices.
-func (a *alarmsCommand) printWithAttributes(table dataList[platform.AlarmJSON], query url.Values) error {
+func (a *alarmsCommand) printWithAttributes(table dataList[listedAlarm], query url.Values) error {
 	if a.json {
 		return wrong("--with-attributes cannot be combined with --json")
 	}
@@ -31,13 +44,13 @@ func (a *alarmsCommand) printWithAttributes(table dataList[platform.AlarmJSON], 
 	rowsOf := table.rows
 	var cells map[string]string
 	table.header = slices.Insert(table.header, column, "ATTRIBUTES")
-	table.prepare = func(alarms []withJSON[platform.AlarmJSON]) {
+	table.prepare = func(alarms []withJSON[listedAlarm]) {
 		cells = nil
 		if failure == nil && len(alarms) > 0 {
 			cells, failure = a.describeAttributes(alarms)
 		}
 	}
-	table.rows = func(r *platform.AlarmJSON) [][]string {
+	table.rows = func(r *listedAlarm) [][]string {
 		return [][]string{slices.Insert(rowsOf(r)[0], column, cmp.Or(cells[r.Source.ID], "?"))}
 	}
 	err := table.print(&a.dataFilter, query)
@@ -45,28 +58,32 @@ func (a *alarmsCommand) printWithAttributes(table dataList[platform.AlarmJSON], 
 }
 
 // describeAttributes returns the attributes of the alarms' sources by their IDs, each as one cell of a table.
-func (a *alarmsCommand) describeAttributes(alarms []withJSON[platform.AlarmJSON]) (map[string]string, error) {
+func (a *alarmsCommand) describeAttributes(alarms []withJSON[listedAlarm]) (map[string]string, error) {
 	cells := map[string]string{}
 	for i := range alarms {
 		cells[alarms[i].value.Source.ID] = orNone("") // the source may have been deleted
 	}
 	var mu sync.Mutex // guards cells
-	describe := func(id ids.Object, source *listedObject) {
-		var pairs []string
-		for name, value := range attributes.Read(source.attributes).All() {
-			pairs = append(pairs, name+": "+value)
-		}
+	describe := func(query url.Values) error {
+		sources, err := listAll[attributedObject](a.api, platform.ObjectsPath, query, platform.ManagedObjects)
 		mu.Lock()
 		defer mu.Unlock()
-		cells[id.String()] = orNone(strings.Join(pairs, "; "))
+		for _, source := range sources {
+			var pairs []string
+			for name, value := range attributes.Read(source.attributes).All() {
+				pairs = append(pairs, name+": "+value)
+			}
+			cells[source.id] = orNone(strings.Join(pairs, "; "))
+		}
+		return err
 	}
 	lists := slices.Collect(slices.Chunk(slices.Sorted(maps.Keys(cells)), filter.MaxIDs))
 	err := parallel.UntilError(context.Background(), attributeRequests, lists, func(_ context.Context, sources []string) error {
 		query := url.Values{"ids": {strings.Join(sources, ",")}, "withChildren": {"false"}}
-		err := a.eachListedObject(query, describe)
+		err := describe(query)
 		if statusOf(err) == http.StatusUnprocessableEntity { // the objects are too large for one page
 			query.Set("pageSize", "1")
-			err = a.eachListedObject(query, describe)
+			err = describe(query)
 		}
 		return err
 	})

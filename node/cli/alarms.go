@@ -130,10 +130,10 @@ func (a *alarmsCommand) list() error {
 	if a.status == "" {
 		empty = "No open alarms match the filter. To list cleared alarms, use --status cleared."
 	}
-	table := dataList[platform.AlarmJSON]{
+	table := dataList[listedAlarm]{
 		path: platform.AlarmsPath, member: platform.AlarmsList, empty: empty,
 		header: []string{"ID", "TIME", "SEVERITY", "STATUS", "COUNT", "DEVICE", "TYPE", "TEXT"},
-		rows: func(r *platform.AlarmJSON) [][]string {
+		rows: func(r *listedAlarm) [][]string {
 			return [][]string{{r.ID, a.formatTime(r.Time), strings.ToLower(r.Severity), strings.ToLower(r.Status),
 				strconv.FormatInt(r.Count, 10), sourceName(r.Source), shown(r.Type), orNone(r.Text)}}
 		},

@@ -7,7 +7,6 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/attributes"
-	"dormouse/internal/domain/filter"
 )
 
 // listedObject is the part of a managed object that lists of devices need. Decoding a whole
@@ -33,8 +32,7 @@ type listedObject struct {
 // and ignores a value of an unexpected type.
 func (o *listedObject) UnmarshalJSON(text []byte) error {
 	*o = listedObject{raw: slices.Clone(text)}
-	filter.Members(text, func(name, value []byte) bool {
-		var field any
+	decodeMembers(text, func(name []byte) (field any) {
 		switch string(name) {
 		case "id":
 			field = &o.id
@@ -55,10 +53,7 @@ func (o *listedObject) UnmarshalJSON(text []byte) error {
 		case dynamicGroupFragment:
 			o.isDynamicGroup = true
 		}
-		if field != nil {
-			_ = json.Unmarshal(value, field)
-		}
-		return true
+		return field
 	})
 	return nil
 }
