@@ -112,13 +112,15 @@ func (u *user) call(method, path, body string) map[string]any {
 	return response
 }
 
-// changesNothing fails if the function causes an audit entry.
+// changesNothing fails if the function causes an audit entry. It ignores the entries that the node writes in the background.
 func (u *user) changesNothing(f func()) {
 	u.Helper()
 	newest := func() string {
 		entries := u.call("GET", "/audit/auditRecords?pageSize=2000", "")["auditRecords"].([]any)
-		isOfSetup := func(e any) bool { return e.(map[string]any)["activity"] == "device.created" } // written in the background
-		return fmt.Sprint(slices.DeleteFunc(entries, isOfSetup))
+		return fmt.Sprint(slices.DeleteFunc(entries, func(e any) bool {
+			entry := e.(map[string]any)
+			return entry["activity"] == "device.created" || entry["user"] == "management/node"
+		}))
 	}
 	before := newest()
 	if f(); newest() != before {

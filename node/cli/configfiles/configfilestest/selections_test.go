@@ -55,7 +55,12 @@ func TestFilesKeepTheirGroups(t *testing.T) {
 	u.edit("schedules/read.yaml", "30 2", "40 2")
 	u.edit("reports/bill.yaml", "alder@", "office@")
 	u.edit("types/3303.yaml", "    customActions", "    event: {type: read, text: Read}\n    customActions")
-	u.try("apply DIR") // it may collide with the task that records the new names of the groups
+	for range 5 { // the task that records the groups' new names writes each of the five items once, and may cause a conflict
+		status, _ := u.try("apply DIR")
+		if status == 0 {
+			break
+		}
+	}
 	u.run(0, "apply DIR")
 	u.run(0, "rules show low", "20")
 	u.expectExportedFilters("group:Alder/Quay")
