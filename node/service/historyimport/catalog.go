@@ -31,7 +31,7 @@ var errTooManyKinds = api.Refuse(api.ErrUnprocessable,
 
 // kind says what a reading is a value of.
 type kind struct {
-	measurementType string
+	measurementType string // empty if neither the file nor the options give one
 	series          series.Series
 }
 

@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/tabletext"
+	"dormouse/node/service/telemetry"
 )
 
 // device holds what an import knows about the series of one device. It is used by one wave at a time.
@@ -30,6 +31,7 @@ type device struct {
 type storedSeries struct {
 	// forms has the series that the device had before the import. They usually differ only in their units.
 	forms       []series.Series
+	types       []string       // of the measurements that hold the forms; once the device is verified, the newest comes first
 	first       *series.Series // that of the file's oldest reading, if forms is empty
 	measurement int            // the number of the last measurement that has got a value of the series
 }
@@ -41,6 +43,10 @@ type target struct {
 	series  *storedSeries
 	refusal string    // the cause why they are not stored, if the unit differs or the name is ambiguous
 	twins   []*target // for the device's other series with the same joined name
+}
+
+func (j *job) newDevice(key deviceKey) *device {
+	return &device{id: j.catalog.devices[key.index()], keepsBlanks: j.report.File.IsExport && j.catalog.hasBlankTwins}
 }
 
 // load reads the series that are defined for the device, unless that has been done.
@@ -56,11 +62,16 @@ func (d *device) load(store Store) error {
 	return err
 }
 
-func (d *device) addForms(all []series.Series) {
+func (d *device) addForms(all []telemetry.TypedSeries) {
 	for _, one := range all {
-		s := d.seriesOf(one)
-		s.forms = append(s.forms, one)
-		d.addSpelling(one)
+		s := d.seriesOf(one.Series)
+		if !slices.Contains(s.forms, one.Series) {
+			s.forms = append(s.forms, one.Series)
+		}
+		if !slices.Contains(s.types, one.Type) {
+			s.types = append(s.types, one.Type)
+		}
+		d.addSpelling(one.Series)
 	}
 }
 
@@ -105,11 +116,12 @@ func (d *device) verify(ctx context.Context, store Store) error {
 	clear(d.spellings)
 	for _, s := range d.series {
 		s.forms = nil
+		s.types = nil
 		if s.first != nil {
 			d.addSpelling(*s.first)
 		}
 	}
-	isImported := func(one series.Series) bool { return d.seriesOf(one).first != nil }
+	isImported := func(one telemetry.TypedSeries) bool { return d.seriesOf(one.Series).first != nil }
 	d.addForms(slices.DeleteFunc(inUse, isImported))
 	d.isVerified = true
 	return err
@@ -125,10 +137,15 @@ func (j *job) targetOf(ctx context.Context, d *device, number uint32) (*target, 
 	needsChoice := func(form series.Series) bool {
 		return !isSameName(form, s.forms[0]) || !j.OtherUnits && !series.IsSameUnit(form.Unit, k.series.Unit)
 	}
-	if !d.isVerified && (slices.ContainsFunc(s.forms, needsChoice) || j.namesake(d, k.series) != "") {
+	needsType := k.measurementType == "" && len(s.types) > 1
+	if !d.isVerified && (needsType || slices.ContainsFunc(s.forms, needsChoice) || j.namesake(d, k.series) != "") {
 		if err := d.verify(ctx, j.tenant.Store); err != nil {
 			return nil, err
 		}
+	}
+	k, err := j.complete(k, s)
+	if err != nil {
+		return nil, err
 	}
 	t := d.newTarget(s, series.Shape{Type: k.measurementType})
 	d.targets[number] = t

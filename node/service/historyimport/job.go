@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -38,6 +39,10 @@ type job struct {
 	report   Report
 	causes   CauseTally
 	began    time.Time
+
+	// tenantUsage returns the result of readTenantUsage, which runs only when the first device needs it.
+	tenantUsage func() (map[string]usage, error)
+	examples    []exampleReading
 
 	// replaced has the devices whose values are replaced, with the numbers of those values. A dry run fills it, and any other
 	// run only reads it.
@@ -77,6 +82,7 @@ func (i *Import) run(ctx context.Context, r Request, inAdvance api.Consent, o Ob
 		began:         time.Now(),
 		earliest:      math.MaxInt64,
 	}
+	j.tenantUsage = sync.OnceValues(func() (map[string]usage, error) { return j.readTenantUsage(ctx) })
 	err = j.sortAll(ctx, reader)
 	if err == nil {
 		err = j.sorter.finish()
@@ -87,6 +93,10 @@ func (i *Import) run(ctx context.Context, r Request, inAdvance api.Consent, o Ob
 	j.report.File = reader.Describe() // now with its notes and examples
 	j.report.Devices = len(j.catalog.devices)
 	j.report.Extent = j.extent()
+	err = j.completeExamples(ctx)
+	if err != nil {
+		return Report{}, err
+	}
 	err = j.storeAll(ctx)
 	j.trimProblems()
 	j.report.Causes = j.causes.Causes()
@@ -193,6 +203,9 @@ func (j *job) take(ctx context.Context, r *source.Reading) error {
 	number, err := j.catalog.numberOf(kind{r.Type, r.Series})
 	if err != nil {
 		return err
+	}
+	if j.report.Readings <= source.MaxExamples {
+		j.examples = append(j.examples, exampleReading{j.report.Readings - 1, device, number})
 	}
 	j.sorted++
 	j.earliest = min(j.earliest, r.Time)

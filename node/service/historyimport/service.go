@@ -34,8 +34,9 @@ type Directory interface {
 type Store interface {
 	ImportHistory(ctx context.Context, source ids.Object, all []history.Measurement, o telemetry.ImportOptions) (telemetry.ImportResult, error)
 	EachMeasurement(ctx context.Context, f api.MeasurementFilter, visit func(*api.StoredMeasurement) error) error
-	DefinedSeries(source ids.Object) ([]series.Series, error)
-	SeriesWithValues(ctx context.Context, source ids.Object) ([]series.Series, error)
+	EachShape(ctx context.Context, visit func(*series.Shape)) error
+	DefinedSeries(source ids.Object) ([]telemetry.TypedSeries, error)
+	SeriesWithValues(ctx context.Context, source ids.Object) ([]telemetry.TypedSeries, error)
 }
 
 // Tenant is the tenant into which a file is imported.

@@ -230,7 +230,7 @@ func (c *waveCutter) add(r *reading) error {
 		}
 	}
 	if isNewDevice {
-		c.device = &device{id: c.job.catalog.devices[r.device.index()], keepsBlanks: c.job.report.File.IsExport && c.job.catalog.hasBlankTwins}
+		c.device = c.job.newDevice(r.device)
 	}
 	if c.wave == nil {
 		c.wave = &wave{readings: make([]reading, 0, min(c.length+c.length/16, c.job.sorted))}

@@ -3,6 +3,7 @@ package telemetry
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"slices"
 
 	"dormouse/actors/history"
@@ -11,8 +12,14 @@ import (
 	"dormouse/codec/wire"
 )
 
-// DefinedSeries returns the series of a source's shapes, once for each unit. A shape outlives its measurements.
-func (s *Service) DefinedSeries(source ids.Object) ([]series.Series, error) {
+// TypedSeries is a series with the type of the measurements that hold it.
+type TypedSeries struct {
+	series.Series
+	Type string
+}
+
+// DefinedSeries returns the series of a source's shapes, once for each unit and type. A shape outlives its measurements.
+func (s *Service) DefinedSeries(source ids.Object) ([]TypedSeries, error) {
 	p, found, err := s.placeIn(s.request().State, source)
 	if err != nil || !found {
 		return nil, err
@@ -25,9 +32,42 @@ func (s *Service) DefinedSeries(source ids.Object) ([]series.Series, error) {
 	return defined.list, err
 }
 
-// SeriesWithValues returns the series in which a source has values that have not expired, once for each unit. It reads
-// measurements, newest first, until it has seen all defined series. If there are too many, it returns all of those.
-func (s *Service) SeriesWithValues(ctx context.Context, source ids.Object) ([]series.Series, error) {
+// EachShape visits the shapes of all sources of the tenant. It reads no measurements.
+func (s *Service) EachShape(ctx context.Context, visit func(*series.Shape)) error {
+	for shard := range ids.Shard(s.Env.Shards) {
+		tenant, found, err := history.TenantOf(s.State, shard, s.tenant)
+		if err != nil {
+			return err
+		}
+		if !found {
+			continue
+		}
+		prefix := binary.BigEndian.AppendUint16(nil, uint16(tenant))
+		var damage error
+		err = s.State.Scan(shard, wire.ClassShape, prefix, wire.PrefixEnd(prefix), false, func(key, stored []byte) bool {
+			isShape, _ := classifyShapeKey(key)
+			if !isShape {
+				return true
+			}
+			var shape series.Shape
+			shape, damage = series.ParseShape(stored)
+			if damage == nil {
+				visit(&shape)
+			}
+			return damage == nil && ctx.Err() == nil
+		})
+		err = cmp.Or(err, damage, ctx.Err())
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// SeriesWithValues returns the series in which a source has values that have not expired, once for each unit and type, and
+// with the most recently used first. It reads measurements until it has seen all defined series. If there are too many
+// measurements, it returns all defined series.
+func (s *Service) SeriesWithValues(ctx context.Context, source ids.Object) ([]TypedSeries, error) {
 	p, found, err := s.placeIn(s.request().State, source)
 	if err != nil || !found {
 		return nil, err
@@ -65,7 +105,7 @@ func (s *Service) SeriesWithValues(ctx context.Context, source ids.Object) ([]se
 		}
 		met[point.Shape] = point.Shape != 0
 		used.add(shape)
-		if len(used.list) >= len(defined.list) && !slices.ContainsFunc(defined.list, func(one series.Series) bool { return !used.has[one] }) {
+		if len(used.list) >= len(defined.list) && !slices.ContainsFunc(defined.list, func(one TypedSeries) bool { return !used.has[one] }) {
 			break
 		}
 	}
@@ -74,15 +114,16 @@ func (s *Service) SeriesWithValues(ctx context.Context, source ids.Object) ([]se
 
 // seriesSet lists the distinct series of shapes.
 type seriesSet struct {
-	list []series.Series
-	has  map[series.Series]bool
+	list []TypedSeries
+	has  map[TypedSeries]bool
 }
 
 func (s *seriesSet) add(shape *series.Shape) {
 	if s.has == nil {
-		s.has = map[series.Series]bool{}
+		s.has = map[TypedSeries]bool{}
 	}
-	for _, one := range shape.Series {
+	for _, untyped := range shape.Series {
+		one := TypedSeries{untyped, shape.Type}
 		if !s.has[one] {
 			s.has[one] = true
 			s.list = append(s.list, one)

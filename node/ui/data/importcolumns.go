@@ -131,10 +131,6 @@ func (f *importForm) readMeanings(v *web.Visit) {
 		}
 		f.Columns = append(f.Columns, row)
 	}
-	for i := range f.outline.Columns {
-		c := &f.outline.Columns[i]
-		c.Unit, c.Type = f.continueSeries(v, c.Series, c.Unit, c.HeaderUnit, "")
-	}
 	if f.outline.Has(source.HoldsSeries) {
 		for _, name := range slices.Concat(f.outline.SeriesNames(), v.PostForm[namesField]) {
 			f.addName(v, name)
@@ -181,10 +177,6 @@ func (f *importForm) loadSeries(v *web.Visit) {
 	err := limited.Get(fleetseries.SeriesPath, nil, &list)
 	if err != nil {
 		_ = v.Get(fleetseries.SeriesPath, url.Values{"q": {"id:" + f.firstDevice(v)}}, &list) // without a list, the user types the series
-	}
-	f.stored = map[string]*storedForm{}
-	for _, s := range list.Series {
-		f.stored[s.Series] = nil
 	}
 	for _, s := range list.Series[:min(len(list.Series), maxOfferedSeries)] {
 		f.series = append(f.series, web.InputOption{Value: existingSeries + s.Series, Label: fleetview.SeriesTitle(s.Series) + " (" + s.Series + ")"})
@@ -235,13 +227,8 @@ func (f *importForm) addName(v *web.Visit, name string) {
 	}
 	f.offer(&row, []web.InputOption{unchosen})
 	chosen := f.chosenSeries(&row)
-	_, isStored := f.stored[name]
-	if isStored && row.Meaning == "" && source.IsSeries(name) && !strings.Contains(name, "=") {
-		chosen = name
-	}
 	if chosen != "" {
-		unit, measurementType := f.continueSeries(v, chosen, row.Unit, f.unitOfValues(), name)
-		f.options.Series = append(f.options.Series, source.Mapping(name, chosen, unit, measurementType))
+		f.options.Series = append(f.options.Series, source.Mapping(name, chosen, row.Unit))
 	}
 	f.Names = append(f.Names, row)
 }

@@ -23,8 +23,6 @@ const (
 	askedField = "asked"
 	// noHeader is the value of the field headerRow for a table without a header.
 	noHeader = "none"
-	// readingFold is the heading of the options that nothing has asked for.
-	readingFold = "More about reading the file"
 
 	shownRows = 5
 	// previewTimeout limits the wait for the check of a sample, which queues behind the tenant's running imports.
@@ -49,8 +47,7 @@ type importForm struct {
 	sample  *source.Sample
 	outline *source.Outline
 	options source.Options
-	series  []web.InputOption      // those that the tenant has
-	stored  map[string]*storedForm // has all series of the tenant; a value is nil until storedFormOf has read it
+	series  []web.InputOption // those that the tenant has
 	asked   []string
 }
 
@@ -248,7 +245,7 @@ func (f *importForm) addFolds(v *web.Visit) {
 	if f.IsExport {
 		names = append(names, "series")
 	}
-	reading := web.FieldFold{Name: readingFold}
+	reading := web.FieldFold{Name: "More about reading the file"}
 	for _, name := range names {
 		if !f.hasField(name) {
 			reading.Fields = append(reading.Fields, optionInput(v, name))

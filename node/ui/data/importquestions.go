@@ -9,9 +9,11 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/codec/textfile"
 	"dormouse/internal/util/human"
 	"dormouse/node/service/historyimport/source"
+	"dormouse/node/ui/parts/fleetview"
 	"dormouse/node/ui/web"
 )
 
@@ -217,4 +219,21 @@ func encodingOptions(s *source.Sample) (options []web.InputOption) {
 		}
 	}
 	return options
+}
+
+// externalIDTypes suggests the types of the external IDs that the first few devices have.
+func externalIDTypes(v *web.Visit) []web.InputOption {
+	limited, cancel := web.WithTimeout(v, web.SidebarTimeout)
+	defer cancel()
+	found, _ := fleetview.FindDevices(limited, "", "", maxDeviceLookups) // without suggestions, the user types the type
+	var types []string
+	for _, d := range found.Devices {
+		var list platform.ExternalIDList
+		_ = limited.Get(platform.GlobalIDsPath+"/"+d.ID+"/externalIds", nil, &list)
+		for _, id := range list.IDs {
+			types = append(types, id.Type)
+		}
+	}
+	slices.Sort(types)
+	return plainOptions(slices.Compact(types))
 }

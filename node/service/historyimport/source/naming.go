@@ -80,7 +80,7 @@ type labels struct {
 // meaning is what a value is. If cause is not empty, the labels are not valid.
 type meaning struct {
 	series series.Series
-	kind   string // the type of the measurement
+	kind   string // the type of the measurement, or "" if none is given
 	cause  string
 }
 
@@ -100,7 +100,7 @@ func (l *layout) meaningOf(column *valueColumn, in labels) meaning {
 		written = cmp.Or(in.unit, column.headerUnit)
 	}
 	m.series.Unit = cmp.Or(stated, written)
-	m.kind = cmp.Or(in.kind, l.types[m.series.Fragment+"."+m.series.Name], l.Type, m.series.Fragment)
+	m.kind = cmp.Or(in.kind, l.Type)
 	switch {
 	case max(len(written), len(m.series.Unit), len(m.kind)) > l.maxText():
 		m.cause = fmt.Sprintf("the unit or the type is longer than %d bytes", l.maxText())

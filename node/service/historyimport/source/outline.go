@@ -31,28 +31,28 @@ const (
 	HoldsValues   Role = "values"
 )
 
-// Outline is the table of a sample, for a user who has yet to say what its columns hold. What it finds out by itself is only
-// a proposal, which takes effect if [Outline.Options] is called after the user has seen it.
+// Outline describes the table that was found in the first rows of a file, with a proposed role for each column. A front end
+// shows it to the user, and changes the roles as the user chooses. [Outline.Options] then converts the roles into the options
+// of an import.
 type Outline struct {
-	// Table has the options that lead to this table: the encoding, the delimiter or the sheet, and the header.
+	// Table has the options with which an import finds this table: the encoding, the delimiter or the sheet, and the header row.
 	Table   Options
 	Columns []OutlineColumn
-	// Titles has the rows down to the header, and Rows those below it.
+	// Titles has the header and the rows above it. Rows has the rows below the header.
 	Titles, Rows []OutlineRow
-	// IsExport says that the table is a complete export of dormouse, whose columns need no roles.
+	// IsExport says that the file is one of dormouse's own exports. An import knows its columns, so their roles are not used.
 	IsExport bool
 
 	header *headerReader
 }
 
-// OutlineColumn is a column with its role, which the caller may change.
+// OutlineColumn is a column of an Outline. The caller may change its Role, Series and Unit.
 type OutlineColumn struct {
-	Name       string // its number if the header has no name for it
-	HeaderUnit string
+	Name       string // the name in the header, or the column's number if it has no name
+	HeaderUnit string // the text in brackets at the end of the name, which is usually a unit
 	Role       Role
-	// Series and Unit belong to HoldsValues. The series is empty if another column names it.
+	// Series and Unit apply only if the role is HoldsValues. Series is empty if another column names the series of each row.
 	Series, Unit string
-	Type         string // of the measurements of Series; "" for the default
 
 	isNumeric bool
 }
@@ -71,7 +71,8 @@ type outlineTable struct {
 	width            int // the number of cells that a usual row fills
 }
 
-// Outline finds the table that fits the options about the file's format best.
+// Outline finds the table in a sample. It tries each delimiter or sheet that the options allow, and prefers a table whose
+// header an import would accept, and otherwise the widest one. It uses only the options that Outline.Table lists.
 func (s *Sample) Outline(ctx context.Context, o Options) (*Outline, error) {
 	o = Options{Encoding: o.Encoding, Delimiter: o.Delimiter, Sheet: o.Sheet, Header: o.Header, HeaderRow: o.HeaderRow}
 	with, err := o.compile()
@@ -132,8 +133,8 @@ func (t *outlineTable) isBetterThan(other *outlineTable) bool {
 	return !t.header.isValid() && t.width > other.width
 }
 
-// findHeader takes the header that the import would find. Without one, it takes the row of mere words that looks most like a
-// header. If there is none either, the table has no header.
+// findHeader sets t.header to the header that an import would find. If an import would find none, it chooses the row with the
+// most names among the full rows that contain no number, date or time. If there is no such row, the table has no header.
 func (t *outlineTable) findHeader(with *settings, isFirstRow bool) {
 	if len(t.rows) == 0 {
 		return
@@ -297,13 +298,10 @@ func IsSeries(name string) bool {
 	return cause == ""
 }
 
-// Mapping returns the entry of Options.Series that gives a series to a column or a name. The unit and the type may be empty.
-func Mapping(from, series, unit, measurementType string) string {
+// Mapping returns the entry of Options.Series that gives a series to a column or a name. The unit may be empty.
+func Mapping(from, series, unit string) string {
 	if unit != "" {
 		series += " [" + unit + "]"
-	}
-	if measurementType != "" {
-		series += " type " + strconv.Quote(measurementType)
 	}
 	return from + "=" + series
 }
@@ -319,7 +317,8 @@ func (o *Outline) Options(with Options) Options {
 	with.DeviceColumn, with.SeriesColumn = named(HoldsDevice), named(HoldsSeries)
 	with.UnitColumn, with.TypeColumn = named(HoldsUnit), named(HoldsType)
 	with.TimeColumn, with.DateColumn = named(HoldsTime, HoldsClock), named(HoldsDate, HoldsOnlyDate)
-	// Declining one of these columns also switches off the search for a forgotten time of day, so it needs a reason.
+	// The value noColumn also keeps the import from looking for a time of day in the ignored columns. It is therefore kept only
+	// if the user has said that the file has no times of day, or has ignored a column that the import would otherwise use.
 	if with.TimeColumn == noColumn && !o.Has(HoldsOnlyDate) && !o.ignoresName(timeNames) {
 		with.TimeColumn = ""
 	}
@@ -336,7 +335,7 @@ func (o *Outline) Options(with Options) Options {
 		case o.Has(HoldsSeries):
 			with.ValueColumn, with.Unit = o.reference(i), c.Unit
 		default:
-			with.Series = append(with.Series, Mapping(o.reference(i), c.Series, c.Unit, c.Type))
+			with.Series = append(with.Series, Mapping(o.reference(i), c.Series, c.Unit))
 		}
 	}
 	return with

@@ -19,7 +19,7 @@ type Question struct {
 // Answer is a value of an option with its effect.
 type Answer struct {
 	Value   string
-	Example *Example // a reading in which the answers differ; nil if there is none
+	Example *Example // what this answer makes of the first reading on which the answers disagree; nil if no reading can be read
 }
 
 // Conventions are the names of the options that decide about ambiguous cells.
@@ -72,7 +72,7 @@ func (o *Outline) provisionalOptions(given Options) Options {
 	}
 	given.Device, given.Series = "device", nil
 	for i, name := range o.SeriesNames() {
-		given.Series = append(given.Series, Mapping(name, fmt.Sprint("name.n", i), "", ""))
+		given.Series = append(given.Series, Mapping(name, fmt.Sprint("name.n", i), ""))
 	}
 	table := *o
 	table.Columns = slices.Clone(o.Columns)

@@ -13,8 +13,8 @@ import (
 	"dormouse/node/core/table"
 )
 
-// maxExamples is the number of readings that a description shows.
-const maxExamples = 5
+// MaxExamples is the number of readings that a description shows.
+const MaxExamples = 5
 
 // Reader reads the readings of one file.
 type Reader struct {
@@ -327,18 +327,18 @@ func (r *Reader) deliver() error {
 	if r.sections != nil {
 		r.sections.noteReading(one)
 	}
-	if len(r.description.Examples) < maxExamples {
+	if len(r.description.Examples) < MaxExamples {
 		r.description.Examples = append(r.description.Examples, r.example())
 	}
 	return r.visit(one)
 }
 
-// example returns r.reading in a form for people.
+// example formats r.reading as an Example. A reading without a type is shown with the type that a new series gets.
 func (r *Reader) example() Example {
 	one := &r.reading
 	at := time.UnixMilli(one.Time).In(cmp.Or(r.layout.zone, time.UTC))
 	return Example{
-		Row: one.Row, Device: one.Device.Name, Time: at.Format(time.RFC3339Nano), Type: one.Type,
+		Row: one.Row, Device: one.Device.Name, Time: at.Format(time.RFC3339Nano), Type: cmp.Or(one.Type, one.Series.Fragment),
 		Series: readingfile.SeriesName(one.Series), Value: one.Value.String(), Unit: one.Series.Unit,
 	}
 }

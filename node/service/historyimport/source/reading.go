@@ -27,7 +27,7 @@ type Reading struct {
 	Row    int // from 1: the line of a CSV file, or the row of a sheet or of a Parquet file
 	Device Device
 	Time   int64  // Unix milliseconds, from 0 to series.MaxTime
-	Type   string // the fragment, if neither the file nor the options give a type
+	Type   string // empty if neither the file nor the options give one
 	// Series has an empty unit if neither the file nor the options give one. Files join the fragment and the name with a
 	// dot, although both may contain dots. They are split at the first dot here, so the caller should prefer a stored
 	// series with the same joined name.
@@ -79,7 +79,7 @@ type Column struct {
 // NotImported is the use of a column that the import ignores.
 const NotImported = "not imported"
 
-// Example is a reading in a form for people.
+// Example is one of the first readings of a file, formatted as text, so that a user can check that the file was understood.
 type Example struct {
 	Row    int    `json:"row"`
 	Device string `json:"device"`

@@ -2,7 +2,6 @@ package source
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,13 +17,12 @@ import (
 // settings are options that have been checked and parsed.
 type settings struct {
 	Options
-	by         NameKind          // empty if the options leave it open
-	zone       *time.Location    // nil if the options name none
-	interval   series.Interval   // of which each time is the start; zero if the times are stored as they are
-	headerRow  int               // 0 if the options leave it open
-	unixDigits int               // the decimals that a second has in the unit of a Unix time, or absent
-	mappings   []mapping         // the entries of Options.Series
-	types      map[string]string // the types in those entries, by the name of the series
+	by         NameKind        // empty if the options leave it open
+	zone       *time.Location  // nil if the options name none
+	interval   series.Interval // of which each time is the start; zero if the times are stored as they are
+	headerRow  int             // 0 if the options leave it open
+	unixDigits int             // the decimals that a second has in the unit of a Unix time, or absent
+	mappings   []mapping       // the entries of Options.Series
 }
 
 // mapping gives a series to the values of a column, or to those with a certain name in the column of the series.
@@ -92,27 +90,9 @@ func (s *settings) parseHeaderRow() (err error) {
 	return nil
 }
 
-// typedMapping matches an entry of Options.Series that ends with a type, as in: Stand=Water.total [m3] type "water".
-var typedMapping = regexp.MustCompile(`(?s)^(.*) type ("(?:[^"\\]|\\.)*")$`)
-
-// cutType splits an entry of Options.Series. The type is "" if the entry has none.
-func cutType(entry string) (rest, measurementType string) {
-	parts := typedMapping.FindStringSubmatch(strings.TrimSpace(entry))
-	if parts == nil {
-		return entry, ""
-	}
-	measurementType, err := strconv.Unquote(parts[2])
-	if err != nil {
-		return entry, ""
-	}
-	return parts[1], measurementType
-}
-
 func (s *settings) parseMappings() error {
-	s.types = map[string]string{}
 	isMapped := map[string]bool{}
 	for _, entry := range s.Series {
-		entry, measurementType := cutType(entry)
 		equals := strings.LastIndexByte(entry, '=')
 		name, unit := cutUnit(strings.TrimSpace(entry[equals+1:]), "[]")
 		to, cause := parseSeries(name)
@@ -120,7 +100,6 @@ func (s *settings) parseMappings() error {
 			return badOption("The value of the option series is not valid, because %s.", cause)
 		}
 		to.Unit = unit
-		s.types[name] = cmp.Or(s.types[name], measurementType)
 		from := strings.TrimSpace(entry[:max(equals, 0)])
 		key := provision.PlainName(cmp.Or(from, name))
 		if isMapped[key] {

@@ -2,6 +2,7 @@ package source
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,7 +25,7 @@ func readAll(file string, o Options) (lines []string, d Description, err error) 
 	}
 	err = r.Read(func(one *Reading) error {
 		at := time.UnixMilli(one.Time).UTC().Format("2006-01-02T15:04:05.999")
-		lines = append(lines, fmt.Sprintf("%d %s:%s %s %s %s/%s=%s[%s]", one.Row, one.Device.By, one.Device.Name, at, one.Type,
+		lines = append(lines, fmt.Sprintf("%d %s:%s %s %s %s/%s=%s[%s]", one.Row, one.Device.By, one.Device.Name, at, cmp.Or(one.Type, one.Series.Fragment),
 			one.Series.Fragment, one.Series.Name, one.Value, one.Series.Unit))
 		if one.DeviceTime != 0 {
 			lines[len(lines)-1] += fmt.Sprint(" @", one.DeviceTime)
@@ -334,7 +335,7 @@ func FuzzRead(f *testing.F) {
 		r, err := Open(t.Context(), strings.NewReader(file), int64(len(file)), o)
 		if err == nil {
 			err = r.Read(func(one *Reading) error {
-				if one.Row < 1 || one.Device.Name == "" || one.Type == "" || one.Series.Name == "" || one.Time < 0 || one.Time > series.MaxTime {
+				if one.Row < 1 || one.Device.Name == "" || one.Series.Name == "" || one.Time < 0 || one.Time > series.MaxTime {
 					t.Errorf("invalid reading %+v", one)
 				}
 				return nil
