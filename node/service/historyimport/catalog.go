@@ -44,7 +44,7 @@ type catalog struct {
 	devices  []ids.Object
 	keys     map[ids.Object]deviceKey
 	known    map[source.Device]deviceKey
-	unknown  map[source.Device]string // the causes
+	unknown  map[source.Device]*source.Problem
 	kinds    []kind
 	numbers  map[kind]uint32
 	lastKind uint32
@@ -57,28 +57,28 @@ type catalog struct {
 func newCatalog(directory Directory, shards ids.Shards, externalIDType string) *catalog {
 	return &catalog{
 		directory: directory, shards: shards, externalIDType: externalIDType, keys: map[ids.Object]deviceKey{},
-		known: map[source.Device]deviceKey{}, unknown: map[source.Device]string{}, numbers: map[kind]uint32{},
+		known: map[source.Device]deviceKey{}, unknown: map[source.Device]*source.Problem{}, numbers: map[kind]uint32{},
 		joinedNames: map[string]string{},
 	}
 }
 
-// keyOf finds a device. If the tenant has none with that name, it returns the cause for a source.Problem.
-func (c *catalog) keyOf(ctx context.Context, name source.Device) (key deviceKey, cause string, err error) {
+// keyOf finds a device. If the tenant has none with that name, it returns a problem without a row, which the caller must not change.
+func (c *catalog) keyOf(ctx context.Context, name source.Device) (key deviceKey, problem *source.Problem, err error) {
 	key, isKnown := c.known[name]
 	if isKnown {
-		return key, "", nil
+		return key, nil, nil
 	}
-	if cause := c.unknown[name]; cause != "" {
-		return 0, cause, nil
+	if problem := c.unknown[name]; problem != nil {
+		return 0, problem, nil
 	}
 	name.Name = strings.Clone(name.Name)
-	id, cause, err := c.lookUp(ctx, name)
+	id, problem, err := c.lookUp(ctx, name)
 	if err != nil {
-		return 0, "", err
+		return 0, nil, err
 	}
-	if cause != "" {
-		remember(c.unknown, name, cause, maxUnknownNames)
-		return 0, cause, nil
+	if problem != nil {
+		remember(c.unknown, name, problem, maxUnknownNames)
+		return 0, problem, nil
 	}
 	key, isKnown = c.keys[id]
 	if !isKnown {
@@ -87,7 +87,7 @@ func (c *catalog) keyOf(ctx context.Context, name source.Device) (key deviceKey,
 		c.devices = append(c.devices, id)
 	}
 	remember(c.known, name, key, maxKnownNames)
-	return key, "", nil
+	return key, nil, nil
 }
 
 // remember adds an entry to a cache, which it empties first if it is full.
@@ -98,7 +98,7 @@ func remember[T any](cache map[source.Device]T, name source.Device, value T, mos
 	cache[name] = value
 }
 
-func (c *catalog) lookUp(ctx context.Context, name source.Device) (id ids.Object, cause string, err error) {
+func (c *catalog) lookUp(ctx context.Context, name source.Device) (id ids.Object, problem *source.Problem, err error) {
 	var found platform.ExternalID
 	var what string
 	switch name.By {
@@ -114,12 +114,13 @@ func (c *catalog) lookUp(ctx context.Context, name source.Device) (id ids.Object
 	}
 	switch {
 	case errors.Is(err, api.ErrNotFound):
-		return 0, fmt.Sprintf("the device is unknown: no device has the %s %.100q; add the device first, or check the option "+
-			"deviceColumn and the option deviceBy", what, name.Name), nil
+		cause := fmt.Sprintf("the device is unknown: no device has the %s %.100q; add the device first, or check the option "+
+			"deviceColumn and the option deviceBy", what, name.Name)
+		return 0, &source.Problem{Cause: cause, Code: source.UnknownDevice, Device: name.Name}, nil
 	case errors.Is(err, api.ErrConflict):
-		return 0, fmt.Sprintf("several end devices have the name %.100q, so give the device by its ID", name.Name), nil
+		return 0, &source.Problem{Cause: fmt.Sprintf("several end devices have the name %.100q, so give the device by its ID", name.Name)}, nil
 	}
-	return found.Object, "", err
+	return found.Object, nil, err
 }
 
 func (c *catalog) objectWithID(ctx context.Context, text string) (ids.Object, error) {

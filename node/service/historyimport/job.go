@@ -192,11 +192,16 @@ func (j *job) take(ctx context.Context, r *source.Reading) error {
 			return err
 		}
 	}
-	device, cause, err := j.catalog.keyOf(ctx, r.Device)
+	device, problem, err := j.catalog.keyOf(ctx, r.Device)
 	if err != nil {
 		return err
 	}
-	cause = cmp.Or(cause, j.checkFuture(time.UnixMilli(r.Time)))
+	if problem != nil {
+		inRow := *problem
+		inRow.Row = r.Row
+		return j.reject(inRow)
+	}
+	cause := j.checkFuture(time.UnixMilli(r.Time))
 	if cause != "" {
 		return j.reject(source.Problem{Row: r.Row, Cause: cause})
 	}

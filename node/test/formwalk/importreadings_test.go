@@ -1,13 +1,16 @@
 package formwalk
 
 import (
+	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
 	"testing"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/app/apptest"
 )
 
 // importPage is the page that imports readings, in a browser without scripts.
@@ -110,5 +113,38 @@ func TestImportedReadingsContinueTheChosenSeries(t *testing.T) {
 	p.press("?preview", "", url.Values{"deviceBy": {"external-id"}}).expect(t, http.StatusOK, `<datalist id="for-externalIdType"><option`)
 
 	future := "endpoint;time;Water.total [m3]\nwz-1;2099-03-04T12:00:00Z;1\n"
-	open().press("?preview", future, nil).expect(t, http.StatusOK, "The time 4 Mar 2099, ")
+	open().press("?preview", future, nil).expect(t, http.StatusOK, "lies more than a day in the future")
+}
+
+func TestTheImportPageExplainsProblemsInItsOwnTerms(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	w := newWorld(t, start(t))
+	w.call(t, `POST {agent}/deviceRegistration {"endpointId":"wz-1","securityMode":"NO_SEC"}`)
+	open := func() importPage { return importPage{w.user.open(t, "/ui/data/import"), t, w.user} }
+	day := time.Now().AddDate(0, 0, -3).Format(time.DateOnly)
+
+	file := "endpoint;date;note;water.volume\nwz-1;" + day + ";14:00;1\n"
+	p := open().press("?preview", file, nil).press("?preview", "", url.Values{"meaning-3": {""}, "timeZone": {"UTC"}})
+	p.expect(t, http.StatusOK, "otherwise give the dates the meaning “Date, in a file without times of day”")
+	p.press("?check", file, url.Values{"meaning-2": {"only-date"}}).expect(t, http.StatusOK, "1 reading of 1 device would be imported.")
+
+	w.call(t, `second = POST {agent}/deviceRegistration {"endpointId":"wz-2","securityMode":"NO_SEC"}`)
+	w.call(t, `PUT /inventory/managedObjects/{second} {"name":"Pump","c8y_Hardware":{"serialNumber":"SN 4711"},"dormouse_Attributes":{"customer":"0047"}}`)
+	must(t, apptest.Eventually(func() error { // the search finds a changed device with a delay
+		reply, err := w.Do(http.MethodGet, platform.DevicesPath+"?q="+url.QueryEscape(`serial:"SN 4711" attr:0047 name:Pump`), "")
+		if err == nil && !strings.Contains(string(reply.Body), "wz-2") {
+			err = fmt.Errorf("the search gives %s", reply.Body)
+		}
+		return err
+	}))
+	for name, want := range map[string]string{
+		"SN 4711": "“SN 4711” is the serial number of the device with the endpoint name “wz-2”",
+		"0047":    "“0047” is the attribute “customer” of the device with the endpoint name “wz-2”",
+		"Pump":    "“Pump” is the display name of the device with the endpoint name “wz-2”",
+		"nobody":  "The device is unknown",
+	} {
+		file := "endpoint;time;water.volume\n" + name + ";" + day + "T12:00:00Z;1\n"
+		open().press("?preview", file, nil).press("?check", file, nil).expect(t, http.StatusOK, want)
+	}
 }

@@ -1,6 +1,7 @@
 package data
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -8,7 +9,6 @@ import (
 	"mime/multipart"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -163,7 +163,10 @@ func (p *importPage) takeFailure(v *web.Visit, failure web.Error) {
 
 func causesOf(v *web.Visit, report *historyimport.Report) (all []importCause) {
 	for _, c := range report.Causes {
-		c.First.Cause = v.Clock.ReadableTimes(withImportLabels(c.First.Cause))
+		c.First.Cause = v.Clock.LocalTimes(wordProblem(c.First))
+		if c.First.Code == source.UnknownDevice {
+			c.First.Cause = cmp.Or(explainUnknownDevice(v, c.First.Device), c.First.Cause)
+		}
 		all = append(all, importCause{c.First, view.DescribeImportCause(c)})
 	}
 	return all
@@ -186,16 +189,25 @@ func chartsOf(v *web.Visit, report *historyimport.Report) (links []web.Link) {
 	return links
 }
 
-// declinedClock matches the advice of the import for a file that has no times of day.
-var declinedClock = regexp.MustCompile(`set the option (time|date)Column to -`)
+// wordProblem returns the cause of a problem in the terms of the form.
+func wordProblem(p source.Problem) string {
+	if p.Code != source.NoTimeOfDay {
+		return withImportLabels(p.Cause)
+	}
+	return fmt.Sprintf("the date has no time of day: if another column has it, give that column the meaning “%s” and the dates the "+
+		"meaning “%s”, and otherwise give the dates the meaning “%s”", roleLabel(source.HoldsClock), roleLabel(source.HoldsDate), roleLabel(source.HoldsOnlyDate))
+}
+
+func roleLabel(role source.Role) string {
+	return web.OptionLabel(slices.Concat(columnRoles, rowRoles), string(role))
+}
 
 // withImportLabels names the fields of the form in a message that names options.
 func withImportLabels(message string) string {
-	message = declinedClock.ReplaceAllString(message, "give the dates the meaning “"+web.OptionLabel(columnRoles, string(source.HoldsOnlyDate))+"”")
 	return source.RenameOptions(message, func(f source.Field) string {
 		role, isColumn := roleOfOption[f.Name]
 		if isColumn {
-			return "the meaning “" + web.OptionLabel(slices.Concat(columnRoles, rowRoles), string(role)) + "”"
+			return "the meaning “" + roleLabel(role) + "”"
 		}
 		if f.Name == "series" {
 			return "the list of series"
@@ -255,7 +267,7 @@ func (d *problemsDownload) add(p source.Problem) {
 		d.w.Header().Set("Content-Disposition", `attachment; filename="problems.csv"`)
 		d.hasBegun = true
 	}
-	p.Cause = withImportLabels(p.Cause)
+	p.Cause = wordProblem(p)
 	_ = d.file.Add(p) // nobody is left to tell if the browser has disconnected
 }
 

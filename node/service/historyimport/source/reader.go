@@ -43,6 +43,7 @@ type Reader struct {
 	report     func(Problem) error
 	reading    Reading
 	hasProblem bool // the current row has been reported
+	lacksClock bool // readTime has refused the current row because it has no time of day
 
 	lastTimedRow int       // the last row that had a valid time, or 0
 	otherHeader  int       // a row below that one which could be the header, or 0
@@ -103,6 +104,7 @@ func (r *Reader) Read(visit func(*Reading) error, report func(Problem) error) er
 func (r *Reader) takeRow(number int, cells []table.Value, fault string) error {
 	l := r.layout
 	r.hasProblem = false
+	r.lacksClock = false
 	if r.lastTimedRow == 0 && fault == "" && l.hasOnlyUnits(cells) {
 		return l.checkUnitRow(number, cells)
 	}
@@ -199,6 +201,9 @@ func (r *Reader) mayBeSplit(cells []table.Value) bool {
 func (r *Reader) problem(column int, cause string) error {
 	r.hasProblem = true
 	p := Problem{Row: r.reading.Row, Cause: cause}
+	if r.lacksClock {
+		p.Code = NoTimeOfDay
+	}
 	if column != absent {
 		p.Column = r.layout.columnName(column)
 	}

@@ -44,7 +44,17 @@ type Problem struct {
 	// Cause is a sentence without a capital letter and a full stop. It may quote the beginning of a cell, and name an
 	// option (see RenameOptions).
 	Cause string `json:"cause"`
+	// Code identifies a cause that a front end may explain in its own words. It is empty for all other causes.
+	Code string `json:"code,omitempty"`
+	// Device is the name in the file, if the code is UnknownDevice.
+	Device string `json:"device,omitempty"`
 }
+
+// The codes of problems.
+const (
+	NoTimeOfDay   = "NO_TIME_OF_DAY" // the row has only a date, and a column that is not imported may have its time of day
+	UnknownDevice = "UNKNOWN_DEVICE" // the row's name for its device matches none of the tenant's devices
+)
 
 // String returns the problem as one line.
 func (p Problem) String() string {

@@ -80,11 +80,13 @@ func (r *Reader) readTime(cells []table.Value) (at instant, cause string) {
 		return at, fmt.Sprintf("%s is not a date and time, such as 2025-01-31 14:00 or 31.01.2025 14:00", quote(text))
 	case !s.hasClock:
 		cause = l.checkBareDate(cells, text)
+		r.lacksClock = cause != ""
 	default:
 		cause = l.checkHalfOfDay(cells, &s, text)
 	}
 	if cause == "" && s.clock == 0 && !s.hasOffset {
 		cause = r.checkRepeatedDates()
+		r.lacksClock = cause != ""
 	}
 	if cause != "" {
 		return at, cause
