@@ -125,7 +125,8 @@ func TestTheImportPageExplainsProblemsInItsOwnTerms(t *testing.T) {
 	day := time.Now().AddDate(0, 0, -3).Format(time.DateOnly)
 
 	file := "endpoint;date;note;water.volume\nwz-1;" + day + ";14:00;1\n"
-	p := open().press("?preview", file, nil).press("?preview", "", url.Values{"meaning-3": {""}, "timeZone": {"UTC"}})
+	meanings := url.Values{"meaning-3": {""}, "meaning-4": {"new"}, "series-4": {"water.volume"}, "timeZone": {"UTC"}}
+	p := open().press("?preview", file, nil).press("?preview", "", meanings)
 	p.expect(t, http.StatusOK, "otherwise give the dates the meaning “Date, in a file without times of day”")
 	p.press("?check", file, url.Values{"meaning-2": {"only-date"}}).expect(t, http.StatusOK, "1 reading of 1 device would be imported.")
 
