@@ -37,13 +37,13 @@ var textDetailsSchema = schemaOf[platform.TextDetails]("TextDetails", notes{
 // showOperation responds to the GET of one operation. Unlike getOperation, which also supplies the state that an
 // audit entry stores, it adds the text details if the request asks for them.
 func (s *site) showOperation(_ http.ResponseWriter, r *http.Request, id ids.Operation) (answer, error) {
+	p, err := s.in(r).Operation(r.Context(), id)
+	if err != nil { // an unknown operation gets status 404, whatever the query says
+		return answer{}, err
+	}
 	q := parseQuery(r.URL.RawQuery)
 	appendOperation := q.operationEncoder()
-	if q.err != nil {
-		return answer{}, q.err
-	}
-	p, err := s.in(r).Operation(r.Context(), id)
-	return itemOf(r, mediaOperation, &p, appendOperation, err)
+	return itemOf(r, mediaOperation, &p, appendOperation, q.err)
 }
 
 // operationEncoder returns the function that encodes an operation as the query requests it.

@@ -53,6 +53,15 @@ func TestTextDetailsAreServedOnlyOnRequest(t *testing.T) {
 	}
 }
 
+func TestAnUnknownOperationIsNotFoundWhateverTheQuery(t *testing.T) {
+	w := newWorld(t)
+	removed := platform.OperationsPath + "/" + w.operation(w.device("urn:a"), "read /3")
+	w.want(204, "DELETE", removed, "")
+	for _, path := range []string{removed, platform.OperationsPath + "/x"} {
+		w.want(404, "GET", path+"?withTextDetails=junk", "")
+	}
+}
+
 func TestErrorResponsesNameTheRejectedField(t *testing.T) {
 	w := newWorld(t)
 	body := w.want(400, "GET", platform.OperationsPath+"?dateFrom=yesterday", "").body
