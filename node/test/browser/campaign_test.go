@@ -130,9 +130,11 @@ func TestCampaignWalk(t *testing.T) {
 	w.press("Start a campaign…")
 	w.see("Any new major or critical alarm marks the device as failed")
 	w.fill("Name", "Meter <4.2.1>")
-	w.unfolded().fill("Alarms that fail a monitored device", "-too_hot")
+	w.unfolded().lacks("Alarm types")
+	w.fill("Alarms that fail a monitored device", "(typed)")
+	w.fill("Alarm types", "-too_hot -dormouse_Rule_door")
 	w.press("Preview")
-	w.see("except too_hot.")
+	w.see("except too_hot and Alarm rule “door”.")
 	w.unfolded().picture("campaign-watch")
 	for label, text := range map[string]string{
 		"Devices in the canary": "8", "Waves, one per line": "100 %", "Monitoring period": "0s", "Soak time of a wave": "0s", "Starts per minute": "6000", "Transfers in one radio cell": "0",

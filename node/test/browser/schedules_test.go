@@ -45,6 +45,8 @@ func TestSchedules(t *testing.T) {
 	w.inspectInPlace("schedule-new")
 	w.press("Add the schedule")
 	w.see("Every day at 01:15 in Asia/Tokyo")
+	w.within("status", "Group: Old Town")
+	w.picture("schedule-status")
 	stored("nightly", `"command":"read /4/0"`, `"cron":"15 1 * * *"`, "Old Town")
 
 	w.see("A run would now go to 2 devices.")

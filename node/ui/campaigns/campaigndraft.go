@@ -146,7 +146,12 @@ func (d *campaignDraft) body() (platform.Members, error) {
 	return plan.ChangesFrom(base), err
 }
 
-func (d *campaignDraft) text(name string) string { return web.NormalizeText(d.typed.Get(name)) }
+func (d *campaignDraft) text(name string) string {
+	if name == "watchAlarms" && d.typed.Get(name) == typedAlarms {
+		name = typedAlarmsField
+	}
+	return web.NormalizeText(d.typed.Get(name))
+}
 
 func (d *campaignDraft) isChanged(name string) bool {
 	return d.text(name) != web.NormalizeText(d.shown.Get(name))

@@ -76,9 +76,7 @@ var campaignFields = map[string]web.Input{
 			"The device must send a message after this period.",
 	},
 	"watchAlarms": {Label: "Alarms that fail a monitored device",
-		Hint: "Only new major and critical alarms count. Leave empty for all alarm types. " +
-			"Choose from the list, or enter several types with spaces between them. " +
-			"A leading - ignores a type, and a final * stands for any ending."},
+		Hint: "Only new major and critical alarms count."},
 	"soak": {
 		Label: "Soak time of a wave",
 		Hint:  "The minimum time for which a wave stays open before the next wave can open.",
@@ -148,7 +146,7 @@ var campaignFolds = []struct {
 	describe     func(*rollout.Plan) string
 }{
 	{"Waves", "canary.devices canary.gate waves soak", campaignview.DescribeWaves},
-	{"Monitoring", "watch watchAlarms", view.DescribeWatch},
+	{"Monitoring", "watch watchAlarms", describeWatch},
 	{"Stop rule", "stop.least stop.percent stop.early silentAfter failAfter retries", view.DescribeStopRule},
 	{
 		"Limits", "limits.startsPerMinute limits.running limits.perCell limits.bytesPerSecond limits.unheard",

@@ -8,7 +8,6 @@ import (
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/chart"
 	"dormouse/node/ui/web/words"
-	"dormouse/node/view"
 )
 
 // forecastChart shows how many devices will have the change, over time.
@@ -88,7 +87,7 @@ func newCampaignPreview(p *rollout.Preview, clock words.Clock) *campaignPreview 
 	shown := &campaignPreview{
 		Sentence: about + words.Number(p.Fit) + " of " + words.Count(p.Total, "device") + " would get the change",
 		Settings: campaignview.SettingLines(p.Settings), Warnings: p.Warnings,
-		Watch: view.DescribeWatch(&p.Plan), Forecast: newForecastChart(p.Forecast, p.Fit+p.Already, clock),
+		Watch: describeWatch(&p.Plan), Forecast: newForecastChart(p.Forecast, p.Fit+p.Already, clock),
 		Estimated: p.Estimated, Already: p.Already > 0,
 	}
 	if p.Already > 0 {

@@ -276,9 +276,10 @@ func (p *campaignFormPage) addFields(v *web.Visit, d *campaignDraft, choices []w
 				continue
 			}
 			if name == "watchAlarms" {
-				f.Suggestions = alarmSuggestions(v)
+				list = append(list, alarmFields(v, f, d.typed.Get(typedAlarmsField))...)
+			} else {
+				list = append(list, f)
 			}
-			list = append(list, f)
 		}
 		return list
 	}

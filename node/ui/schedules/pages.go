@@ -8,7 +8,6 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/api/access"
-	"dormouse/node/service/campaigns/rollout"
 	"dormouse/node/service/schedules"
 	"dormouse/node/ui/web"
 	"dormouse/node/ui/web/words"
@@ -50,15 +49,12 @@ func newScheduleView(s *schedules.Schedule) scheduleView {
 	return shown
 }
 
-// Devices says in words which devices the schedule selects.
-func (s scheduleView) Devices() string {
-	switch {
-	case s.Group != "":
-		return "The group " + cmp.Or(s.GroupPath, s.Group)
-	case s.Filter == platform.AllDevices:
-		return "All devices"
+// describeDevices says which devices a schedule selects, in the words of the chips in its form.
+func describeDevices(v *web.Visit, s *schedules.Schedule) string {
+	if s.Group != "" {
+		return "Group: " + cmp.Or(s.GroupPath, s.Group)
 	}
-	return words.Capitalize(rollout.DescribeFilter(s.Filter))
+	return web.DescribeSelection(v, s.Filter)
 }
 
 // resultOf summarizes a run. It omits the reason if the page already shows it as the reason for the schedule's state.
@@ -95,6 +91,7 @@ type runView struct {
 
 type schedulePage struct {
 	scheduleView
+	Devices     string
 	Reach       preview // counts the devices; empty for an event stream, which must not search the fleet at every change
 	Runs        []runView
 	IsEditing   bool            // the form has been posted
@@ -111,7 +108,7 @@ func showSchedule(v *web.Visit) (web.View, error) {
 	if err := v.Get(schedules.Address(v.PathValue("schedule")), nil, &s); err != nil {
 		return web.View{}, err
 	}
-	p := schedulePage{scheduleView: newScheduleView(&s), IsEditing: v.PostForm.Has("timeZone")}
+	p := schedulePage{scheduleView: newScheduleView(&s), Devices: describeDevices(v, &s), IsEditing: v.PostForm.Has("timeZone")}
 	err := p.readRuns(v)
 	if err == nil && v.Can(schedules.ChangePermissions) && web.StreamOf(v.Request) == nil { // the forms have no live parts
 		p.Save = newDefinitionForm(v, &s.Definition, false)

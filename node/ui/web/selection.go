@@ -23,7 +23,8 @@ const (
 	selectionAttribute = "data-selection"
 )
 
-// filterTerm matches one term of a search filter as it was typed. selection.js has the same expression.
+// filterTerm matches one term of a search filter as it was typed, which the result of search.Parse does not retain.
+// selection.js has the same expression.
 var filterTerm = regexp.MustCompile(`(?:"[^"]*"?|[^"\t-\r\x85\p{Z}])+`)
 
 func splitTerms(filter string) []string { return filterTerm.FindAllString(filter, -1) }
@@ -101,6 +102,20 @@ func countSelected(v *Visit, filter string) (count, note string) {
 		return count, found.Unknown[0].Text
 	}
 	return count, found.SparedNote()
+}
+
+// DescribeSelection puts a search filter into the words of its chips, such as "Group: Old Town · State: Late".
+func DescribeSelection(v *Visit, filter string) string {
+	parsed, _ := search.Parse(filter) // a filter that exceeds the limits has no groups
+	var all GroupList
+	if slices.ContainsFunc(parsed.GroupValues(), func(value search.Value) bool { return value.GroupID() != 0 }) {
+		all = loadGroupList(v)
+	}
+	var labels []string
+	for _, term := range splitTerms(filter) {
+		labels = append(labels, newChip(all, term).Label)
+	}
+	return strings.Join(labels, " · ")
 }
 
 func newChip(all GroupList, term string) chip {

@@ -2,8 +2,11 @@ package web
 
 import (
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
+
+	"dormouse/internal/domain/search"
 )
 
 var townGroups = GroupList{
@@ -40,6 +43,25 @@ func TestATextLeadsToItsGroup(t *testing.T) {
 	} {
 		if got := townGroups.Meant(filter); got != want {
 			t.Errorf("%s: got %s, want %s", filter, got, want)
+		}
+	}
+}
+
+func TestAFilterIsSplitWhereTheSearchSplitsIt(t *testing.T) {
+	for _, filter := range []string{
+		`group:"Old Town",Harbour -state:late`, `"say ""a b""" c`, `a"b c"d e`, `a "open quote`, `- a -"b c"`, `"" a`,
+		"a\tb\nc\vd\u0085e\u00a0f\u2028g\u3000h", "a\u200bb\ufeffc\x1cd",
+	} {
+		var got []search.Word
+		for _, term := range splitTerms(filter) {
+			w, isCondition := parseTerm(term)
+			if isCondition {
+				got = append(got, w)
+			}
+		}
+		whole, err := search.Parse(filter)
+		if err != nil || !reflect.DeepEqual(got, whole.Words) {
+			t.Errorf("%q: got %+v, want %+v: %v", filter, got, whole.Words, err)
 		}
 	}
 }
