@@ -157,6 +157,7 @@ func TestDrainAndStop(t *testing.T) {
 	owner.press("Continue to the cluster")
 	owner.see("The cluster cannot currently tolerate the failure or shutdown of any node.")
 	owner.see("Node c is drained and stopped")
+	owner.see("Remove a stopped node on its page.")
 	owner.press("Remove c")
 	owner.press("Remove the node")
 	owner.see("Node c was removed")

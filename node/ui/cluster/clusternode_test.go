@@ -25,6 +25,23 @@ func TestLoadOfADayIsDrawn(t *testing.T) {
 	}
 }
 
+func TestFindingsLeadToThePlaceToAct(t *testing.T) {
+	p := &clusterPage{Nodes: []nodeRow{{Name: "c"}}, Diagnosis: api.Diagnosis{Findings: []api.RatedFinding{
+		{Finding: api.Finding{Code: "drained", Cure: "Run: dormouse members remove c"}, Nodes: []string{"c", "stranger"}},
+		{Finding: api.Finding{Code: "no_backup", Cure: "Run dormouse backup."}},
+	}}}
+	var html strings.Builder
+	err := webtest.RenderPart(&html, "cluster-findings", p)
+	for text, isWanted := range map[string]bool{
+		`<a href="/ui/cluster/c">Node c</a>`: true, "Remove a stopped node": true, "members remove": false, "stranger": false,
+		"Run dormouse backup.": true, `href="/ui/help/backup#scheduled-backups"`: true,
+	} {
+		if err != nil || strings.Contains(html.String(), text) != isWanted {
+			t.Errorf("%q is wanted: %t, in %s: %v", text, isWanted, &html, err)
+		}
+	}
+}
+
 // The transfers of a browser test end too quickly to be seen.
 func TestProgressIsShown(t *testing.T) {
 	p := clusterPage{
