@@ -239,6 +239,10 @@ func TestAnErasureReachesReadingsThatAFastClockHasDatedAfterIt(t *testing.T) {
 	until := time.Now().Add(-time.Hour)
 	request := fmt.Sprintf(`{"until":%q}`, stampOf(until))
 	n.refused(t, 409, "The numbers include 2 measurements and 0 events", "POST", erasurePath(id), request)
+	reply, err := n.api.Expect(409, "POST", erasurePath(id), request)
+	if err != nil || platform.ParsePlan(reply.Body).Effects[0].Counts["misdated"] != 2 {
+		t.Errorf("the effect does not count the misdated readings: %v", err)
+	}
 	result := admin.erase(id, until)
 	if got := admin.temperatures(""); !slices.Equal(got, []float64{3, 4, 6}) || result.Erased.Measurements != 3 {
 		t.Errorf("%d measurements were erased, and %v are left", result.Erased.Measurements, got)

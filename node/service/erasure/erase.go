@@ -59,6 +59,7 @@ type Plan struct {
 type step struct {
 	args        deviceArgs
 	erased      api.ErasureCounts
+	misdated    int64  // the measurements and events among the erased ones that a fast clock has dated after the cut-off
 	description string // empty if the step needs no consent, because it only repeats an erasure
 	// isOnlyForArchives says that the device has moved to another tenant, and has left nothing here.
 	isOnlyForArchives bool
@@ -139,15 +140,24 @@ func (p *Plan) add(one *step) {
 	}
 	p.Result.Erased = p.Result.Erased.Plus(one.erased)
 	var messages []string
+	var datedAhead int64
 	for _, each := range slices.Backward(p.steps) {
+		datedAhead += each.misdated
 		if each.description != "" && !slices.Contains(messages, each.description) {
 			messages = append(messages, each.description)
 		}
 	}
 	if len(messages) > 0 {
 		p.Effects = []platform.Effect{EffectOf(strings.Join(messages, " "), p.Result.Erased)}
+		if datedAhead > 0 {
+			p.Effects[0].Counts[MisdatedCount] = datedAhead
+		}
 	}
 }
+
+// MisdatedCount is the key under which the counts of an erasure's effect say how many of the erased measurements and events
+// have a date after the cut-off. It is absent if there are none.
+const MisdatedCount = "misdated"
 
 // describer returns the message of a confirmation.
 type describer func(name, until string, n api.ErasureCounts) string
@@ -174,7 +184,7 @@ func (s *Service) planStep(ctx context.Context, args deviceArgs, request api.Era
 		return one, err
 	}
 	args.Misdated = ahead.spans
-	one = step{args: args, erased: erased.Plus(ahead.counts)}
+	one = step{args: args, erased: erased.Plus(ahead.counts), misdated: ahead.counts.Measurements + ahead.counts.Events}
 	hasData := one.erased != api.ErasureCounts{}
 	hasFormerData := reachesFormerTenant(&before, args.Until)
 	if args.Until.Before(before.Until) { // an erasure works up to the cut-off, which would be more than was requested

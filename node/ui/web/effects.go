@@ -88,6 +88,18 @@ func ShowPlan(v *Visit, plan *platform.Plan) *ShownPlan {
 	return &ShownPlan{v.localTimes(plan.Paragraphs()), plan.Confirmation()}
 }
 
+// PlanWorder is implemented by the data of a page that has its own words for the plan of its form.
+type PlanWorder interface {
+	// WordPlan returns the plan with the page's messages, and the list of effects to show above them.
+	WordPlan(plan platform.Plan) (platform.Plan, FactList)
+}
+
+// FactList is a section of a confirmation. It is left out if it has no facts.
+type FactList struct {
+	Heading string
+	Facts   []LabelledValue
+}
+
 // effectsPage is the data of the page that shows the harmful effects of a form. Its button submits the form again.
 type effectsPage struct {
 	Plan    *ShownPlan
@@ -95,7 +107,7 @@ type effectsPage struct {
 	Files   []string   // the names of the file fields, which the user must fill in again
 	Address string
 	Origin  string // the title of the page with the form, or "" if that page cannot be loaded
-	Asked   []askedField
+	Lists   []FactList
 	Button  string
 }
 
@@ -105,7 +117,7 @@ func (s *Site) askAboutEffects(w http.ResponseWriter, v *Visit, p Page) bool {
 	if plan == nil {
 		return false
 	}
-	page := effectsPage{Plan: ShowPlan(v, plan), Fields: v.PostForm, Address: v.URL.RequestURI()}
+	page := effectsPage{Fields: v.PostForm, Address: v.URL.RequestURI()}
 	if v.MultipartForm != nil {
 		page.Files = slices.Sorted(maps.Keys(v.MultipartForm.File))
 	}
@@ -115,7 +127,13 @@ func (s *Site) askAboutEffects(w http.ResponseWriter, v *Visit, p Page) bool {
 		page.Origin = origin.Title
 		form = s.submittedForm(v, origin)
 	}
-	page.Asked, page.Button = form.askedFields(v), confirmingLabel(plan, form.pressedLabel(v.PostForm))
+	worded, effects := *plan, FactList{}
+	if worder, ok := origin.Data.(PlanWorder); ok {
+		worded, effects = worder.WordPlan(*plan)
+	}
+	page.Plan = ShowPlan(v, &worded)
+	page.Lists = []FactList{{"What you have entered", form.askedFields(v)}, effects}
+	page.Button = confirmingLabel(plan, form.pressedLabel(v.PostForm))
 	v.FormError = nil
 	v.uncached = true // the fields may hold keys
 	s.Render(w, v, View{Template: "confirm-effects", Title: "Confirm this change", Data: page, Status: http.StatusConflict})

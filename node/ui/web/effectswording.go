@@ -18,8 +18,8 @@ import (
 // maxAskedRunes limits a value that the page repeats.
 const maxAskedRunes = 300
 
-// askedField is a field of the submitted form, as the user has seen it.
-type askedField struct{ Label, Value string }
+// LabelledValue is one line of a FactList, such as a field of the submitted form as the user has seen it.
+type LabelledValue struct{ Label, Value string }
 
 // submittedForm returns the form of a view that the visit has posted, with the user's input. It returns an empty form if
 // the view no longer has that form.
@@ -30,7 +30,7 @@ func (s *Site) submittedForm(v *Visit, origin View) *htmlForm {
 
 // askedFields returns the fields that the user has filled in. For an edit, it returns those that the user has changed.
 // It leaves out secrets.
-func (f *htmlForm) askedFields(v *Visit) (fields []askedField) {
+func (f *htmlForm) askedFields(v *Visit) (fields []LabelledValue) {
 	isEdit := v.PostForm.Has(versionField)
 	for _, c := range f.controls {
 		if !c.isVisible() || c.has("data-secret") || secretFields.MatchString(c.name) || !IsEdited(v, c.name) {
@@ -43,7 +43,7 @@ func (f *htmlForm) askedFields(v *Visit) (fields []askedField) {
 		case last >= 0 && fields[last].Label == c.caption():
 			fields[last].Value += ", " + value
 		default:
-			fields = append(fields, askedField{c.caption(), value})
+			fields = append(fields, LabelledValue{c.caption(), value})
 		}
 	}
 	return fields

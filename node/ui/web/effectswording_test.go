@@ -27,7 +27,7 @@ func TestAConfirmationRepeatsTheFormWithoutItsSecrets(t *testing.T) {
 		<select name="kind" aria-label="Kind"><option value="E" selected>Events</option></select>
 		<button name="as-command" value="yes">As a command</button><button>Erase the history…</button></form>`))[0]
 	v := &Visit{Request: &http.Request{PostForm: url.Values{}}}
-	want := []askedField{{"Until", "14 Oct 2026, 10:30"}, {"Everything", "yes"}, {"Kind", "Events"}}
+	want := []LabelledValue{{"Until", "14 Oct 2026, 10:30"}, {"Everything", "yes"}, {"Kind", "Events"}}
 	if got := form.askedFields(v); !slices.Equal(got, want) || form.pressedLabel(v.PostForm) != "Erase the history" {
 		t.Errorf("got %q with the button %q", got, form.pressedLabel(v.PostForm))
 	}
