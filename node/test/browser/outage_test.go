@@ -75,21 +75,26 @@ func (o *outage) updateMeter(i int) error { return changed(o.meters[i].Update())
 
 // connectLock makes a DTLS handshake, and registers.
 func (o *outage) connectLock(ctx context.Context, i int, key []byte) error {
-	conn, err := net.Dial("udp", o.nodes[i%3].coaps.String())
+	name := fmt.Sprint("lock-", i)
+	return o.nodes[i%3].sendOverDTLS(ctx, secure.Options{Identity: name, Key: key}, o.meters[0].Registration(name, "Q"))
+}
+
+// sendOverDTLS makes a DTLS handshake, sends a request, and waits for its response.
+func (n *node) sendOverDTLS(ctx context.Context, options secure.Options, request *coap.Message) error {
+	conn, err := net.Dial("udp", n.coaps.String())
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	name := fmt.Sprint("lock-", i)
-	link, err := secure.Over(ctx, conn, secure.Options{Identity: name, Key: key})
+	link, err := secure.Over(ctx, conn, options)
 	if err != nil {
 		return err
 	}
-	register, err := o.meters[0].Registration(name, "Q").Append(nil)
+	encoded, err := request.Append(nil)
 	if err == nil {
-		_, err = conn.Write(link.Seal(nil, register))
+		_, err = conn.Write(link.Seal(nil, encoded))
 	}
 	if err == nil {
 		err = conn.SetReadDeadline(time.Now().Add(patience))

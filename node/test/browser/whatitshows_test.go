@@ -12,6 +12,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"dormouse/bench/device/secure"
 	"dormouse/codec/platform"
 	"dormouse/node/app/apptest"
 	"dormouse/node/service/wakeup"
@@ -319,6 +320,18 @@ func TestPagesOfDevicesSayWhatIsTrue(t *testing.T) {
 	w.press("Retire older keys…")
 	w.see("will lock out 1 device. This concerns keyed. It also ends the older keys of 1 replaced device")
 	w.picture("keys-retire")
+
+	// The page names a device as soon as it uses its new key, before any key has been retired.
+	n.keyedDevice(t, "lock")
+	n.expect(t, http.StatusOK, http.MethodPost, platform.CredentialsPath+"/rotate", fmt.Sprintf(`{"endpointId":"lock","lwm2mPskKey":"%x"}`, rightKey))
+	err := n.sendOverDTLS(t.Context(), secure.Options{Identity: "lock", Key: rightKey}, d.Registration("lock"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.waitForCount(t, "key:inUse", 1)
+	w.visit("/ui/credentials?q=")
+	w.see("1 device uses its new key: lock.")
+	w.see("new key in use\nlock")
 }
 
 func TestAFailingReceiverIsNamedAsSuch(t *testing.T) {
