@@ -15,7 +15,7 @@ import (
 	"dormouse/node/service/historyimport"
 )
 
-func TestImportedReadingsGetTheTypeAndTheUnitOfTheirSeries(t *testing.T) {
+func TestImportedReadingsGetTheTypeOfTheirSeries(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	n := start(t, settings(t.TempDir()), app.Options{})
@@ -43,11 +43,11 @@ func TestImportedReadingsGetTheTypeAndTheUnitOfTheirSeries(t *testing.T) {
 		device, series, query string
 		wantType, wantUnit    string
 	}{
-		{n.api, "a", "Water.total", "", "water", "m3"},
+		{n.api, "a", "Water.total", "&unit=m3", "water", "m3"},
 		{n.api, "a", "Water.total", "&unit=m%C2%B3", "water", "m3"},
-		{n.api, "a", "Water.total", "&type=manual", "manual", "m3"},
-		{n.api, "changed", "Water.total", "", "newest", "m3"},
-		{n.api, "new", "Water.total", "", "water", "m3"},
+		{n.api, "a", "Water.total", "&unit=m3&type=manual", "manual", "m3"},
+		{n.api, "changed", "Water.total", "&unit=m3", "newest", "m3"},
+		{n.api, "new", "Water.total", "&unit=m3", "water", "m3"},
 		{n.api, "a", "Water.flow", "", "Water", ""},
 		{boss, "foreign", "Water.total", "", "Water", ""},
 	} {

@@ -9,21 +9,17 @@ import (
 	"dormouse/codec/series"
 )
 
-// Imported readings continue a stored series with its type and its unit, so that queries and retention rules treat them like
-// its other readings. This is decided once for each device and kind of reading.
+// Imported readings continue a stored series with its type and the spelling of its unit, so that queries and retention
+// rules treat them like its other readings. This is decided once for each device and kind of reading.
 
 // usage lists the measurement types and the units with which a series is stored. The preferred ones come first.
 type usage struct{ types, units []string }
 
-// unitFor returns the unit for a reading that has the given one in the file. That is the stored spelling of an equal unit. A
-// reading without a unit gets the stored one, unless the series has several.
+// unitFor returns the stored spelling of the unit that a reading has in the file. A reading without a unit does not get one,
+// because its value could be in any unit.
 func (u usage) unitFor(inFile string) string {
-	if len(u.units) == 0 || slices.Contains(u.units, inFile) {
+	if slices.Contains(u.units, inFile) {
 		return inFile
-	}
-	differs := func(unit string) bool { return !series.IsSameUnit(unit, u.units[0]) }
-	if inFile == "" && !slices.ContainsFunc(u.units, differs) {
-		return u.units[0]
 	}
 	for _, unit := range u.units {
 		if series.IsSameUnit(unit, inFile) {
