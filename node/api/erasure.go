@@ -1,8 +1,9 @@
 package api
 
 import (
+	"cmp"
 	"context"
-	"fmt"
+	"strings"
 	"time"
 
 	"dormouse/codec/ids"
@@ -117,10 +118,25 @@ func (n ErasureCounts) Plus(m ErasureCounts) ErasureCounts {
 	}
 }
 
-// String lists the counts for a sentence.
-func (n ErasureCounts) String() string {
-	return fmt.Sprintf("%s, %s, %s, %s, %s, %s, %s",
-		human.Count(n.Measurements, "measurement"), human.Count(n.Events, "event"), human.Count(n.ClearedAlarms, "cleared alarm"),
-		human.Count(n.Operations, "finished operation"), human.Count(n.Payloads, "payload"),
-		human.Count(n.DeadLetters, "dead letter"), human.Count(n.LastValues, "last value"))
+// String lists all counts for a sentence.
+func (n ErasureCounts) String() string { return n.listFrom(0) }
+
+// WithoutZeros lists the counts that are not zero.
+func (n ErasureCounts) WithoutZeros() string { return cmp.Or(n.listFrom(1), "no stored data") }
+
+// listFrom lists the counts that are at least as large as the argument.
+func (n ErasureCounts) listFrom(least int64) string {
+	var listed []string
+	for _, kind := range []struct {
+		count int64
+		noun  string
+	}{
+		{n.Measurements, "measurement"}, {n.Events, "event"}, {n.ClearedAlarms, "cleared alarm"}, {n.Operations, "finished operation"},
+		{n.Payloads, "payload"}, {n.DeadLetters, "dead letter"}, {n.LastValues, "last value"},
+	} {
+		if kind.count >= least {
+			listed = append(listed, human.Count(kind.count, kind.noun))
+		}
+	}
+	return strings.Join(listed, ", ")
 }

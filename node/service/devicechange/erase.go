@@ -98,7 +98,7 @@ func (e *erasing) examine(ctx context.Context, d Device) (reasonToSkip string, e
 func (e *erasing) describe(devices int64) api.Plan {
 	message := fmt.Sprintf("This erases for good the history of %s before %s: %s, and the timelines. Data from before that time "+
 		"can never be stored again, and the next run of each archive removes it there.",
-		human.Count(devices, "device"), e.Arguments.text(untilParameter), e.counts)
+		human.Count(devices, "device"), e.Arguments.text(untilParameter), e.counts.WithoutZeros())
 	plan := alwaysAsk(api.EffectEraseData, devices, message)
 	maps.Copy(plan.Effects[0].Counts, erasure.EffectOf(message, e.counts).Counts)
 	plan.Notices = limitNotices(slices.Compact(slices.Sorted(slices.Values(e.notices))))
