@@ -114,8 +114,9 @@ var editFacts = map[string]editFact{
 
 var userFacts = editFact{values: byField{"email": `"bob@example.com"`}, follows: byField{"firstName": "displayName", "lastName": "displayName"}}
 
-// changingFields differ between any two responses of the test's node.
-const changingFields = "setMessageRecording.since setMessageRecording.messages setMessageRecording.until"
+// changingFields can differ between any two responses of the test's node. A subscription has a lag until its sender has read
+// the change log in the background.
+const changingFields = "setMessageRecording.since setMessageRecording.messages setMessageRecording.until status.lag status.trend"
 
 // references are the fields that name another resource. Cumulocity's clients send the whole resource in them, of which
 // only the ID or the link counts.
