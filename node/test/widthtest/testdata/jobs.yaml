@@ -18,12 +18,13 @@
 # Each job must work alone. Unless it runs beside Sends, it changes the first .batch devices, which are the group
 # "Region 0" and have the IDs .ids. It names what it creates after .tag, which no other job uses.
 
+# Beyond 200,000 devices, a region has only one district, because a tenant can have at most 10,000 groups.
 import:
   run: dormouse devices import -
   input: |
     endpoint id,securityMode,awakeTimeRegistrationParameter,PATH,attr.half,attr.quarter,attr.address,latitude,longitude
     {{range $i := .size -}}
-    meter-{{$i}},NO_SEC,1,Region {{div $i $.batch}}/District {{div $i 100}},{{div (mul $i 2) $.size}},{{div (mul $i 4) $.size}},Mill Lane {{$i}},53.{{mod (mul $i 7919) 9973}},9.{{mod $i 997}}
+    meter-{{$i}},NO_SEC,1,Region {{div $i $.batch}}/District {{if lt $i 200000}}{{div $i 100}}{{else}}{{mul (div $i $.batch) 10}}{{end}},{{div (mul $i 2) $.size}},{{div (mul $i 4) $.size}},Mill Lane {{$i}},53.{{mod (mul $i 7919) 9973}},9.{{mod $i 997}}
     {{end}}
 
 prepare:
