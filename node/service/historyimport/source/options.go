@@ -98,7 +98,7 @@ var Fields = []Field{
 	{Name: "seriesColumn", Flag: "series-column", Label: "Column of the series",
 		Help: "the `COLUMN` that names the series of each row", text: func(o *Options) *string { return &o.SeriesColumn }},
 	{Name: "unit", Flag: "unit", Label: "Unit",
-		Help: "the `UNIT` of the values, which are never converted; by default, an existing series keeps its unit",
+		Help: "the `UNIT` of the values; values are never converted",
 		text: func(o *Options) *string { return &o.Unit }},
 	{Name: "unitColumn", Flag: "unit-column", Label: "Column of the unit",
 		Help: "the `COLUMN` with the unit of each row", text: func(o *Options) *string { return &o.UnitColumn }},
